@@ -40,7 +40,8 @@ func newBoard(party, folder string, warn func(error)) *board {
 	return &board{party: party, folder: folder, warn: warn, months: make(map[string]monthMetrics)}
 }
 
-// setState notes that a month's run starts, with its session's metrics, or has ended.
+// setState records that a month's run has started or ended. The session's metrics are nil at the
+// end.
 func (b *board) setState(m *riskprop.Month, state string, session *metrics) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -21,8 +21,8 @@ func garbagePercent(live uint64) int {
 	return min(max(int(100*smallHeap/max(live, 1))-100, leastGarbage), mostGarbage)
 }
 
-// limitGarbage applies that setting after each collection, until stop is called. It leaves a GOGC
-// from the environment alone.
+// limitGarbage applies garbagePercent after each collection, until stop is called. It does nothing
+// if GOGC is set in the environment.
 func limitGarbage() (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}

@@ -235,7 +235,7 @@ func (m *metrics) serve(address string) (func(), error) {
 func serve(address string, series, readyz http.HandlerFunc) (func(), error) {
 	mux := http.NewServeMux()
 	mux.Handle("/metrics", series)
-	mux.HandleFunc("/livez", func(http.ResponseWriter, *http.Request) {}) // it answers: a restart would not help
+	mux.HandleFunc("/livez", func(http.ResponseWriter, *http.Request) {}) // any answer shows that it is alive
 	mux.Handle("/readyz", readyz)
 	return service.Serve(address, mux)
 }
@@ -251,7 +251,8 @@ func number(b bool) float64 {
 	return 0
 }
 
-// readyz answers whether the party takes part in its session. It does not while the log is away.
+// readyz answers whether the party takes part in its session. The party is not ready while the log
+// is unreachable.
 func (m *metrics) readyz(w http.ResponseWriter, _ *http.Request) {
 	m.mu.Lock()
 	state := m.state

@@ -43,7 +43,8 @@ type monthlyReport struct {
 	Earlier []*riskprop.MonthOutcome `json:"earlier,omitempty"`
 }
 
-// Run does what is left of the months, with metrics for the operator. Its error is the latest month's.
+// Run does the remaining work of the due months, with metrics for the operator. It returns the
+// error of the latest month.
 func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	logger = u.LogWith(logger, o.LogOptions)
 	latest, err := riskprop.LoadMonth(o.Config, cmp.Or(o.Month, "last"))
@@ -83,11 +84,12 @@ type monthlyCall struct {
 	several atomic.Bool // it serves more than one month
 }
 
-// due returns the months to serve now, oldest first. A call that lasts finds new ones.
+// due returns the months to serve now, oldest first. A long call asks repeatedly, and so picks up
+// the months that become due meanwhile.
 func (c *monthlyCall) due(first *riskprop.Month) []string {
 	months := []string{first.Name()}
 	if c.Month == "" && !c.DryRun && !c.Accept {
-		if m, err := riskprop.LoadMonth(c.Config, "last"); err == nil { // or the months report it
+		if m, err := riskprop.LoadMonth(c.Config, "last"); err == nil { // running the month will report the error
 			months = append(m.OpenBefore(), m.Name())
 		}
 	}
@@ -120,7 +122,7 @@ func (c *monthlyCall) run(ctx context.Context, name string, prepared func()) mon
 	m.Watch = c.board.setView
 	m.WatchLabels = c.board.setLabels
 	s := newSupervisor(&m.Party, c.ui, c.logger, "")
-	startHeartbeat := sync.OnceFunc(s.startHeartbeat) // a call that skips the session is no party
+	startHeartbeat := sync.OnceFunc(s.startHeartbeat) // a call that skips the session needs no heartbeat
 	m.Trace.Loaded = func(*ledger.Ledger) {
 		startHeartbeat()
 		prepared()
@@ -131,7 +133,7 @@ func (c *monthlyCall) run(ctx context.Context, name string, prepared func()) mon
 	}
 	outcome, err := m.Run(ctx)
 	series.ended(err)
-	if outcome.State == "done" { // a call that was killed at its end has left a heartbeat
+	if outcome.State == "done" { // take over any heartbeat file of a killed call, so that it is removed
 		startHeartbeat()
 	}
 	if outcome.Run != nil {
@@ -142,7 +144,7 @@ func (c *monthlyCall) run(ctx context.Context, name string, prepared func()) mon
 	if !c.Accept || err == nil {
 		c.board.setState(m, outcome.State, nil)
 	}
-	if err != nil && c.several.Load() && ctx.Err() == nil { // the call may go on for days
+	if err != nil && c.several.Load() && ctx.Err() == nil { // warn at once: other months may run for days
 		m.Hooks.Notify(riskprop.Warning, "%s: %v", name, err)
 	}
 	return monthResult{outcome, err}

@@ -16,15 +16,17 @@ type monthResult struct {
 	err     error
 }
 
-// A timer does not call again while one month waits, so the call looks at the others itself. The
-// time between two looks doubles, up to that after which the shipped units restart a failed call.
+// A timer does not start monthly again while a call is still waiting for one month, so that call
+// polls for other due months itself. The interval doubles from firstLook to lastLook, which is the
+// delay after which the shipped systemd units restart a failed call.
 const (
 	firstLook = 10 * time.Second
 	lastLook  = 5 * time.Minute
 )
 
-// serveMonths runs the months that are due side by side, until none is at work. They prepare one
-// after another, since each builds on those before. It returns their last results, oldest first.
+// serveMonths runs the due months concurrently, until none is running. They prepare their data one
+// after another, since each month builds on the earlier ones. It returns the last result of each
+// month, oldest first.
 func serveMonths(ctx context.Context, due func() []string,
 	run func(ctx context.Context, month string, prepared func()) monthResult,
 ) (all []monthResult) {

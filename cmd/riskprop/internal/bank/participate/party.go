@@ -1,4 +1,5 @@
-// Package participate has the commands that a member runs with its identity: monthly, party and key.
+// Package participate has the commands with which a bank takes part in sessions, monthly and party,
+// and their metrics. It also has the command key, which manages the bank's key share.
 package participate
 
 import (

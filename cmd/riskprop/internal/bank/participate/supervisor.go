@@ -48,7 +48,8 @@ func (s *supervisor) startHeartbeat() {
 	s.stopHeartbeat = startHeartbeat(s.folder, s.outcome(nil), s.warn)
 }
 
-// end records how the session has ended. It must not be deferred: a panic leaves the heartbeat.
+// end records how the session ended, and removes the heartbeat file. It must not be deferred: after
+// a panic, that file has to stay as the sign of a crash.
 func (s *supervisor) end(result error) {
 	if err := writeEnd(s.folder, s.outcome(result), time.Now()); err != nil {
 		s.warn(err)
@@ -56,7 +57,7 @@ func (s *supervisor) end(result error) {
 	s.stopHeartbeat()
 }
 
-// monitor serves the party's metrics while run, which runs the party, has not returned.
+// monitor calls run, and serves the party's metrics until it returns.
 func (s *supervisor) monitor(run func() error) error {
 	m := s.instrument()
 	if s.address != "" {

@@ -20,8 +20,8 @@ func (f *Folder) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Results returns where results go: to the folder that the user has named, where nothing is overwritten,
-// or to the usual one, where the latest results replace those before.
+// Results returns where results go. In a folder that the user has named, nothing is overwritten.
+// Without one, they go to the folder usual, and replace earlier results.
 func (f Folder) Results(usual string) disk.Output {
 	return disk.Output{Dir: cmp.Or(string(f), usual), New: f != "", Private: true}
 }

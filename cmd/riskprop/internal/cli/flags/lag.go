@@ -1,7 +1,8 @@
 package flags
 
-// Lag is shared by the commands that report on sessions. A member can write a head that the
-// common stream never takes, so there must be a way past the check.
+// Lag has the flag --ignore-lag of the commands that report on sessions. These fail if the common
+// stream lacks a member's latest head. A member can write a head that the common stream never
+// takes, so users need a way to override that check.
 type Lag struct {
 	IgnoreLag []string `placeholder:"NAME" help:"Only warn if the log does not deliver the latest heads of these members."`
 }

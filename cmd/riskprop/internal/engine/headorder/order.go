@@ -15,7 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// Order is a sequence of heads. What a head depends on follows from what its sender has signed.
+// Order is a sequence of heads. It derives the dependencies between them from the transcripts that
+// their senders signed.
 type Order struct {
 	rosters []*schema.Roster
 	heads   []head
@@ -23,12 +24,12 @@ type Order struct {
 	last    map[string]int  // by sender: the index of its last head
 	rounds  map[roundID]*round
 
-	// members has the sorted senders of each session's first round. A roster cannot tell: it also
-	// verifies the sessions from before one of its members joined.
+	// members has the sorted senders of each session's first round. The rosters cannot supply them,
+	// since a roster also verifies sessions from before one of its members joined.
 	members map[string][]string
 
 	proposals map[proposal]map[string]int // by sender: the index of its first such event
-	absent    map[string][]string         // by session; see narrow
+	absent    map[string][]string         // by session: the members that were left out; see narrow
 }
 
 // roundID is a session, and the transcript that the heads and votes of one round sign.
@@ -69,7 +70,8 @@ func New(rosters ...*schema.Roster) *Order {
 		proposals: make(map[proposal]map[string]int)}
 }
 
-// Add appends a head and returns true. Like a reader, it ignores later copies.
+// Add appends a head, and reports whether its subject is new. Like a reader of the log, it ignores
+// later records with the same subject.
 func (o *Order) Add(r bus.Record) bool {
 	if o.seen[r.Subject] {
 		return false
@@ -91,7 +93,8 @@ func (o *Order) Add(r bus.Record) bool {
 	return true
 }
 
-// join notes the next head in its round.
+// join records the head that Add is about to append in its round, as a proposal, an abort, a vote
+// or a regular head.
 func (o *Order) join(id roundID, event schema.Event) {
 	if o.rounds[id] == nil {
 		o.rounds[id] = &round{heads: make(map[string]signed)}
@@ -113,7 +116,8 @@ func (o *Order) join(id roundID, event schema.Event) {
 	}
 }
 
-// without returns a round's heads but those of some members, and the transcript after them.
+// without returns the heads of a round except those of the absent members, and the id of the round
+// that follows from these heads.
 func (o *Order) without(id roundID, absent []string) (heads []int, next roundID) {
 	r, members := o.rounds[id], o.members[id.session]
 	digests := make([][32]byte, len(members))
@@ -164,8 +168,8 @@ func (o *Order) needs() [][]int {
 	return needs
 }
 
-// firstEarly returns the subjects of the first head that precedes one that it needs, and of that
-// one. Both are empty if the order is causal.
+// firstEarly finds the first head that comes before one of its dependencies, and returns the
+// subjects of both. They are empty if the order is causal.
 func (o *Order) firstEarly() (early, needed string) {
 	for i, all := range o.needs() {
 		if len(all) > 0 && all[len(all)-1] > i {

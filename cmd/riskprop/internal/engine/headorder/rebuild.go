@@ -25,7 +25,7 @@ func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Reco
 		kept = common[:i]
 	}
 	order := New(rosters...)
-	var heads []bus.Record // as in order
+	var heads []bus.Record // parallel to order.heads
 	add := func(records []bus.Record) {
 		for _, r := range records {
 			if order.Add(r) {
@@ -36,7 +36,7 @@ func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Reco
 	add(kept)
 	placed := slices.Repeat([]bool{true}, len(heads))
 	add(stored)
-	add(common) // what a member's stream has lost
+	add(common) // heads that a member's stream has lost
 	if len(placed) == len(heads) {
 		return nil
 	}
@@ -57,7 +57,7 @@ func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Reco
 	for i := range heads {
 		place(i)
 	}
-	if len(kept) < len(common) { // some heads have the time of the refill
+	if len(kept) < len(common) { // the common stream was refilled, which gave heads a later time
 		backdate(rebuilt, stored)
 	}
 	return ascending(rebuilt)
@@ -72,7 +72,8 @@ func byTime(streams [][]bus.Record) (merged []bus.Record) {
 	return merged
 }
 
-// ascending raises each time to the one before it, since the clocks of a cluster's servers differ.
+// ascending makes the times of records monotonic, by raising any that is before its predecessor's.
+// The clocks of a cluster's servers may differ.
 func ascending(records []bus.Record) []bus.Record {
 	for i := 1; i < len(records); i++ {
 		if records[i].Time.Before(records[i-1].Time) {
@@ -82,7 +83,7 @@ func ascending(records []bus.Record) []bus.Record {
 	return records
 }
 
-// backdate gives records the times of their originals.
+// backdate gives each record the time at which its member's stream stored the original.
 func backdate(records, originals []bus.Record) {
 	times := make(map[string]time.Time)
 	for _, r := range originals {

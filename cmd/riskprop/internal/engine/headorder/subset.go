@@ -12,7 +12,8 @@ type proposal struct {
 	absent  schema.Members
 }
 
-// propose notes the next head if it is its sender's first event with some proposal.
+// propose records the head that Add is about to append, if its event proposes to leave out members.
+// Only a sender's first event with that proposal counts.
 func (o *Order) propose(sender string, e *schema.MonthEvent) {
 	if e.Absent == 0 {
 		return
@@ -26,8 +27,9 @@ func (o *Order) propose(sender string, e *schema.MonthEvent) {
 	}
 }
 
-// narrow removes from each attempt's members those that a majority has begun without, since they
-// can write heads all the same. It returns the events that the attempts' first rounds need.
+// narrow finds the attempts that a majority began without some members, and removes those from the
+// attempts' members: a bank that was left out can still write heads. For the first round of each
+// such attempt, it returns the events that must precede it.
 func (o *Order) narrow() map[roundID][]int {
 	before := make(map[roundID][]int)
 	o.absent = make(map[string][]string)
@@ -54,8 +56,8 @@ func (o *Order) narrow() map[roundID][]int {
 	return before
 }
 
-// begunBy returns the first round of a session of some members, and their names if all have a
-// head in it.
+// begunBy returns the first round of a session whose roster is members, and their names. The names
+// are nil unless each of them has a head in that round.
 func (o *Order) begunBy(session string, members []schema.Member) (roundID, []string) {
 	roster, err := schema.NewRoster(members)
 	if err != nil {

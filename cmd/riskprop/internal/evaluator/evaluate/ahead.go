@@ -12,7 +12,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// step is one of those by which a bank ranks a new month, of which nothing is reported yet.
+// step is a stage in ranking a new month that has no reported accounts yet, such as the local
+// model, with the average precision that the ranking reaches at that stage.
 type step struct {
 	Name     string `json:"step"`
 	Estimate        // of the average precision

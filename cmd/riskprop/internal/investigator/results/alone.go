@@ -1,5 +1,5 @@
-// Package results has the commands that need only a bank's own data: alone, report, explain,
-// request and compare.
+// Package results has the commands with which an investigator computes, reads and follows up a
+// bank's results: alone, report, explain, request and compare. They need only the bank's own files.
 package results
 
 import (
@@ -72,8 +72,8 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(map[string]any{"run": result.Run, "top": top, "scores": out.Path(bank, config.ScoresFile)})
 }
 
-// parameters refuses a method or a minimum amount that a session would refuse. Iterations need no
-// key here, so there may be more of them.
+// parameters returns the model's parameters, and refuses a method or a minimum amount that a
+// session would refuse. It allows more iterations than a session, where the key's size limits them.
 func (o AloneOptions) parameters() (config.Parameters, error) {
 	p, err := o.Parameters()
 	if err == nil && (p.Rules().Neighbourhood || !p.MinAmount.IsZero()) {
@@ -84,7 +84,7 @@ func (o AloneOptions) parameters() (config.Parameters, error) {
 	return p, err
 }
 
-// banks returns the names of all that take part, sorted.
+// banks returns the sorted names of the banks that are assumed to take part.
 func (o AloneOptions) banks(bank string, input ledger.Files) ([]string, error) {
 	if len(o.With) == 0 {
 		return folders.Named(bank, input)
@@ -110,7 +110,7 @@ func sayFlow(u *ui.UI, r *analysis.Result, first []analysis.Account) {
 	u.Table(t)
 }
 
-// sayNeighbourhood shows them by that method.
+// sayNeighbourhood shows the first accounts by the method neighbourhood.
 func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Result, first []analysis.Account) {
 	u.Say("Local baseline of %s, %d accounts, by the method neighbourhood. Accounts at other banks have a score of 0, "+
 		"and pass on those of %[1]s.", r.Run.Bank, len(r.Accounts))
@@ -173,7 +173,8 @@ func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
 	}
 }
 
-// signed returns a number with its sign. What rounds to 0 has not become less.
+// signed formats a change of a score with its sign. A tiny decrease is shown as +0.0000, not as
+// -0.0000.
 func signed(x float64) string {
 	if text := fmt.Sprintf("%+.4f", x); text != "-0.0000" {
 		return text

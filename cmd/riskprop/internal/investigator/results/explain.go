@@ -26,7 +26,8 @@ type ExplainOptions struct {
 
 const allMonths = "all"
 
-// Validate also refuses what a search of all months cannot answer.
+// Validate checks the flags that name the run. With --month all, it also refuses --all and an id
+// that cannot be searched for.
 func (o ExplainOptions) Validate() error {
 	switch {
 	case o.Month != allMonths:
@@ -38,7 +39,7 @@ func (o ExplainOptions) Validate() error {
 	return o.storedRun.Validate()
 }
 
-// Run says where the score of an account comes from. It needs only what the bank has at home.
+// Run says where the score of an account comes from. It reads only the bank's own files.
 func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
 	if o.Month == allMonths {
 		return o.showHistory(ctx, u)

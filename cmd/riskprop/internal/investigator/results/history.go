@@ -67,7 +67,8 @@ type problem struct {
 	Error string `json:"error"`
 }
 
-// readHistory goes on after a fault, and lists it under Unreadable.
+// readHistory searches all stored months for an account. A file that cannot be read does not stop
+// the search, and is listed under Unreadable.
 func readHistory(ctx context.Context, u *ui.UI, p *config.Party, id string) (*history, error) {
 	if p.Data == "" || p.Scores == "" {
 		return nil, fmt.Errorf("the configuration of %s lacks data or scores: use that of a member", p.Name)
@@ -119,7 +120,7 @@ func (h *history) addMonth(month string, stored []storedPath) {
 			used, err := h.addRun(month, s.data, s.path)
 			h.fail(month, err)
 			data = slices.DeleteFunc(data, func(dir string) bool { return dir == used })
-			runtime.GC() // or else the next ledger comes on top of this one
+			runtime.GC() // free this ledger before the next is loaded
 		}
 	}
 	for _, dir := range data {
@@ -148,7 +149,8 @@ func (h *history) addLabels(month string, source config.LabelSource) {
 	if journal == nil {
 		return
 	}
-	found, _ := h.search.files(source.Path) // a line without a label is no event; Load has reported any fault
+	// Search the text too, since a line without a label is no event. Load has reported any error.
+	found, _ := h.search.files(source.Path)
 	h.Files = append(h.Files, found...)
 	for _, e := range journal.Events {
 		if !h.search.matches(e.ID) {
@@ -206,7 +208,8 @@ func (h *history) addData(month, dir string) error {
 	return nil
 }
 
-// rows completes a copy of a row for each bank that has an account with the id.
+// rows returns a row for each bank that has an account with the id: a copy of base, with that
+// account's amounts and outcomes.
 func (h *history) rows(base historyRow, payments *ledger.Payments) (rows []historyRow) {
 	for number, account := range payments.Endpoints {
 		if !h.search.matches(account.ID) {
@@ -224,7 +227,8 @@ func (h *history) rows(base historyRow, payments *ledger.Payments) (rows []histo
 	return rows
 }
 
-// outcomes returns the labels that are dated in a row's month, or lie undated in its data.
+// outcomes returns the labels that are dated in a row's month, and the undated ones in the row's
+// data folder.
 func (h *history) outcomes(row historyRow) (words []string) {
 	for _, line := range h.Labels {
 		inMonth := row.Month != "" && strings.HasPrefix(line.Date, row.Month)

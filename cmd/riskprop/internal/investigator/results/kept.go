@@ -15,8 +15,8 @@ type storedPath struct {
 	data string // for an entry among the results: the folder of its data
 }
 
-// listStored lists a bank's data and results by month, people's copies among them. The month "" has
-// what belongs to none.
+// listStored lists a bank's data and results by month, including copies that users have made. Paths
+// that belong to no month have the key "".
 func listStored(p *config.Party) (map[string][]storedPath, []error) {
 	files := p.Store()
 	stored := make(map[string][]storedPath)
@@ -44,8 +44,8 @@ func listStored(p *config.Party) (map[string][]storedPath, []error) {
 	return stored, append(errs, err)
 }
 
-// holds reports whether a path is a folder with one of some files. A hidden folder is unfinished,
-// and holds none.
+// holds reports whether a folder contains one of the named files. It ignores hidden folders, which
+// are unfinished output.
 func holds(path string, names ...string) bool {
 	if name := filepath.Base(path); name[0] == '.' && strings.Trim(name, ".") != "" {
 		return false

@@ -26,7 +26,7 @@ type ReportOptions struct {
 	ui.Format
 }
 
-// Limits of the flags, beyond which a browser is of no use.
+// Limits of the flags, beyond which the report is too large for a browser.
 const (
 	maxTop    = 100_000
 	maxAlerts = config.MaxAlerts

@@ -32,7 +32,7 @@ func newSearch(id string) search {
 	ids := []string{ledger.NormalizeID(id), ledger.NormalizeID(cmp.Or(bare, id))}
 	var words []string
 	for _, id := range append(ids, id) {
-		quoted, _ := json.Marshal(id) // a string
+		quoted, _ := json.Marshal(id) // cannot fail for a string
 		words = append(words, regexp.QuoteMeta(id), regexp.QuoteMeta(string(quoted)))
 	}
 	const boundary = `(^|$|[^\pL\pN_-])`
@@ -41,8 +41,9 @@ func newSearch(id string) search {
 
 func (s search) matches(id string) bool { return slices.Contains(s.ids, ledger.NormalizeID(id)) }
 
-// files returns the files at or below a path that name the account, also if others are unreadable.
-// A cache is not searched, and counts if a file beside it does.
+// files returns the files at or below a path that name the account, and the errors of those that it
+// could not read. A cache is not searched, but is listed if another file in its folder names the
+// account.
 func (s search) files(path string) (found []string, errs []error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -58,7 +59,7 @@ func (s search) files(path string) (found []string, errs []error) {
 	entries, err := os.ReadDir(path)
 	errs = append(errs, err)
 	for _, entry := range entries {
-		// Release 0.3.0 has linked each month to the bank's labels, which are searched once.
+		// Release 0.3.0 linked each month to the bank's labels, which are searched once.
 		linked := entry.Name() == config.LabelsFile && entry.Type() == os.ModeSymlink && config.LabelsOf(path).Monthly
 		if below := filepath.Join(path, entry.Name()); below != cache.Dir(path) && !linked {
 			more, failures := s.files(below)

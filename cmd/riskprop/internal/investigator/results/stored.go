@@ -82,7 +82,7 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 	return r, err
 }
 
-// read is open with today's labels.
+// read is like open, and also reads the current labels.
 func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 	r, err := s.open(u)
 	if err != nil {
@@ -95,8 +95,8 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 	return r, nil
 }
 
-// follow gives the result the previous run that is named, or else any that lies beside it. It
-// returns the folder of that run.
+// follow links a result to its previous run: the named one, or else one that it finds among the
+// neighbouring folders. It returns the folder of that run, or "".
 func (s storedRun) follow(r *analysis.Result, named flags.Folder) (string, error) {
 	runs := filepath.Join(s.folder(), "..")
 	if r.Run.Local != nil { // see config.Party.LocalFolder
