@@ -1,8 +1,8 @@
 package schema
 
 import (
-	"crypto/ecdh"
 	"crypto/fips140"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"math/big"
@@ -79,19 +79,23 @@ func (m Member) validate() error {
 
 // lowOrder reports whether an X25519 key has low order. The secret shared with such a key is zero,
 // whatever the other key is (RFC 7748, section 6.1).
+//
+// The curve has the cofactor 8 and its twist 4, so these points have only five u-coordinates, two
+// of which have a second encoding below 2^255. A trial key exchange would find them too, but would
+// double the time of reading an invitation.
 func lowOrder(key [32]byte) bool {
-	// Any private key will do. Clamping makes the scalar a multiple of the cofactor, but not of the
-	// prime order.
-	private, err := ecdh.X25519().NewPrivateKey(make([]byte, 32))
-	if err != nil {
-		panic("schema: " + err.Error()) // 32 bytes are always a key
+	key[31] &= 0x7f // X25519 ignores the top bit
+	switch hex.EncodeToString(key[:]) {
+	case "0000000000000000000000000000000000000000000000000000000000000000", // 0
+		"0100000000000000000000000000000000000000000000000000000000000000", // 1
+		"e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800", // of order 8
+		"5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157", // of order 8
+		"ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f", // p-1
+		"edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f", // p, which is 0
+		"eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f": // p+1, which is 1
+		return true
 	}
-	public, err := ecdh.X25519().NewPublicKey(key[:])
-	if err != nil {
-		panic("schema: " + err.Error())
-	}
-	_, err = private.ECDH(public)
-	return err != nil
+	return false
 }
 
 // montgomery maps an Ed25519 key to an X25519 key of the same order, u = (1+y)/(1-y) mod 2^255-19

@@ -141,6 +141,32 @@ func TestNewRosterRefusesKeysOfLowOrder(t *testing.T) {
 	}
 }
 
+// The list of low-order keys agrees with a key exchange on the listed keys, on the keys that differ
+// from them in the first byte, which include all non-canonical encodings, and on the top bit.
+func TestLowOrderAgreesWithKeyExchange(t *testing.T) {
+	private, err := ecdh.X25519().NewPrivateKey(repeat(7, 32))
+	if err != nil {
+		t.Fatal(err)
+	}
+	members := testMembers(t, "alice", "bob", "charlie")
+	for _, text := range lowOrderSeal[1:5] { // the others differ from these in the first byte
+		for i := range 512 {
+			key := unhex(t, text)
+			key[0] = byte(i)
+			key[31] |= byte(i >> 8 << 7)
+			public, err := ecdh.X25519().NewPublicKey(key)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, exchange := private.ECDH(public)
+			members[1].Seal = [32]byte(key)
+			if _, err := NewRoster(members); (err == nil) != (exchange == nil) {
+				t.Errorf("%x: the roster has %v, and the key exchange %v", key, err, exchange)
+			}
+		}
+	}
+}
+
 // forgeable reports whether the trivial signature (R = identity, s = 0) is valid for any of 256
 // messages.
 func forgeable(key [32]byte) bool {
