@@ -1,8 +1,10 @@
 // Package cli is the command line of riskprop: it parses the arguments, runs the command, and turns
 // its error into an exit status.
 //
-// Every command is a struct in a sibling package: its fields are the flags, and its method Run does
-// the work. Examples and exit statuses are in help.txt.
+// Every command is a struct: its fields are the flags, and its method Run does the work. The sibling
+// folders group the commands by who runs them, and commands.go names the package of each. The
+// packages below cli have what commands share, and those below engine work without flags or a
+// terminal. Examples and exit statuses are in help.txt.
 package cli
 
 import (
@@ -72,7 +74,8 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 	var line commandLine
 	printed := false // help or the version, and there is nothing else to do
-	parser := newParser(&line, kong.Bind(u), kong.Writers(stdout, stderr), kong.Exit(func(int) { printed = true }))
+	parser := newParser(&line, skipOtherCommands(args), kong.Bind(u), kong.Writers(stdout, stderr),
+		kong.Exit(func(int) { printed = true }))
 	if len(args) == 0 {
 		parser.Stdout = stderr
 		_, _ = parser.Parse([]string{"--help"}) // fails for lack of a command, after the help
@@ -114,7 +117,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // Parse checks a command line without running it, for the tests of the manual.
 func Parse(args []string) error {
-	_, err := newParser(new(commandLine)).Parse(args)
+	_, err := newParser(new(commandLine), skipOtherCommands(args)).Parse(args)
 	if _, unread := errors.AsType[configError](err); unread {
 		return nil
 	}

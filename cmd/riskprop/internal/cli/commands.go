@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
+	"reflect"
 	"runtime"
+	"strings"
 
 	"github.com/alecthomas/kong"
 
@@ -61,10 +64,10 @@ type commandLine struct {
 	Party participate.Options `cmd:"" group:"member" help:"Take part in a key generation or a propagation."`
 	Key   keyCommand          `cmd:"" group:"member" help:"Show, export and import a member's key share."`
 
-	WorkerConfig worker.ConfigOptions `cmd:"" group:"member" help:"Generate the server and the credentials for a bank's workers."`
+	WorkerConfig worker.ConfigOptions `cmd:"" name:"worker-config" group:"member" help:"Generate the server and the credentials for a bank's workers."`
 	Worker       worker.Options       `cmd:"" group:"member" help:"Compute for the bank's party on another machine."`
 
-	ServerConfig setup.ServerOptions `cmd:"" group:"operator" help:"Generate the configuration of the NATS servers."`
+	ServerConfig setup.ServerOptions `cmd:"" name:"server-config" group:"operator" help:"Generate the configuration of the NATS servers."`
 	Server       server.Options      `cmd:"" group:"operator" help:"Run a NATS server until it is interrupted."`
 	Log          logCommand          `cmd:"" group:"operator" help:"Create, monitor, back up, restore and delete the log."`
 
@@ -75,7 +78,7 @@ type commandLine struct {
 	Completion completionCommand `cmd:"" group:"other" help:"Print a completion script for bash, zsh or fish."`
 	Print      versionPrint      `cmd:"" group:"other" name:"version" help:"Print the version."`
 
-	PrepareExport prepare.Child `cmd:"" hidden:"" help:"Convert an export for monthly: see docs/formats.md."`
+	PrepareExport prepare.Child `cmd:"" name:"prepare-export" hidden:"" help:"Convert an export for monthly: see docs/formats.md."`
 }
 
 // requestCommand is the subcommand request.
@@ -107,6 +110,28 @@ type auditCommand struct {
 	Sessions audit.ListOptions   `cmd:"" answer:"" help:"List the sessions, and compare each month with the invitation."`
 	Export   audit.ExportOptions `cmd:"" help:"Export a session to an evidence file, for an offline audit."`
 	Grant    audit.GrantOptions  `cmd:"" help:"Let a supervisor replay a member's side of one session."`
+}
+
+// skipOtherCommands has the parser build only the command that the first argument names. Building
+// the flags of all commands would take a third of the program's start. The group "other", which has
+// help and completion, gets them all, and so does an argument that names no command.
+func skipOtherCommands(args []string) kong.Option {
+	var others []string
+	named := false
+	for field := range reflect.TypeFor[commandLine]().Fields() {
+		if _, isCommand := field.Tag.Lookup("cmd"); !isCommand || field.Tag.Get("group") == "other" {
+			continue
+		}
+		if len(args) > 0 && args[0] == cmp.Or(field.Tag.Get("name"), strings.ToLower(field.Name)) {
+			named = true
+		} else {
+			others = append(others, field.Name)
+		}
+	}
+	if !named {
+		return kong.IgnoreFields()
+	}
+	return kong.IgnoreFields(`^commandLine\.(` + strings.Join(others, "|") + `)$`)
 }
 
 // versionPrint is the subcommand version.
