@@ -54,7 +54,7 @@ func newDivisors(e *engine, primes []int) *Divisors {
 	if e.lanes == ifma.Lanes {
 		return &Divisors{packs: newDivisorPacks(primes)}
 	}
-	d := &Divisors{}
+	d := &Divisors{primes: make([]divisible, 0, len(primes))}
 	for _, p := range primes {
 		d.primes = append(d.primes, divisible{inverseOfWord(uint64(p)), ^uint64(0) / uint64(p)})
 	}

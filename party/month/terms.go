@@ -68,8 +68,11 @@ func (t Terms) Owns(session string) bool { return t.attemptOf(session) > 0 }
 
 // attemptOf is the inverse of SessionOf. It returns 0 for any other session.
 func (t Terms) attemptOf(session string) int {
-	attempt, _ := strconv.Atoi(strings.TrimPrefix(session, t.Session+attemptSuffix)) // or 0
-	attempt = max(attempt, 1)
+	attempt := 1
+	if number, found := strings.CutPrefix(session, t.Session+attemptSuffix); found {
+		attempt, _ = strconv.Atoi(number) // or 0
+		attempt = max(attempt, 1)
+	}
 	if attempt > t.lastAttempt() || session != t.SessionOf(attempt) {
 		return 0
 	}
