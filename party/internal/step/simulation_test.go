@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	years = flag.Int("years", 60, "number of years that TestSimulation runs")
+	years = flag.Int("years", long.Count(60), "number of years that TestSimulation runs")
 	seed  = flag.Int("seed", -1, "run only this year of TestSimulation, and print its steps")
 )
 
@@ -81,28 +81,47 @@ const (
 	disjointSubsets defect = "any 2t+1 banks may run"
 )
 
+// finding is the invariant that a defect violates, and the seed at which the search for it begins.
+// A change to the simulation may outdate the seed, which costs only time: -v prints the new one.
+type finding struct {
+	invariant string
+	seed      int
+}
+
 func TestSimulationFindsDefects(t *testing.T) {
 	long.NoRace(t)
-	findDefects(t, newWorld, map[defect]string{
-		labelsReadOnce: "inputs", dryRunIsReady: "readiness", readyForEver: "readiness", codesNotCompared: "terms",
-		singleAttempt: "liveness", runsCountedByName: "runs", noteOnEveryCall: "retries",
-		historyNotCompared: "alarms", trustedEditions: "blame",
+	findDefects(t, newWorld, map[defect]finding{
+		labelsReadOnce:     {"inputs", 0},
+		dryRunIsReady:      {"readiness", 0},
+		readyForEver:       {"readiness", 4},
+		codesNotCompared:   {"terms", 20},
+		singleAttempt:      {"liveness", 0},
+		runsCountedByName:  {"runs", 7},
+		noteOnEveryCall:    {"retries", 1},
+		historyNotCompared: {"alarms", 5},
+		trustedEditions:    {"blame", 34},
 	})
-	findDefects(t, newSparingWorld, map[defect]string{
-		nobodySpared: "liveness", startByIgnored: "exclusion", silentWhileBusy: "exclusion", disjointSubsets: "quorum",
+	findDefects(t, newSparingWorld, map[defect]finding{
+		nobodySpared:    {"liveness", 0},
+		startByIgnored:  {"exclusion", 0},
+		silentWhileBusy: {"exclusion", 14},
+		disjointSubsets: {"quorum", 124},
 	})
 }
 
-func findDefects(t *testing.T, newWorld worldMaker, invariants map[defect]string) {
-	for defect, invariant := range invariants {
+func findDefects(t *testing.T, newWorld worldMaker, findings map[defect]finding) {
+	const seeds = 200
+	for defect, want := range findings {
 		t.Run(string(defect), func(t *testing.T) {
-			for year := range 200 {
-				if v := newWorld(year, defect, make(map[string]int)).runYear(); v != nil && v.invariant == invariant {
-					t.Logf("year %d: %s", year+1, v.detail)
+			for i := range seeds {
+				seed := (want.seed + i) % seeds
+				v := newWorld(seed, defect, make(map[string]int)).runYear()
+				if v != nil && v.invariant == want.invariant {
+					t.Logf("seed %d: %s", seed, v.detail)
 					return
 				}
 			}
-			t.Errorf("no year violates the invariant %s", invariant)
+			t.Errorf("no year violates the invariant %s", want.invariant)
 		})
 	}
 }
