@@ -15,10 +15,11 @@ import (
 // gatedLog is the log of a session's node. It writes only the records that the gate and the
 // watermark admit.
 type gatedLog struct {
-	*sent.Watermark
-	mu      sync.Mutex // serializes the checks of concurrent appends
-	gate    scoreGate
-	refused error // why the party does not go on
+	bus.Log
+	watermark *sent.Watermark
+	mu        sync.Mutex // serializes the checks of concurrent appends
+	gate      scoreGate
+	refused   error // why the party does not go on
 }
 
 func (r *run) newGatedLog(log bus.Log, machine *party.Machine) (*gatedLog, error) {
@@ -26,7 +27,13 @@ func (r *run) newGatedLog(log bus.Log, machine *party.Machine) (*gatedLog, error
 	if err != nil {
 		return nil, err
 	}
-	return &gatedLog{Watermark: watermark, gate: scoreGate{member: r, log: log, machine: machine}}, nil
+	return &gatedLog{Log: log, watermark: watermark, gate: scoreGate{member: r, log: log, machine: machine}}, nil
+}
+
+// Tail waits for a log that seems rolled back.
+func (l *gatedLog) Tail(ctx context.Context, after uint64, filter string,
+	record func(bus.Record) error, caughtUp func() error) error {
+	return l.watermark.Tail(ctx, after, filter, record, caughtUp)
 }
 
 // Window implements bus.Remote.
@@ -48,7 +55,7 @@ func (l *gatedLog) admit(ctx context.Context, subject string, data []byte) error
 	if err := cmp.Or(l.refused, ctx.Err()); err != nil {
 		return err
 	}
-	err := l.gate.pass(ctx, subject, data, l.Watermark)
+	err := l.gate.pass(ctx, subject, data, l.watermark)
 	if !errors.Is(err, ctx.Err()) { // an interruption is no refusal
 		l.refused = err
 	}

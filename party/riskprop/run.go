@@ -291,7 +291,7 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	r.Logger.Info().Str("version", machine.Software).Str("consortium", r.Consortium.Fingerprint()).Msg("start")
 	r.Notify(Info, "%s takes part in %s %s with %s.",
 		r.Config.Name, r.session.Kind, r.session.ID, strings.Join(r.others(), ", "))
-	if guarded.StartRound() >= 0 {
+	if guarded.watermark.StartRound() >= 0 {
 		r.Notify(Info, "It has taken part before, and resumes from the log.")
 	}
 	r.phases = newPhaseLog(r.Hooks, 1)

@@ -17,9 +17,9 @@ import (
 	"riskprop/schema"
 )
 
-// Watermark wraps a session's log. It detects that the session was begun on another log, or that a
-// key generation was rolled back. A propagation of version 3 counts as a key generation up to its
-// first output. The caller must call [Watermark.Advance] before each write.
+// Watermark detects that a session was begun on another log, or that a key generation was rolled
+// back. A propagation of version 3 counts as a key generation up to its first output. The caller
+// must read through [Watermark.Tail], and call [Watermark.Advance] before each write.
 //
 // What a member signs in a session also counts on another log that has a session of the same name.
 // And if a party repeated rounds of a key generation with the same secrets, another member could
@@ -29,7 +29,7 @@ import (
 // round. The file is on the disk before anything of the round is on the log. A party without the
 // file takes the log as it is.
 type Watermark struct {
-	bus.Log
+	log      bus.Log // not embedded: its Append would bypass the watermark
 	member   *client.Client
 	session  *config.Session
 	patience time.Duration
@@ -48,7 +48,7 @@ type position struct {
 // OpenWatermark reads the watermark of a member's session. Tail waits for a log that seems rolled
 // back for as long as patience says, or for a minute if that is 0.
 func OpenWatermark(member *client.Client, s *config.Session, log bus.Log, patience time.Duration) (*Watermark, error) {
-	w := &Watermark{Log: log, member: member, session: s, patience: cmp.Or(patience, rollbackPatience),
+	w := &Watermark{log: log, member: member, session: s, patience: cmp.Or(patience, rollbackPatience),
 		file: member.Config.Store().Watermark(s.Kind, s.ID)}
 	var err error
 	w.before, err = w.read()
@@ -70,13 +70,13 @@ const (
 // errShortLog ends a Tail that finds the log shorter than the party has seen it.
 var errShortLog = errors.New("the log ends too early")
 
-// Tail implements bus.Log. It delays the call of caughtUp while the log lacks a head that the party
-// must have seen: one of the round before that in the file.
+// Tail reads the log, but delays caughtUp while a head is missing that the party must have seen. If
+// the file records round n, the party has seen every member's head of round n-1.
 func (w *Watermark) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error) error {
 	senders := make(map[string]bool) // of heads in that round
 	for begun, warned := time.Now(), false; ; warned = true {
-		err := w.Log.Tail(ctx, after, filter, func(r bus.Record) error {
+		err := w.log.Tail(ctx, after, filter, func(r bus.Record) error {
 			after = r.Seq
 			slot, err := schema.ParseSubject(r.Subject)
 			if err == nil && slot.Round == w.before.round-1 && slot.Page == 0 {
