@@ -36,7 +36,11 @@ func NewReader(c *config.Party, month store.Month, dryRun bool, n *notify.Notifi
 }
 
 // Last returns the result of the latest Read, or nil.
-func (r *Reader) Last() *Snapshot { return r.last }
+func (r *Reader) Last() *Snapshot {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.last
+}
 
 // Read returns the present outcomes. If they have changed, it updates the copy and warns of their
 // problems.
@@ -113,7 +117,9 @@ func (r *Reader) AcceptFall(o *Snapshot) error {
 	if err := r.kept.write(o.toKeep, o.listed); err != nil {
 		return err
 	}
+	r.mu.Lock()
 	r.inputs = ""
+	r.mu.Unlock()
 	r.Read() // so that watch learns that nothing is lost any more
 	return nil
 }
