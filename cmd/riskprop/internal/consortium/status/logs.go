@@ -61,20 +61,20 @@ func (r *run) useSession(ctx context.Context, id string, file *config.Session) e
 	}
 	expected := r.logOf(month)
 	p, now := r.party.OnLog(expected.Name), r.screen.Now()
-	logs := p.Logs(now)
-	if !slices.ContainsFunc(logs, func(log config.Log) bool { return log.Name == p.Log }) { // a future month
+	logs := slices.DeleteFunc(p.Logs(now), func(log config.Log) bool { return !logspec.MayRead(p, log, now) })
+	if !slices.ContainsFunc(logs, func(log config.Log) bool { return log.Name == p.Log }) { // of a future month
 		logs = append(logs, expected)
 	}
-	logs = slices.DeleteFunc(logs, func(log config.Log) bool { return !logspec.MayRead(p, log, now) })
 	wanted := func(session string) bool { return session == id }
 	name, answered, err := client.FindLog(ctx, p, r.known, r.live.Load().Sibling(p.Log), logs, wanted)
 	if err != nil {
 		return err
 	}
-	if name == "" {
-		return r.useMonth(ctx, month)
+	log := answered[cmp.Or(name, expected.Name)]
+	if log == nil {
+		return monitor.Absence(r.party, expected.Name)
 	}
-	r.use(answered[name])
+	r.use(log)
 	return nil
 }
 
