@@ -104,13 +104,13 @@ func arrows() []row {
 		{"party/internal/page/layered", pure, "", std},
 		{"party/internal/page/pagetest", shell, "party/partytest/long", "github.com/chromedp"},
 		{"party/internal/prose", shell, "party/human", "golang.org/x/text"},
-		{"party/internal/report", shell, "party/cases party/human party/ledger party/internal/page " +
+		{"party/internal/htmlreport", shell, "party/cases party/human party/ledger party/internal/page " +
 			"party/internal/page/layered party/internal/prose", "golang.org/x/net/html"},
 		{"party/config", shell, "bus/disk schema crypto/* party party/keygen party/propagate party/ledger party/ledger/tabular " +
 			"party/dates party/human party/internal/scrypt party/internal/store",
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/cache party/config party/dates party/human " +
-			"party/internal/page party/internal/prose party/internal/report party/parallel party/cases party/ledger " +
+			"party/internal/page party/internal/prose party/internal/htmlreport party/parallel party/cases party/ledger " +
 			"party/ledger/tabular party/plain party/internal/behaviour party/internal/store",
 			"gonum.org/v1/gonum"},
 		{"party/learn", shell, "schema party/internal/behaviour party/parallel party/ledger " +
@@ -141,7 +141,7 @@ func arrows() []row {
 			"party/learn party/ledger party/propagate party/internal/alarm party/internal/datadir " +
 			"party/internal/notify party/internal/outcomes party/internal/step party/internal/store",
 			"github.com/minio/highwayhash"},
-		{"party/internal/reports", shell, "bus/disk party/analysis party/client party/config party/ledger " +
+		{"party/internal/monthreport", shell, "bus/disk party/analysis party/client party/config party/ledger " +
 			"party/propagate party/internal/datadir party/internal/notify party/internal/outcomes " +
 			"party/internal/step party/internal/store", std},
 		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", std},

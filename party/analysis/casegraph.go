@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"riskprop/party/human"
+	"riskprop/party/internal/htmlreport"
 	"riskprop/party/internal/prose"
-	"riskprop/party/internal/report"
 	"riskprop/party/ledger"
 )
 
@@ -16,17 +16,17 @@ const (
 	drawnContacts = 12 // and fewer in a case with many alerts
 )
 
-// graph chooses and labels the accounts in the graph of a case. Package report draws it.
-func (r *Result) graph(c caseView) report.Graph {
-	var alerts []*report.Node
-	nodes := make(map[ledger.Endpoint]*report.Node)
+// graph chooses and labels the accounts in the graph of a case. Package htmlreport draws it.
+func (r *Result) graph(c caseView) htmlreport.Graph {
+	var alerts []*htmlreport.Node
+	nodes := make(map[ledger.Endpoint]*htmlreport.Node)
 	shown := prose.Listed(len(c.Alerts), drawnAlerts)
 	for i, a := range c.Alerts {
 		if i < shown {
-			alerts = append(alerts, report.NewNode("alert "+string(a.Status), c.Anchor("alert", i), a.ID, a.standing()))
+			alerts = append(alerts, htmlreport.NewNode("alert "+string(a.Status), c.Anchor("alert", i), a.ID, a.standing()))
 		} else if i == shown {
 			alerts = append(alerts,
-				report.NewNode("alert", c.Anchor("alert", i), human.Count(len(c.Alerts)-i, "more alert"), ""))
+				htmlreport.NewNode("alert", c.Anchor("alert", i), human.Count(len(c.Alerts)-i, "more alert"), ""))
 		}
 		nodes[r.endpoint(a.ID)] = alerts[len(alerts)-1]
 	}
@@ -48,9 +48,9 @@ func (r *Result) graph(c caseView) report.Graph {
 		if p.Own.linked() {
 			anchor = c.Anchor("links", 0)
 		}
-		nodes[p.Endpoint] = report.NewNode(class, anchor, p.ID, detail)
+		nodes[p.Endpoint] = htmlreport.NewNode(class, anchor, p.ID, detail)
 	}
-	return report.Draw(report.Network{Alerts: alerts, Nodes: nodes, Flows: c.Money.Flows,
+	return htmlreport.Draw(htmlreport.Network{Alerts: alerts, Nodes: nodes, Flows: c.Money.Flows,
 		Turnover: c.Turnover(), PaymentsAnchor: c.Anchor("payments", 0)})
 }
 

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"riskprop/bus/disk"
-	"riskprop/party/internal/report"
+	"riskprop/party/internal/htmlreport"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
@@ -63,7 +63,7 @@ func (mark Local) Write(dir string) error {
 	if err != nil {
 		return err
 	}
-	page, found := report.SetLocalReason(page, mark.Reason)
+	page, found := htmlreport.SetLocalReason(page, mark.Reason)
 	if !found {
 		return fmt.Errorf("%s is not as it was written: remove it", out.Path(name))
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"riskprop/party/cases"
+	"riskprop/party/internal/htmlreport"
 	"riskprop/party/internal/prose"
-	"riskprop/party/internal/report"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
 )
@@ -174,7 +174,7 @@ func (r *Result) html() []byte {
 }
 
 func (r *Result) render(p reportView) []byte {
-	return report.Render(p, template.FuncMap{
+	return htmlreport.Render(p, template.FuncMap{
 		"otherUnit": Match.otherUnit,
 		"statuses":  func() []Status { return []Status{StatusNew, StatusRepeated, StatusReported, StatusCleared} },
 		"score":     func(x float64) string { return number(x, 4) },

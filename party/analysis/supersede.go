@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"riskprop/bus/disk"
-	"riskprop/party/internal/report"
+	"riskprop/party/internal/htmlreport"
 	"riskprop/schema"
 )
 
@@ -32,7 +32,7 @@ func Supersede(dir, by string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if marked := report.SetSuperseded(page, by); !bytes.Equal(marked, page) {
+	if marked := htmlreport.SetSuperseded(page, by); !bytes.Equal(marked, page) {
 		files = append(files, disk.File{Path: ReportFile, Data: marked})
 	}
 	_ = disk.Sweep(dir) // nothing may ever be written here again

@@ -183,7 +183,7 @@ func (s *source) agreement(ctx context.Context, described *session.Description) 
 }
 
 // checkTerms adds to an assessed session what its month's terms say, and refutes it if it breaks
-// them. Without such terms, the ceilings of the session file agreed apply. It may be nil.
+// them. Without such terms, it uses the ceilings of agreed, an optional session file.
 func (s *Session) checkTerms(
 	ctx context.Context, src *source, described *session.Description, agreed *config.Session,
 ) error {

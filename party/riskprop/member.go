@@ -22,7 +22,7 @@ type member struct {
 	dry      bool
 
 	log     *jet.Log                                 // nil before there is a connection, and in tests without one
-	logTime func(context.Context) (time.Time, error) // the log's clock; nil like log
+	logTime func(context.Context) (time.Time, error) // the log's clock; nil until connected
 	ticks   <-chan time.Time
 	workers job.Runner // nil without workers
 }

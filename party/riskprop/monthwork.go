@@ -11,9 +11,9 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/datadir"
 	"riskprop/party/internal/inputs"
+	"riskprop/party/internal/monthreport"
 	"riskprop/party/internal/notify"
 	"riskprop/party/internal/outcomes"
-	"riskprop/party/internal/reports"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 )
@@ -37,8 +37,8 @@ type monthWork struct {
 	exports *inputs.Exports
 	inputs  *inputs.Reader
 	builder *inputs.Builder
-	reports *reports.Writer
-	local   *reports.Local
+	reports *monthreport.Writer
+	local   *monthreport.Local
 
 	// From the last snapshot.
 	record     step.Record
@@ -54,7 +54,7 @@ type monthWork struct {
 	result  Outcome // of the last session
 
 	member       *member // nil until the identity is needed
-	attempt      *run    // the latest that was loaded or run; nil like member
+	attempt      *run    // the latest that was loaded or run; nil until the identity is needed
 	reader       *client.MonthReader
 	pacemaker    pacemaker
 	loads        int  // how often an attempt has read the data
@@ -97,7 +97,7 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 		Exports: w.exports, Folders: w.folders, Notifier: w.notifier}
 	w.inputs = inputs.NewReader(options, w.labels)
 	w.builder = inputs.NewBuilder(options, w.Program)
-	w.reports = &reports.Writer{Config: w.Config, Folders: w.folders, Labels: w.labels, Notifier: w.notifier}
+	w.reports = &monthreport.Writer{Config: w.Config, Folders: w.folders, Labels: w.labels, Notifier: w.notifier}
 	w.local = w.reports.Local(w.terms)
 	err = w.folders.WithLock(w.month, func() (err error) {
 		defer w.builder.Close()

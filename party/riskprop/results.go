@@ -13,8 +13,8 @@ import (
 	"riskprop/party"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/internal/monthreport"
 	"riskprop/party/internal/notify"
-	"riskprop/party/internal/reports"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -48,7 +48,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	}
 	result.Labels, err = r.readLabels(l)
 	if err == nil {
-		err = reports.FollowPrevious(result, r.Config.Scores, r.Hooks)
+		err = monthreport.FollowPrevious(result, r.Config.Scores, r.Hooks)
 		if r.Config.Scores != "" {
 			result.ReadHistory(r.output.Path(r.session.ID))
 		}

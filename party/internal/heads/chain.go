@@ -73,7 +73,7 @@ func (c *Chain) next(at position) (position, bool) {
 	if c.isMajority(sendersOf(c.headsAt(next))) {
 		return next, true
 	}
-	next.round += c.Roster.Len() // the numbers of the votes
+	next.round += c.Roster.Len() // skip the round numbers reserved for votes
 	for _, next.transcript = range c.endings(at, ^sendersOf(c.rounds[next.round])) {
 		if c.isMajority(sendersOf(c.headsAt(next))) {
 			return next, true

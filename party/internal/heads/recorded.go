@@ -58,7 +58,8 @@ func (c *Chain) Contradiction(r evidence.Replay, described *session.Description)
 const partOverhead = 40
 
 // checkReleased compares recorded counts with the signed budgets, and with the signed size of the
-// round release, which has the masks of each bank's released scores in whole words.
+// round "release". That round carries a mask for each released score, padded to whole words, so its
+// size bounds the counts.
 func (c *Chain) checkReleased(released map[string]int, described *session.Description) string {
 	m := described.Propagate
 	if m.AlertShare == 0 || len(released) != c.Roster.Len() {

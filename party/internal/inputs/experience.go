@@ -14,7 +14,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// readExperience reads the experience files of the month's members, and names the other files.
+// readExperience reads the experience files of the month's members, and warns of any other file.
 func (r *Reader) readExperience() (files []ledger.File, err error) {
 	listed, err := r.listExperience()
 	if err != nil {

@@ -110,7 +110,8 @@ func withMarkers(dir string, tables []export.File) (files []export.File) {
 	for _, table := range tables {
 		missed[table.Name] = true
 	}
-	_ = fs.WalkDir(root, ".", func(name string, _ fs.DirEntry, _ error) error { // an error gives another digest
+	// An unreadable folder is missing from the digest, so the export counts as changed.
+	_ = fs.WalkDir(root, ".", func(name string, _ fs.DirEntry, _ error) error {
 		if info, err := fs.Stat(root, name); err == nil && !info.IsDir() {
 			files = append(files, export.File{Name: name, Size: info.Size(), ModTime: info.ModTime()})
 			delete(missed, name)
@@ -144,7 +145,7 @@ func (e *Exports) contentDigest(month store.Month, dataDir string, record step.R
 // modification times, since a file that was overwritten with the same bytes may have been read
 // while it was incomplete.
 func (e *Exports) changed(month store.Month, listed []export.File, digest string) bool {
-	files, _ := export.List(e.dir(month)) // an error gives another digest
+	files, _ := export.List(e.dir(month)) // after an error the export counts as changed
 	present, _ := e.Digest(month)
 	return present != digest || !slices.Equal(files, listed)
 }

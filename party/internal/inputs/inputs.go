@@ -82,7 +82,7 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 		// An error shows when the month is needed.
 		record, _ := r.Folders.Record(month)
 		digest := record.Export
-		if record.Session == "" { // otherwise its data serve as they are
+		if record.Session == "" { // data that a session has used are never rebuilt
 			present, _ := r.Exports.earlierDigest(month)
 			digest = cmp.Or(present, digest)
 		}
@@ -92,7 +92,7 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 		if r.training.experience, err = r.readExperience(); err != nil {
 			return in, err
 		}
-		text = append(text, r.training.outcomes.ReportsDigest...)
+		text = append(text, r.training.outcomes.TrainingDigest...)
 		for _, file := range r.training.experience {
 			text = append(text, store.Digest(file.Data)...)
 		}

@@ -66,7 +66,7 @@ func (s *scorer) score(ctx context.Context, dir string, record *step.Record) err
 	reader.Progress = func(_ string, percent int) {
 		notify.Steps(s.Notifier.Hooks, "reading "+string(s.Month), percent, 100)
 	}
-	manifest, _ := s.Terms.Session.Propagation() // an invitation has no other sessions
+	manifest, _ := s.Terms.Session.Propagation() // a month's session is always a propagation
 	banks := s.Terms.Consortium.Roster().Names()
 	prepared, err := reader.Prepared(ctx, input, propagate.Rules(manifest), s.Config.Name, banks)
 	if err != nil {
@@ -166,7 +166,7 @@ func (s *scorer) runPipeline(ctx context.Context, pipeline learn.Pipeline, curre
 	return scoring, err
 }
 
-// hasChanged reports whether a file of [config.ReadBank] can no longer be read.
+// hasChanged reports whether a file was replaced after [config.ReadBank], so that reading it fails.
 func hasChanged(file ledger.Input) bool {
 	_, content := file.Open()
 	_, err := content.Read(make([]byte, 1))
@@ -197,7 +197,8 @@ func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 	s.Notifier.WarnRedacted(journal.Name, journal.Strangers(m.Ledger, m.Labels))
 	latest := string(s.Month)
 	seen := make(map[string]string)
-	for _, month := range slices.Backward(slices.Insert(s.Month.History(), 0, s.Month)) { // this one may have run
+	// The current month counts too: in a repeat it has an earlier run.
+	for _, month := range slices.Backward(slices.Insert(s.Month.History(), 0, s.Month)) {
 		earlier, err := store.ReadRecord(s.Config.Store().DataDir(month))
 		if err != nil {
 			return err
@@ -217,7 +218,7 @@ func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 			continue
 		}
 		month := cmp.Or(seen[id], latest)
-		date, _ := strconv.Atoi(strings.Replace(month, "-", "", 1) + "15") // digits
+		date, _ := strconv.Atoi(strings.Replace(month, "-", "", 1) + "15") // the 15th, as YYYYMMDD
 		record.Undated[id] = month
 		dates[0] = ledger.Date(date)
 		m.Dates[id] = cmp.Or(m.Dates[id], dates[0])

@@ -133,7 +133,7 @@ func (e *eraser) trimUndated() (concerned map[string]string, err error) {
 			concerned[ledger.NormalizeID(id)] = about
 			outdated = outdated || stale(id, about)
 		}
-		if !outdated || string(month) < e.forgotten.Before { // an excepted month stays as it is
+		if !outdated || string(month) < e.forgotten.Before { // a held or excepted month stays whole
 			continue
 		}
 		path := store.RecordFile(dir)

@@ -31,8 +31,8 @@ type Snapshot struct {
 	State   State
 	Fall    *alarm.Alarm // nil unless the number of reports has fallen sharply
 
-	Digest        string // of everything that a report shows
-	ReportsDigest string // of everything that a model depends on
+	Digest         string // of everything that a report shows
+	TrainingDigest string // of everything that a model depends on
 
 	toKeep   []ledger.Event // the journal's events, without those of forgotten months
 	listed   int            // reported accounts in toKeep, except those restored from the copy
@@ -91,7 +91,7 @@ func newSnapshot(j *ledger.Journal, kept keptOutcomes, forgotten config.Forgotte
 	for id := range reports {
 		status[id] = labels.Outcomes[id]
 	}
-	o.ReportsDigest = store.Digest(fmt.Append(nil, reports, status))
+	o.TrainingDigest = store.Digest(fmt.Append(nil, reports, status))
 	events, _ := json.Marshal(j.Events) // texts and numbers can be encoded
 	o.Digest = store.Digest(fmt.Append(events, o.notices, labels.Notices))
 	return o
@@ -118,7 +118,8 @@ func restore(events, kept []ledger.Event) []ledger.Event {
 			added = append(added, e)
 		}
 	}
-	restored := make(map[ledger.Event]bool) // as their lines would read with a bad date
+	// The keys have a bad date, so that a line whose date became unreadable is not added twice.
+	restored := make(map[ledger.Event]bool)
 	for e, at := range missing {
 		if len(at) > 0 {
 			e.Date = ledger.BadDate

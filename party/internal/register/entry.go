@@ -23,7 +23,7 @@ type Entry struct {
 	evidence.Replay
 	Log         string
 	Source      string
-	RecordedBy  string   // the saver of the heads, if the replay is only its record
+	RecordedBy  string   // who saved the heads, if the outcome comes from that file and no replay
 	ConfirmedBy []string // other savers with the same record
 	Began       time.Time
 	Members     []string // that have signed a first head

@@ -31,7 +31,7 @@ type Mark struct {
 // Month returns the month of the session, or "".
 func (m Mark) Month() string { return string(store.MonthOf(m.Session, m.Covers)) }
 
-// Losses describes the sessions whose marks none of some live logs confirms.
+// Losses describes the sessions that the bank's files record, but none of the given logs confirms.
 func Losses(
 	ctx context.Context, known *config.Consortium, logs []*Source, bank string, marks []Mark,
 ) ([]string, error) {

@@ -40,7 +40,7 @@ type Row struct {
 	Basis      string
 	Members    []string // by the terms
 	Absent     []string // from all runs
-	Ready      []string // at any time; only without a result
+	Ready      []string // the banks that were ever ready; nil if the month is done
 	Runs       int
 	MaxRuns    int            // with the agreed repeats; 0: no limit
 	Released   map[string]int // over all runs
@@ -58,7 +58,8 @@ func (b *builder) addRows(entries []*Entry) {
 		byMonth[name] = []*Entry{}
 	}
 	for _, e := range entries {
-		if len(b.survey.History(e.month)) == 0 || byMonth[e.month] == nil { // one bank can name any month
+		// A single bank can invent a session for any month, so a session alone creates no row.
+		if len(b.survey.History(e.month)) == 0 || byMonth[e.month] == nil {
 			r.Outside = append(r.Outside, e)
 		} else {
 			byMonth[e.month] = append(byMonth[e.month], e)

@@ -35,8 +35,9 @@ func (s Run) Is(other Run) bool {
 	return s.MayBe(other) && s.Transcript != "" && other.Transcript != ""
 }
 
-// Sessions returns the sessions in which a bank has sent scores for covers, oldest first, and the
-// limit that a session without max_runs inherits from them, or 0. It reads only local files.
+// Sessions returns the sessions in which a bank has sent scores for a period, usually a month,
+// oldest first. It also returns the limit that a session without max_runs inherits from them, or 0.
+// It reads only local files.
 func Sessions(c *config.Party, covers string) (sessions []string, limit int, err error) {
 	h, err := ReadHistory(c, covers, nil)
 	return h.Sessions(), h.inheritedLimit(), err

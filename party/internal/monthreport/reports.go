@@ -1,7 +1,7 @@
-// Package reports keeps the reports of a bank's months up to date outside a session. A [Writer]
+// Package monthreport keeps a bank's monthly reports up to date outside a session. A [Writer]
 // rebuilds the report of a finished month when new outcomes arrive. While a month has no joint
 // result, [Local] gives the bank a report from its own data. Package analysis makes the content.
-package reports
+package monthreport
 
 import (
 	"errors"
@@ -64,7 +64,7 @@ func (w *Writer) RefreshPrevious(current store.Month, free func()) {
 }
 
 // InputsDigest returns a digest of what can change a month's report after its run: the outcomes,
-// the capacity, and the frozen alerts of earlier months, which can be repeated or restored.
+// the capacity, and the frozen alerts of earlier months, which change with a repeat or a restore.
 func (w *Writer) InputsDigest(month store.Month, o *outcomes.Snapshot) string {
 	text := fmt.Appendln(nil, o.Digest, w.Config.Monthly.Alerts)
 	runs, _ := store.RunHeaders(w.Config.Scores) // a first month has none

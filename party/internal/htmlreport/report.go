@@ -1,9 +1,9 @@
-// Package report renders the HTML report for investigators, and edits the notices in a stored one.
+// Package htmlreport renders the report for investigators, and edits the notices in a stored one.
 //
 // report.html is the page, case.html a single case, and earned.html the section on what joining
 // earned. graph.go draws the money flow of a case. The data come from party/analysis/report.go,
 // since they consist of that package's exported types.
-package report
+package htmlreport
 
 import (
 	"crypto/sha256"

@@ -1,4 +1,4 @@
-package report
+package htmlreport
 
 import (
 	"cmp"
@@ -25,7 +25,7 @@ type Network struct {
 	Alerts         []*Node                   // drawn even without an arrow
 	Nodes          map[ledger.Endpoint]*Node // accounts may share a node; those without one are added up
 	Flows          []cases.Flow
-	Turnover       float64 // of the case, by which a sum may be too small to draw
+	Turnover       float64 // of the case; summed flows that are small beside it are omitted
 	PaymentsAnchor string  // where the nodes of sums lead
 }
 

@@ -1,4 +1,4 @@
-package reports
+package monthreport
 
 import (
 	"fmt"
@@ -70,7 +70,7 @@ func (w *Writer) refreshLocal(month store.Month, free func()) {
 // it reads the data it calls free, so that the caller can drop its own copy of them.
 func (l *Local) Update(reason string, free func()) {
 	data := l.writer.Config.Store().DataDir(l.month)
-	record, _ := store.ReadRecord(data) // the snapshot reports the error
+	record, _ := store.ReadRecord(data) // the month's loop reads it too, and reports the error
 	prepared, err := os.Stat(filepath.Join(data, config.AccountsFile))
 	if err != nil || record.Training == "" || l.terms.Consortium == nil { // not prepared for a run
 		return
@@ -134,7 +134,7 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	if err := w.Folders.PointToLabels(data, &record); err != nil {
 		return err
 	}
-	manifest, _ := terms.Session.Propagation() // an invitation has no other sessions
+	manifest, _ := terms.Session.Propagation() // a month's session is always a propagation
 	banks := terms.Consortium.Roster().Names()
 	own, err := w.readLedger(data, propagate.Rules(manifest).Itemized().Compacted(), banks)
 	if err == nil {

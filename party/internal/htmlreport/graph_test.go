@@ -1,4 +1,4 @@
-package report
+package htmlreport
 
 import "testing"
 
