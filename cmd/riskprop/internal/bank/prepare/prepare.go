@@ -38,7 +38,7 @@ type Options struct {
 	Files       []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx, or folders of them. The header tells which is which."`
 	ui.Format
 
-	serial bool // parse without forks, for tests to compare with
+	Serial bool `kong:"-"` // parse without forks, for tests to compare with
 }
 
 // Run reads the tables and writes the folders of the banks.
@@ -86,7 +86,7 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 	result, err := convert.Run(ctx, convert.Job{
 		Files: files, Mapping: mapping, Preset: o.From, Invited: o.Invitation != "",
 		Bank: string(o.Bank), Banks: o.Banks, Out: string(o.Out), Previous: string(o.Previous),
-		Days: o.Days, Serial: o.serial, ControlRows: o.ControlRows.value, ControlSum: o.ControlSum.value,
+		Days: o.Days, Serial: o.Serial, ControlRows: o.ControlRows.value, ControlSum: o.ControlSum.value,
 		Log: u, Progress: show,
 	})
 	if refused, ok := errors.AsType[*convert.InputError](err); ok {

@@ -1,6 +1,6 @@
 // Package convert turns the tables of a bank's own system, or a public data set, into the folders
 // that a party reads. Only this package and those below it know other layouts than those of package
-// ledger. Most of their tests go through the command, in package prepare.
+// ledger.
 //
 // # Steps
 //

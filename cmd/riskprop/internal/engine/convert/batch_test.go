@@ -1,4 +1,4 @@
-package prepare
+package convert_test
 
 import (
 	"fmt"
@@ -88,7 +88,7 @@ func TestForksChangeNothing(t *testing.T) {
 				defer os.RemoveAll("out")
 				o := runWith(t, Options{
 					Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Days: true, Files: []string{"owner=7"},
-					serial: serial,
+					Serial: serial,
 				})
 				if (o.err != nil) != c.refused {
 					t.Fatalf("%v\n%s", o.err, o.stderr)

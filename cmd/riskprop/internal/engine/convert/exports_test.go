@@ -1,4 +1,4 @@
-package prepare
+package convert_test
 
 import (
 	"strings"

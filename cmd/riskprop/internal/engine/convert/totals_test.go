@@ -1,4 +1,4 @@
-package prepare
+package convert_test
 
 import (
 	"encoding/csv"
@@ -153,10 +153,14 @@ func TestControlTotals(t *testing.T) {
 		t.Chdir(t.TempDir())
 		write(t, "map.yaml", lines(c.mapping))
 		write(t, "t.csv", lines(c.table))
-		o := runWith(t, Options{
-			Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"t.csv"},
-			ControlRows: controlTotal{big.NewRat(c.rows, 1)}, ControlSum: controlTotal{exact(t, c.sum)},
-		})
+		options := Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"t.csv"}}
+		if err := options.ControlRows.UnmarshalText(fmt.Append(nil, c.rows)); err != nil {
+			t.Fatal(err)
+		}
+		if err := options.ControlSum.UnmarshalText([]byte(c.sum)); err != nil {
+			t.Fatal(err)
+		}
+		o := runWith(t, options)
 		if c.problem == "" {
 			o.wantSuccess(t)
 		} else {
