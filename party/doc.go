@@ -2,9 +2,74 @@
 //
 // A [Machine] is fed with events (heads and parts that passed schema.Open) and returns the effects
 // that are due: records to append, parts to fetch, or the end of the session. It reads no clock, no
-// file, no network and no random source. What it does follows from its session, its [Identity], its
-// input and the log alone. Package party/node carries the effects out. PROTOCOL.md in this folder
-// specifies the protocols, SECURITY.md says against whom they protect.
+// file and no network. What it does follows from its session, its [Identity], its input and the
+// log, except that ML-KEM encapsulation draws system randomness, whose result the party seals to
+// itself. Package party/node carries the effects out. PROTOCOL.md in this folder specifies the
+// protocols, SECURITY.md says against whom they protect.
+//
+// # The five packages that a program needs
+//
+//   - [riskprop/party/riskprop] is the entry point. It runs a month, one party, an audit, a worker,
+//     or all banks on an embedded server. The other four have the types that it takes and returns.
+//   - [riskprop/party/config] reads a party's configuration, session files and invitations.
+//   - [riskprop/party/ledger] has a bank's input: its accounts and payments. A ledger is private to
+//     the bank, and is not the log.
+//   - [riskprop/party/analysis] has a bank's results: ranked accounts and their explanations.
+//   - [riskprop/party/audit] has the findings of an audit, and the register of sessions.
+//
+// # The other packages
+//
+// These are exported for riskprop's own commands and tests. They stay compatible, but lack the
+// guards of the entry point. New code goes below party/internal, which docs/architecture.md maps.
+//
+// The protocols:
+//
+//   - [riskprop/party/keygen] and [riskprop/party/propagate] have the rounds that a [Machine] runs.
+//   - [riskprop/party/month] folds the events by which banks agree to start a month. It only reads
+//     them: a bank's work in a month is riskprop.Month.
+//   - [riskprop/party/plain] computes the same scores without encryption.
+//   - [riskprop/schema] defines the records, their subjects and their signatures.
+//
+// Running them:
+//
+//   - [riskprop/party/node] connects a machine to a log.
+//   - [riskprop/party/client] logs a party in at the servers.
+//   - [riskprop/party/session] looks sessions up on a log, and follows their progress.
+//   - [riskprop/party/local] runs all banks in one process. It has nothing to do with a bank's local
+//     report, which is in package analysis.
+//
+// A bank's data:
+//
+//   - [riskprop/party/export] has a child process convert the tables that a bank's system exports.
+//   - [riskprop/party/ledger/tabular] and [riskprop/party/dates] parse tables and dates.
+//   - [riskprop/party/learn] computes initial scores from a model of past reports.
+//   - [riskprop/party/cache] keeps parsed ledgers and training features.
+//   - [riskprop/party/cases] groups alerts into cases.
+//   - [riskprop/exampledata] has example banks, and generates larger ones.
+//
+// The log:
+//
+//   - [riskprop/bus] is its interface. [riskprop/bus/jet] implements it on JetStream,
+//     [riskprop/bus/mem] in memory, and [riskprop/bus/archive] in an evidence file.
+//   - [riskprop/bus/natsserver] embeds a server. [riskprop/bus/serverconf] and
+//     [riskprop/bus/certificate] generate the servers' files.
+//
+// Cryptography:
+//
+//   - [riskprop/crypto/paillier] is the threshold encryption. Its key comes from
+//     [riskprop/crypto/biprime], with the secret sharing of [riskprop/crypto/shamir].
+//   - [riskprop/crypto/ladder] finds the highest scores without opening the others.
+//   - [riskprop/crypto/seal] encrypts a message for its recipient.
+//   - [riskprop/crypto/modular], [riskprop/crypto/fixed] and [riskprop/crypto/sample] provide modular
+//     arithmetic, fixed-point numbers and random integers.
+//
+// Utilities:
+//
+//   - [riskprop/bus/disk] writes files atomically, [riskprop/party/human] formats values, and
+//     [riskprop/party/parallel] spreads loops over the processors.
+//   - [riskprop/party/partytest], [riskprop/party/partytest/testbed], [riskprop/party/partytest/long],
+//     [riskprop/bus/bustest], [riskprop/bus/linktest], [riskprop/bus/serverconf/servertest] and
+//     [riskprop/crypto/paillier/pailliertest] support tests.
 //
 // # Terms
 //

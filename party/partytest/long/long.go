@@ -36,3 +36,15 @@ func Count(n int) int {
 	}
 	return (n + 9) / 10
 }
+
+// Sampled reports whether this is the default run, with neither slow tests nor the race detector.
+// A table or sweep that consults it still runs in full under the detector.
+func Sampled() bool { return !Enabled() && !Race }
+
+// Gate is [Test] for a slow test that the race detector must see: it skips only the default run.
+func Gate(t testing.TB) {
+	t.Helper()
+	if !Race {
+		Test(t)
+	}
+}
