@@ -13,6 +13,7 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/bus/linktest"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 const (
@@ -88,6 +89,7 @@ func concurrently(t *testing.T, n int, f func(partNumber) error) {
 
 // Parts that take longer than all timeouts cross the link once, and do not interrupt a reader.
 func TestSlowLink(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	for mbit, parts := range map[float64]int{1: 1, 10: 10} {
 		t.Run(fmt.Sprint(mbit), func(t *testing.T) {
@@ -146,6 +148,7 @@ func TestRetryBehindOtherParts(t *testing.T) {
 // A fast process of the same party, which answers flow control, does not make a slow one download
 // the log twice.
 func TestSlowReaderBesideAFastOne(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := startConsortium(t)
 	size := writeSessions(t, s, 1, 400)
@@ -188,6 +191,9 @@ func TestHeadsAreDownloadedOnce(t *testing.T) {
 func TestCacheOfAReplacedLog(t *testing.T) {
 	t.Parallel()
 	for _, heads := range []int{0, 2, 3, 4} {
+		if long.Sampled() && heads != 3 {
+			continue
+		}
 		s := newSite(t)
 		log := s.open(t)
 		write(t, log, 1, 3)

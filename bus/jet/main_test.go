@@ -13,7 +13,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "6"); err != nil {
 		panic(err)
 	}
-	if !long.Enabled() && !long.Race { // for the model of TestConformance
+	if long.Sampled() { // for the model of TestConformance
 		if err := flag.Set("rapid.checks", "10"); err != nil {
 			panic(err)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/party/partytest/long"
 )
 
 // slot returns the subject of record i.
@@ -186,6 +187,9 @@ func heartbeats(t *testing.T, s *site, party string) func() uint64 {
 func TestTwinsRead(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{2, 3, 4, 5} {
+		if long.Sampled() && n > 2 {
+			continue
+		}
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
 			s := newSite(t)

@@ -11,6 +11,7 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/bus/serverconf"
+	"riskprop/party/partytest/long"
 )
 
 // A flipped bit is traced to its server, stream and message. In a cluster, an empty store cures it.
@@ -18,6 +19,9 @@ func TestVerify(t *testing.T) {
 	t.Parallel()
 	damage := map[string]int{"RISK": 3, "RISK-HEADS-alice": 1, "RISK-PARTS-alice": 6}
 	for _, servers := range []int{1, 3} {
+		if long.Sampled() && servers > 1 {
+			continue
+		}
 		t.Run(fmt.Sprint(servers), func(t *testing.T) {
 			t.Parallel()
 			h := newHosted(t, servers, "max_ack_pending: 4") // two batches

@@ -16,6 +16,7 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/bus/natsserver"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 // slot returns the subject of from's head in round i.
@@ -61,6 +62,7 @@ func race(t *testing.T, logs []*jet.Log, from string, first, last int) {
 // slots. One of them wins each slot, and all readers get the same records in the same order. That
 // holds after the stream's leader has stopped, and after all three servers have stopped at once.
 func TestAClusterLosesNothing(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := servertest.New(t, 3, true, "alice", "bob", "charlie")
 	s.StartAll(t)
@@ -158,6 +160,7 @@ func withoutReplicas(t *testing.T, nc *jet.Conn) {
 // The operator raises the number of replicas of a log that is in use. After that, one of the
 // servers may fail.
 func TestReplicasAreRaised(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := servertest.New(t, 3, false, "alice", "bob")
 	for i := range s.Servers {

@@ -15,6 +15,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 // hang is the time after which a waiting test fails.
@@ -336,6 +337,7 @@ func TestAttacksFail(t *testing.T) {
 		}
 	})
 	t.Run("accounts alone", func(t *testing.T) {
+		long.Gate(t)
 		t.Parallel()
 		if err := try(t, newVictims(t, false, withoutPermissions), false); err != nil {
 			t.Error(err)

@@ -9,11 +9,13 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 // TestBackup: the operator may save a log, with more data than go without an acknowledgement, and
 // restore it on three servers, which then have three replicas of it.
 func TestBackup(t *testing.T) {
+	long.Gate(t)
 	s := servertest.New(t, 3, false, "alice", "bob")
 	s.StartAll(t)
 	alice := s.Open(t, "alice")

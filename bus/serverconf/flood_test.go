@@ -201,6 +201,7 @@ func compare(b *testing.B, what string, calm, flooded []time.Duration) {
 
 // Bob fills both of his streams. He is told so, and alice writes on.
 func TestQuotaConcernsItsMemberOnly(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s, _ := open(t, 1, 1<<20)
 	bob := plain(t, s)

@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -60,6 +62,13 @@ func TestReleases(t *testing.T) {
 			}
 			if _, err := os.Stat(folder + "/months"); err == nil { // from 0.4.0 on
 				scripts = append(scripts, releases+"/readmonths.txtar")
+			}
+			if long.Sampled() && *release == "" {
+				// The scripts for the protocols open encrypted files, which take a second each.
+				scripts = slices.DeleteFunc(scripts, regexp.MustCompile(`/read\d*\.txtar$`).MatchString)
+			}
+			if len(scripts) == 0 {
+				long.Test(t)
 			}
 			runScripts(t, testscript.Params{Files: scripts}, func(env *testscript.Env) error {
 				port, err := linktest.FreePorts(1)

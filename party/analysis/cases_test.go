@@ -85,6 +85,7 @@ func TestPreviousIsTheCurrentRun(t *testing.T) {
 // bank: ids are of full length, and every alert is a case of its own with more counterparties than
 // are shown.
 func TestPageStaysSmall(t *testing.T) {
+	long.Gate(t)
 	const accounts, alerts, partners = 1100, 200, 30
 	id := func(kind string, i int) string { return fmt.Sprintf("%s%0*d", kind, ledger.MaxID-1, i) }
 	var rows, payments strings.Builder

@@ -167,7 +167,7 @@ func TestRegisterComparesTerms(t *testing.T) {
 }
 
 func TestRegisterCountsRuns(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	c := newRegisterClub(t, "abc")
 	c.play("abc", "abc", 1, toTheEnd)
 	c.invite(config.Amendment{Repeat: "2026-01"})

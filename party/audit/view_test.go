@@ -12,6 +12,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/partytest/long"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -94,6 +95,9 @@ func TestViewMarksTheAlteredRecord(t *testing.T) {
 	path := finished(t).export("alice.rplog", "alice")
 	all := records(t, path)
 	for i, r := range all {
+		if long.Sampled() && i%7 > 0 {
+			continue
+		}
 		slot, err := schema.ParseSubject(r.Subject)
 		if err != nil {
 			t.Fatal(err)

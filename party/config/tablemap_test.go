@@ -125,7 +125,7 @@ func TestParseMapRefusesBookings(t *testing.T) {
 }
 
 func TestManyBankCodes(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	for _, count := range []int{maxPairs, maxPairs + 1, 2 * maxPairs} {
 		text := []byte("version: 1\ntransactions: {source: a, destination: b, amount: c}\nbanks:\n")
 		for i := range count {

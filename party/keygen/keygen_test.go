@@ -15,6 +15,7 @@ import (
 	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -89,6 +90,9 @@ func (c *consortium) run(t testing.TB) []*keygen.Done {
 // decrypt with it.
 func TestKeygen(t *testing.T) {
 	for _, c := range []struct{ n, t int }{{3, 1}, {4, 1}, {5, 1}, {5, 2}, {7, 3}} {
+		if long.Sampled() && c.n > 4 {
+			continue
+		}
 		t.Run(fmt.Sprintf("%d of %d", c.t+1, c.n), func(t *testing.T) {
 			done := newConsortium(t, c.n, c.t, 256).run(t)
 			first := done[0]

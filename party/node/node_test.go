@@ -148,7 +148,7 @@ func TestRestart(t *testing.T) {
 	}
 	want := contents(w.store)
 	stride := (steps - 1) / 6
-	if long.Enabled() || long.Race {
+	if !long.Sampled() {
 		stride = 1 + steps/40
 	}
 	for crash := 0; crash < steps; crash += stride {

@@ -111,7 +111,7 @@ func TestWindow(t *testing.T) {
 // After a failure that leaves a hole in a message, a restart moves no part twice.
 func TestRestartFillsAHole(t *testing.T) {
 	holes := []int{0, 3, 7}
-	if long.Enabled() || long.Race {
+	if !long.Sampled() {
 		holes = []int{0, 1, 2, 3, 4, 5, 6, 7}
 	}
 	for _, hole := range holes {
@@ -251,7 +251,7 @@ func TestLaggingReplicaCostsNoVote(t *testing.T) {
 	const parts = 6
 	for first := range parts {
 		for misses := 1; misses <= 3; misses++ {
-			if !long.Enabled() && !long.Race && misses != 1+first%3 {
+			if long.Sampled() && misses != 1+first%3 {
 				continue
 			}
 			synctest.Test(t, func(t *testing.T) {

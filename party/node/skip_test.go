@@ -129,7 +129,7 @@ func TestRestartSkipsEarlierScores(t *testing.T) {
 		p := newPropagation(t, version)
 		for round := range p.final + 2 {
 			for written := range 2 {
-				if !long.Enabled() && !long.Race && round > 0 && round <= p.final && written != (round+int(version))%2 {
+				if long.Sampled() && round > 0 && round <= p.final && written != (round+int(version))%2 {
 					continue // the versions take turns
 				}
 				t.Run(fmt.Sprintf("version %d round %d heads %d", version, round, written), func(t *testing.T) {

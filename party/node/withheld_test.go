@@ -18,6 +18,7 @@ import (
 	"riskprop/party/keygen"
 	"riskprop/party/node"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -124,7 +125,11 @@ func TestAuditorNamesWhoWithholds(t *testing.T) {
 // TestCopiesWithOtherRandomness starts two copies of every party at once, each with fresh
 // randomness of its own. All must come to the same key.
 func TestCopiesWithOtherRandomness(t *testing.T) {
-	for range 5 {
+	runs := 5
+	if long.Sampled() {
+		runs = 1
+	}
+	for range runs {
 		w := newWorld(t)
 		var configs []node.Config
 		for i := range 6 {

@@ -170,6 +170,9 @@ func TestAlertsEqualPlain(t *testing.T) {
 		{3, 1, false, 100_000}, {4, 1, true, 20_000}, {5, 2, true, 100_000}, {5, 1, false, schema.ShareUnit},
 		{3, 1, true, 0}, // opens as protocol 5 does
 	} {
+		if long.Sampled() && test.banks > 4 {
+			continue
+		}
 		s := newSession6(t, drawBanks(t, test.banks, 45, test.neighbourhood), func(m *schema.PropagateManifest) {
 			m.Threshold, m.AlertShare = uint32(test.threshold), test.share
 			if !long.Enabled() && !test.neighbourhood { // neighbourhood has longer scores
@@ -334,6 +337,7 @@ func TestTiedAlertsAreCounted(t *testing.T) {
 }
 
 func TestWorkersKeepTheAlerts(t *testing.T) {
+	long.Gate(t)
 	s := newSession6(t, drawBanks(t, 3, 12, true), nil)
 	alone := s.until("scores.0.0")
 	helped := s.copyOf(alone)

@@ -161,7 +161,7 @@ func mustDecode(t *testing.T, ring *modular.Ring, data []byte) *modular.Vector {
 
 // In protocol 5 every ciphertext of an honest bank has the Jacobi symbol 1, unless a mark is in it.
 func TestJacobiSymbolsAreRandom(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	s := newSession6(t, drawBanks(t, 3, 120, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	log, key := s.keyed()
 	symbols := make(map[string]map[int]int)
@@ -339,7 +339,7 @@ func TestWhatIsLeftOfReadingFlags(t *testing.T) {
 // Bob, who is alice's helper, adds 0.5 to the first slot of each of his masks. Alice gets alerts that
 // she should not have, with wrong scores, and nobody notices.
 func TestFalseMaskSpoilsAlerts(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	banks := [3]books{{accounts: "risky,0.4\n"}}
 	for i := range 19 {
 		banks[0].accounts += fmt.Sprintf("a%02d,0\n", i)

@@ -10,6 +10,7 @@ import (
 	"riskprop/crypto/modular"
 	"riskprop/party"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -156,6 +157,7 @@ func (c *consortium) stalledRun(t *testing.T, configs []propagate.Config) (sent 
 // Bob keeps what he is sent in sessions that end before final, and in which his own messages are
 // honest. In a later session under the same key he opens their mean, which has less noise.
 func TestLaterSessionOpensEarlierScores(t *testing.T) {
+	long.Gate(t)
 	const accounts, sessions, score = 20, 16, 0.7
 	var banks, later [3]books
 	for i := range accounts {

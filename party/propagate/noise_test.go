@@ -54,7 +54,7 @@ func moments(got, exact []ledger.Score) (mean, deviation float64) {
 // the payer's noise enters with the weights 1/4 and 1/2. Under neighbourhood, alice's account
 // passes on the noise of two payees, and adds its own.
 func TestNoiseHasItsDeviation(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	const count, sigma = 600, 0.05
 	for name, c := range map[string]struct {
 		rules ledger.Rules

@@ -10,6 +10,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 )
 
@@ -62,6 +63,9 @@ func TestWrongPartialDecryption(t *testing.T) {
 		members int
 		cheats  []int
 	}{{3, []int{0}}, {3, []int{1}}, {3, []int{2}}, {4, []int{3}}, {5, []int{4}}, {5, []int{1, 3}}, {5, []int{0, 1}}} {
+		if long.Sampled() && x.members > 3 {
+			continue
+		}
 		names := all[:x.members]
 		c := newConsortium(t, names, 512)
 		configs := c.configs(largeCircle(t, names), 1, 0.5)

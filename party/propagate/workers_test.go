@@ -11,6 +11,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/internal/job"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -45,6 +46,7 @@ func withWorkers(configs []propagate.Config, workers *nearby) []propagate.Config
 }
 
 func TestLongMessagesWithWorkers(t *testing.T) {
+	long.Gate(t)
 	c, configs := longMessages(t)
 	log := c.log(t)
 	if _, err := c.run(t, log, withWorkers(configs, new(nearby))); err != nil {

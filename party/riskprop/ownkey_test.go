@@ -14,6 +14,7 @@ import (
 	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/node"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"
@@ -77,6 +78,9 @@ func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)
 	for _, name := range []string{"prove", "scores.0.0", "add.3", "flags.3", "release"} {
+		if long.Sampled() && name != "scores.0.0" {
+			continue
+		}
 		round := b.stopIn(t, "run.yaml", name)
 		s := b.status(t)
 		if s.Name != name || s.Round != round || len(s.Estimate.Note) > 300 {

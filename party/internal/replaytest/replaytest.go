@@ -4,21 +4,27 @@
 // the log is restarted, cheats aside: by package node, and with parts delivered in other orders.
 // Each must come to the verdict, the culprit and the result of its first run. Then the log is
 // exported and audited, and the auditor must agree with the parties on all that is public.
+//
+// The replays cost more than the tests. The default run therefore replays one log in eight, and the
+// gate all of them.
 package replaytest
 
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 
 	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/node"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
 // TB is what tests and property tests have in common.
 type TB interface {
+	Name() string
 	Cleanup(func())
 	Errorf(format string, args ...any)
 }
@@ -33,21 +39,31 @@ func NewLog(t TB, roster *schema.Roster, keygen ...*partytest.Log) *partytest.Lo
 
 // Watch is [NewLog] for the logs of a [partytest.Session].
 func Watch(t TB, keygen ...*partytest.Log) func(*partytest.Log) {
-	return func(log *partytest.Log) {
-		s := &scenario{log: log, keygen: keygen}
-		var readers []*partytest.Reader
-		log.Started = func(r *partytest.Reader) {
-			readers = append(readers, r)
-			s.runs = append(s.runs, run{start: *r.Machine, machine: r.Machine})
-		}
-		t.Cleanup(func() {
-			for i, r := range readers {
-				r.Close()
-				s.runs[i].err = r.Err()
-			}
-			s.check(t)
-		})
+	oneIn := uint32(1)
+	if long.Sampled() {
+		oneIn = 8
 	}
+	return func(log *partytest.Log) { watch(t, log, oneIn, keygen) }
+}
+
+// watch records the runs on a log, and checks one log in oneIn when its test is over. The choice
+// goes by the test's name and the log's length, so that a failure can be reproduced.
+func watch(t TB, log *partytest.Log, oneIn uint32, keygen []*partytest.Log) {
+	s := &scenario{log: log, keygen: keygen}
+	var readers []*partytest.Reader
+	log.Started = func(r *partytest.Reader) {
+		readers = append(readers, r)
+		s.runs = append(s.runs, run{start: *r.Machine, machine: r.Machine})
+	}
+	t.Cleanup(func() {
+		for i, r := range readers {
+			r.Close()
+			s.runs[i].err = r.Err()
+		}
+		if crc32.ChecksumIEEE(fmt.Append(nil, t.Name(), len(log.Order)))%oneIn == 0 {
+			s.check(t)
+		}
+	})
 }
 
 // WatchNodes is [NewLog] for nodes that are about to run on a store. Call the result with their

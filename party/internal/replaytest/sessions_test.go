@@ -11,6 +11,7 @@ import (
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -52,6 +53,7 @@ func must[T any](value T, err error) T {
 
 // eachSample calls f for the key generation and the propagations of every protocol that package
 // schema knows. So a new protocol joins all sweeps by itself, as a new round does through its plan.
+// The default run tries only the latest protocol.
 func eachSample(t *testing.T, members int, f func(*testing.T, *sample)) {
 	roster, identities, err := partytest.Identities([]string{"alice", "bob", "charlie", "dave", "erin"}[:members]...)
 	if err != nil {
@@ -59,6 +61,9 @@ func eachSample(t *testing.T, members int, f func(*testing.T, *sample)) {
 	}
 	for version := uint8(1); schema.VersionFeatures(version).Protocol != 0; version++ {
 		features := schema.VersionFeatures(version)
+		if long.Sampled() && schema.VersionFeatures(version+1).Protocol != 0 {
+			continue
+		}
 		try := func(name string, s *sample) {
 			s.Roster, s.identities = roster, identities
 			s.record(t)

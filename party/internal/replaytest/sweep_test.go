@@ -74,7 +74,7 @@ func TestOneVerdictInEveryRound(t *testing.T) {
 // Charlie aborts in the round after withheld parts, before or after his head, and bob ends with
 // that. Then alice, who is first in the roster, adds an abort that blames bob.
 func TestLaterAbortChangesNoBlame(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	const alice, bob, charlie = 0, 1, 2
 	eachSample(t, 3, func(t *testing.T, s *sample) {
 		for _, r := range slices.DeleteFunc(s.kinds(), func(r round) bool { return !r.withholds() }) {
@@ -150,7 +150,7 @@ func TestFalseShareGivesNoResult(t *testing.T) {
 		}
 		for i := range 18 {
 			liar, last := i/6, i/2%3
-			if !long.Enabled() && liar > 0 {
+			if !long.Enabled() && i > 1 {
 				break
 			}
 			p := s.begin(s.before(t, release), liar, lie(release, party.Everybody, func(data []byte) []byte {

@@ -123,12 +123,9 @@ func (s *sample) tamper(t *testing.T, log *partytest.Log, chosen func(round int)
 }
 
 func TestEveryRecordCounts(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	eachSample(t, 3, func(t *testing.T, s *sample) {
 		s.tamper(t, s.log, func(number int) bool {
-			if !long.Enabled() {
-				return number == s.rounds[len(s.rounds)-1].number
-			}
 			return number >= s.rounds[len(s.rounds)-2].number ||
 				slices.ContainsFunc(s.kinds(), func(r round) bool { return r.number == number })
 		})

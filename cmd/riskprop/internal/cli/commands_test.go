@@ -29,7 +29,7 @@ func TestSkipOtherCommands(t *testing.T) {
 			t.Errorf("%s builds %d of %d commands", command.Name, len(built), len(commands))
 		}
 	}
-	for _, line := range lines {
+	for _, line := range lines[:long.Count(len(lines))] {
 		args := strings.Fields(line)
 		want := answer(newParser(new(commandLine), noExit), args)
 		if got := answer(newParser(new(commandLine), noExit, skipOtherCommands(args)), args); got != want {

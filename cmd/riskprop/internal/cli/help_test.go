@@ -26,7 +26,8 @@ func TestExamples(t *testing.T) {
 	}
 	shown := map[string]bool{"version": true, "completion": true}
 	for _, example := range regexp.MustCompile(`(?m)^  riskprop ([^>\n]*)`).FindAllStringSubmatch(helpText, -1) {
-		c, err := newParser(new(commandLine)).Parse(strings.Fields(example[1]))
+		args := strings.Fields(example[1])
+		c, err := newParser(new(commandLine), skipOtherCommands(args)).Parse(args)
 		if _, unread := errors.AsType[configError](err); unread { // it takes its session from a file
 			continue
 		}
@@ -141,6 +142,7 @@ func TestCompletionScripts(t *testing.T) {
 			}
 			cmd := exec.CommandContext(t.Context(), shell, "-c", script)
 			cmd.Env = []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "HOME=" + t.TempDir()}
+			cmd.Env = append(cmd.Env, "GOCOVERDIR="+t.TempDir()) // or go test -cover adds a warning
 			if out, err := cmd.CombinedOutput(); err != nil || !slices.Equal(strings.Fields(string(out)), []string{"--role=auditor"}) {
 				t.Errorf("%v: %s", err, out)
 			}

@@ -13,12 +13,14 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 )
 
 // TestStopped: a run that is stopped, in any phase, leaves no file and says why. So does one whose
 // standard output fails.
 func TestStopped(t *testing.T) {
+	long.Gate(t)
 	cause := errors.New("the operator has had enough")
 	for name, at := range map[string]string{
 		"at the start": "3 banks", "while the key is made": "  setup",

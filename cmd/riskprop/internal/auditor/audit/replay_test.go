@@ -15,6 +15,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/audit"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
 )
@@ -141,6 +142,7 @@ func (d describer) Stage(s audit.Stage) {
 // TestEveryRoundDescribesItself replays sessions of protocols 4 to 6 that have every kind of round.
 // A new type of round fails the test until it is listed here, and so occurs in one of them.
 func TestEveryRoundDescribesItself(t *testing.T) {
+	long.Gate(t)
 	roundsByType := map[string]string{
 		"party.sealKeys": "seal-keys", "party.sealSecrets": "seal-secrets", "party.Ended": "",
 		"keygen.agree": "agree", "keygen.search": "", "keygen.sieve": "sieve", "keygen.reduce": "sieve-reduce",

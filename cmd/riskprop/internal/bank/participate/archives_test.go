@@ -192,7 +192,7 @@ func (h *history) check() {
 
 // TestProceduresInPairs: after any two procedures of the manual, every session can still be audited.
 func TestProceduresInPairs(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	procedures := map[string]func(*history){
 		"join": (*history).memberJoins, "leave": (*history).memberLeaves, "repeat": (*history).repeatMonth,
@@ -205,9 +205,6 @@ func TestProceduresInPairs(t *testing.T) {
 				continue
 			}
 			t.Run(pair, func(t *testing.T) {
-				if pair != "leave-log" && pair != "repeat-identity" {
-					long.Test(t)
-				}
 				t.Parallel()
 				members := founders()
 				if first == "leave" || second == "leave" && first != "join" {
@@ -257,7 +254,7 @@ func TestMemberWithoutStreams(t *testing.T) {
 
 // The evidence of several rosters is audited in one call, against an invitation that has them all.
 func TestEvidenceOfSeveralRosters(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	h := newHistory(t, founders()...)
 	h.write("first.txt", h.read("operator/invitation.txt"))

@@ -13,7 +13,7 @@ import (
 
 // TestMonthlyEnforcesCeilings: bob is above his ceiling, then ignores it, and then gets a higher one.
 func TestMonthlyEnforcesCeilings(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	const month = "2025-01"
 	l := newLeague(t)

@@ -14,7 +14,7 @@ import (
 
 // Every reader of sessions reads a month without bob, also at bob.
 func TestReadersOfAMonthWithoutABank(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	l := foundLeague(t, append(founders(), "dora"),
 		sparingTemplate+"alert_share: 0.25\nmax_accounts: {alice: 20, bob: 30, charlie: 40, dora: 50}\n")

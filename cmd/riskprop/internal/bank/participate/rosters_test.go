@@ -162,6 +162,7 @@ func TestFormerRosters(t *testing.T) {
 
 // TestReadyNotesThatLie: only a member's own note about the same terms counts, and none begins a month.
 func TestReadyNotesThatLie(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	l := newLeague(t, "--format=1")
 	l.serve()

@@ -22,6 +22,7 @@ func monthsAgo(n int) string {
 
 // TestStoryOfTheTimer: a call without --month finishes last month while an earlier one waits.
 func TestStoryOfTheTimer(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	l := newLeague(t)
 	l.serveStock()

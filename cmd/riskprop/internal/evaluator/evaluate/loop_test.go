@@ -36,6 +36,7 @@ func mustRun(t *testing.T, d *draw, p policy) []*desk {
 
 // With rare launderers, a member without a model harms the others unless scores have a common scale.
 func TestMemberWithoutModel(t *testing.T) {
+	long.Gate(t)
 	d := newDraw(t, Options{Months: 3, Accounts: 12000, Launderers: 0.003, Reported: 0.6, Capacity: 20})
 	others := func(p policy) int {
 		p.rated = true

@@ -48,7 +48,7 @@ func TestTemplate(t *testing.T) {
 
 // TestHeldBackLabels: giving the labels that are to be found to other accounts changes no score.
 func TestHeldBackLabels(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	d := generate(t, 600, 0)
 	random := rand.New(rand.NewPCG(1, 1))
 	label := func(with string) {
@@ -129,7 +129,7 @@ func TestLists(t *testing.T) {
 // TestScoresDisclosed: exact results give dominant sources away. Noise takes that back, and twelve
 // runs restore some of it.
 func TestScoresDisclosed(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	tr := newTrial(generate(t, 3000, 0), 1)
 	for _, method := range []string{flow, neighbourhood} {
 		exact := tr.measure(Row{Method: method, Scores: initialScores})
@@ -144,7 +144,7 @@ func TestScoresDisclosed(t *testing.T) {
 // TestAlerts: the bounds hold the true values and the bank reads no closed one, also if reports are
 // hidden. Alerts disclose less than all results do, and hiding the reports still less.
 func TestAlerts(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	tr := newTrial(generate(t, 2000, 0.7), 1)
 	random := rand.New(rand.NewPCG(1, 1))
 	for bank, l := range tr.ledgers { // a model that tells nothing

@@ -9,6 +9,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 )
 
@@ -104,6 +105,7 @@ func TestBackups(t *testing.T) {
 // that are running or aborted, and records that nobody has signed, keep no backup from being
 // restored.
 func TestRestoreChecks(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		play   func(*testbed.Sessions)
@@ -180,6 +182,9 @@ func TestRestoredSettings(t *testing.T) {
 	s.write("consortium.yaml", s.mustRun("consortium", s.public("operator"), s.public("alice"),
 		s.public("dave"), s.public("charlie")))
 	for _, c := range []struct{ create, want string }{{"", "2.00 GB"}, {"--quota=1", "2.00 GB"}, {"--quota=3", "3.00 GB"}} {
+		if long.Sampled() && c.create != "--quota=3" {
+			continue
+		}
 		stop()
 		if err := os.RemoveAll(s.path("servers/store-1")); err != nil {
 			t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/partytest/long"
 )
 
 // forget forgets the first month, whose log must get a result.
@@ -50,6 +51,9 @@ func (p *periods) backUp(folder string) string {
 func TestOperatorsForgetResumes(t *testing.T) {
 	t.Parallel()
 	for deleted := range 3 {
+		if long.Sampled() && deleted != 1 {
+			continue
+		}
 		p := newPeriods(t)
 		p.release()
 		backup := p.backUp("backups")
@@ -72,6 +76,7 @@ func TestOperatorsForgetResumes(t *testing.T) {
 }
 
 func TestForgetKeepsADivergedBackup(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
 	early := p.backUp("early")
@@ -104,6 +109,7 @@ func TestForgetOfNothing(t *testing.T) {
 
 // forget deletes only the backups of a log whose heads are saved.
 func TestAdviceForBackupsWithoutALog(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
 	p.backUp("backups")
@@ -121,6 +127,7 @@ func TestAdviceForBackupsWithoutALog(t *testing.T) {
 
 // log retire deletes a log whatever its age, so its backups may have recent months.
 func TestForgetKeepsRecentBackupsOfAReplacedLog(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
 	p.log = "RISK"

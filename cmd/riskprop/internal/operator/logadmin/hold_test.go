@@ -11,6 +11,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/partytest/long"
 )
 
 // wantHolds calls forget, which must end with a status and list some holds.
@@ -86,6 +87,7 @@ func TestHoldKeepsALogAndItsBackups(t *testing.T) {
 
 // The invitation no longer names the log, so only the session on it shows its month.
 func TestHoldStopsLogRetire(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
 	p.claimResults("alice")
@@ -98,6 +100,7 @@ func TestHoldStopsLogRetire(t *testing.T) {
 
 // The configuration names one log, and no session on it shows its month.
 func TestHoldWithAChosenLog(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
 	next := "log: RISK-" + dates.AddMonths(p.month, 1)

@@ -81,6 +81,9 @@ func TestLostStream(t *testing.T) {
 		"RISK-HEADS-bob":          cli.StatusEnded,
 		"RISK-PARTS-bob":          cli.StatusEnded,
 	} {
+		if long.Sampled() && path != "RISK-HEADS-bob" {
+			continue
+		}
 		t.Run(path, func(t *testing.T) {
 			t.Parallel()
 			s := newLossSite(t)

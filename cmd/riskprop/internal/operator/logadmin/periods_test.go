@@ -16,6 +16,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
@@ -244,6 +245,7 @@ func TestAllLeftOutBackupsAreNamed(t *testing.T) {
 }
 
 func TestWatchOfEmptyServersWarnsOnce(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
 	for log := range p.stored() {
