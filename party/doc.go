@@ -10,8 +10,8 @@
 // # The five packages that a program needs
 //
 //   - [riskprop/party/riskprop] is the entry point. It runs a month, one party, an audit, a worker,
-//     or all banks on an embedded server. The other four have the types that it takes and returns.
-//   - [riskprop/party/config] reads a party's configuration, session files and invitations.
+//     or all banks on an embedded server. The other four have its inputs and results.
+//   - [riskprop/party/config] reads and verifies configurations, session files and invitations.
 //   - [riskprop/party/ledger] has a bank's input: its accounts and payments. A ledger is private to
 //     the bank, and is not the log.
 //   - [riskprop/party/analysis] has a bank's results: ranked accounts and their explanations.
@@ -20,7 +20,8 @@
 // # The other packages
 //
 // These are exported for riskprop's own commands and tests. They stay compatible, but lack the
-// guards of the entry point. New code goes below party/internal, which docs/architecture.md maps.
+// guards of the entry point. A program meets a few of their types in outcomes, errors and callbacks.
+// New code goes below party/internal, which docs/architecture.md maps.
 //
 // The protocols:
 //

@@ -38,7 +38,11 @@ func TestAPI(t *testing.T) {
 			strings.Join(added, "\n"))
 	}
 	for name, file := range unseen {
-		t.Errorf("%s lists %s, which is gone: only a name in next.txt may be removed", file, name)
+		if filepath.Base(file) == "next.txt" {
+			t.Errorf("%s is gone: delete its line in %s", name, file)
+		} else {
+			t.Errorf("%s is gone, but %s lists it as released: restore it", name, file)
+		}
 	}
 }
 
