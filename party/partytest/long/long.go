@@ -1,5 +1,6 @@
 // Package long is the switch for slow tests: soaks, exhaustive sweeps, and drills with real
 // processes. They run in full if the environment variable RISKPROP_TEST_LONG is set to 1.
+// Importing the package also makes go test collect garbage less often, except in benchmarks.
 //
 // This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package long

@@ -6,7 +6,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -16,7 +15,6 @@ import (
 
 	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/cli"
-	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 )
 
@@ -25,9 +23,6 @@ import (
 func Main(m *testing.M) {
 	if os.Getenv("RELEASE") == "" {
 		testbed.UseWeakEncryption()
-	}
-	if !long.Race { // under the race detector, fewer collections save no time
-		debug.SetGCPercent(400) // most processes of a script then end before their first collection
 	}
 	testscript.Main(m, map[string]func(){"riskprop": cli.Main})
 }
