@@ -17,6 +17,7 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/bus/natsserver"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 // dial connects a party, until the end of the test.
@@ -112,6 +113,7 @@ func TestHalfAConfigurationChangesNothing(t *testing.T) {
 // A member joins and another one leaves while the servers run. The others stay connected, although
 // all files are new, with another secret and other certificates.
 func TestMembersChange(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := servertest.New(t, 3, true, "bob", "alice")
 	s.StartAll(t)

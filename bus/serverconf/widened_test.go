@@ -61,7 +61,7 @@ func local(service string) string {
 // If bob has any additional permission, one of the attacks is not refused. So the attacks would
 // detect such a mistake in the configuration.
 func TestAttacksDetectPermissions(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	for _, w := range []widening{
 		{publish: "heads.>", caughtBy: "publish as alice"},

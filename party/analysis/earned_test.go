@@ -11,6 +11,7 @@ import (
 
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // pilot is a bank with a capacity of two alerts, whose accounts are letters.
@@ -234,6 +235,7 @@ func TestTiesAreNoDifference(t *testing.T) {
 }
 
 func TestClearedEarlier(t *testing.T) {
+	long.Gate(t)
 	for _, c := range []struct{ before, after, want string }{
 		{"b,cleared,2026-01-09", "", "a b2026-01-09 c"},
 		{"b,cleared,2026-01-15", "", "a b2026-01-15 c"},

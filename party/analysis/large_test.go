@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
 )
 
@@ -38,6 +39,7 @@ var bothMethods = []ledger.Rules{{Reconcile: true, OwnFunds: true, Outside: true
 	{Reconcile: true, Neighbourhood: true}}
 
 func TestFilesDoNotDependOnProcessors(t *testing.T) {
+	long.Gate(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	for _, rules := range bothMethods {
 		var texts [2]bytes.Buffer

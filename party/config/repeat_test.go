@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"riskprop/party/dates"
+	"riskprop/party/partytest/long"
 )
 
 var repeatDay = time.Date(2030, 12, 5, 13, 0, 0, 0, time.UTC)
@@ -39,6 +40,7 @@ func repeatWarnings(t *testing.T, accepted, v *Invitation) string {
 }
 
 func TestRepeatTouchesNoOtherMonth(t *testing.T) {
+	long.Gate(t)
 	for seed := range 12 {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		first := founding(t)

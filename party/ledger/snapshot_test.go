@@ -10,6 +10,7 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/party/internal/snapshot"
+	"riskprop/party/partytest/long"
 )
 
 // A snapshot gives what the files give under their new names, with and without the payments.
@@ -28,7 +29,11 @@ func TestSnapshot(t *testing.T) {
 	random := rand.New(rand.NewPCG(58, 1))
 	rules := Rules{Reconcile: true, Compact: true, OwnFunds: true, Outside: true, LeaveOut: []string{"wages"},
 		MinAmount: fixed.Units(20_000)}
-	for read := 0; read < 30; {
+	ledgers := 30
+	if long.Sampled() {
+		ledgers = 10
+	}
+	for read := 0; read < ledgers; {
 		transactions, margin := oddTransactions(random), oddTransactions(random)
 		in := func(dir string) Files {
 			return Files{File{dir + "A.csv", []byte(accounts)}, File{dir + "T.csv", transactions},

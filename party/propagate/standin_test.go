@@ -11,6 +11,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -118,6 +119,7 @@ func TestDecryptionIsShared(t *testing.T) {
 // TestEveryShareIsChecked doubles single partial decryptions. Each of them must be found, and its
 // sender excluded.
 func TestEveryShareIsChecked(t *testing.T) {
+	long.Gate(t)
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 1, 0.5)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"riskprop/party"
+	"riskprop/party/partytest/long"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -32,6 +33,7 @@ func (b *banks) padBob(t *testing.T, madeUp int) {
 }
 
 func TestCeilingBoundsTheAlerts(t *testing.T) {
+	long.Gate(t)
 	if got := paddedBanks(t, 1960).succeed(t, "open.yaml")["bob"].run.outcome.Alerts.Released; got != 40 {
 		t.Errorf("without a ceiling, bob gets %d scores", got)
 	}

@@ -24,7 +24,6 @@ import (
 
 // TB is what tests and property tests have in common.
 type TB interface {
-	Name() string
 	Cleanup(func())
 	Errorf(format string, args ...any)
 }
@@ -39,31 +38,21 @@ func NewLog(t TB, roster *schema.Roster, keygen ...*partytest.Log) *partytest.Lo
 
 // Watch is [NewLog] for the logs of a [partytest.Session].
 func Watch(t TB, keygen ...*partytest.Log) func(*partytest.Log) {
-	oneIn := uint32(1)
-	if long.Sampled() {
-		oneIn = 8
-	}
-	return func(log *partytest.Log) { watch(t, log, oneIn, keygen) }
-}
-
-// watch records the runs on a log, and checks one log in oneIn when its test is over. The choice
-// goes by the test's name and the log's length, so that a failure can be reproduced.
-func watch(t TB, log *partytest.Log, oneIn uint32, keygen []*partytest.Log) {
-	s := &scenario{log: log, keygen: keygen}
-	var readers []*partytest.Reader
-	log.Started = func(r *partytest.Reader) {
-		readers = append(readers, r)
-		s.runs = append(s.runs, run{start: *r.Machine, machine: r.Machine})
-	}
-	t.Cleanup(func() {
-		for i, r := range readers {
-			r.Close()
-			s.runs[i].err = r.Err()
+	return func(log *partytest.Log) {
+		s := &scenario{log: log, keygen: keygen}
+		var readers []*partytest.Reader
+		log.Started = func(r *partytest.Reader) {
+			readers = append(readers, r)
+			s.runs = append(s.runs, run{start: *r.Machine, machine: r.Machine})
 		}
-		if crc32.ChecksumIEEE(fmt.Append(nil, t.Name(), len(log.Order)))%oneIn == 0 {
+		t.Cleanup(func() {
+			for i, r := range readers {
+				r.Close()
+				s.runs[i].err = r.Err()
+			}
 			s.check(t)
-		}
-	})
+		})
+	}
 }
 
 // WatchNodes is [NewLog] for nodes that are about to run on a store. Call the result with their
@@ -105,9 +94,16 @@ type run struct {
 	err     error
 }
 
+// skipped reports whether the default run leaves this scenario to the gate. The choice goes by the
+// test's name and the log's length, so that a failure can be reproduced.
+func (s *scenario) skipped(t TB) bool {
+	test, named := t.(interface{ Name() string })
+	return long.Sampled() && named && crc32.ChecksumIEEE(fmt.Append(nil, test.Name(), len(s.log.Order)))%8 != 0
+}
+
 // check restarts every run that has ended and the last one of each member, and audits the log.
 func (s *scenario) check(t TB) {
-	if len(s.runs) == 0 {
+	if len(s.runs) == 0 || s.skipped(t) {
 		return
 	}
 	public, err := s.audit()

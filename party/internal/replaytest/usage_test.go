@@ -9,7 +9,6 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/partytest"
-	"riskprop/party/partytest/long"
 )
 
 // A test of a protocol takes its log from this package, or says why not.
@@ -41,7 +40,6 @@ type recorder struct {
 	failures int
 }
 
-func (r *recorder) Name() string          { return "" }
 func (r *recorder) Cleanup(f func())      { r.cleanup = f }
 func (r *recorder) Errorf(string, ...any) { r.failures++ }
 
@@ -54,11 +52,7 @@ func TestAnotherVerdictFails(t *testing.T) {
 	s.first = func(int) (party.Round, error) { return &partytest.Vote{}, nil }
 	for lost, want := range map[string]int{"": 0, "risk.s.keygen.0.all.bob.0": 3} {
 		var r recorder
-		log := NewLog(&r, roster)
-		if long.Sampled() {
-			watch(&r, log, 1, nil) // replaces the cleanup that samples
-		}
-		p := s.begin(log, -1, nil)
+		p := s.begin(NewLog(&r, roster), -1, nil)
 		p.run()
 		delete(p.log.Records, lost)
 		r.cleanup()

@@ -12,7 +12,7 @@ import (
 
 // TestStoryOfExports: only a corrected export, or a person who has read them, clears alarms.
 func TestStoryOfExports(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
 	l.export("2025-01", 28, "alice")

@@ -193,6 +193,7 @@ func TestMonthlyMonths(t *testing.T) {
 
 // TestMonthlyWhileWaiting: other banks may take days, in which things change.
 func TestMonthlyWhileWaiting(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	l := newLeague(t)
 	l.serve()

@@ -21,6 +21,9 @@ import (
 func TestBenchJSON(t *testing.T) {
 	long.NoRace(t)
 	for _, processes := range [][]string{nil, {"--processes"}} {
+		if long.Sampled() && processes == nil {
+			continue
+		}
 		clitest.ChdirTemp(t)
 		got := clitest.Run(t, append([]string{"bench", "--json", "--key-bits=256", "--accounts=30", "--transactions=60", "--against=naive"}, processes...)...)
 		decoder := json.NewDecoder(strings.NewReader(got.Stdout))

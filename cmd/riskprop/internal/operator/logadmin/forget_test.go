@@ -49,11 +49,9 @@ func (p *periods) backUp(folder string) string {
 
 // A kill leaves the saved heads, and the streams that were not deleted yet.
 func TestOperatorsForgetResumes(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	for deleted := range 3 {
-		if long.Sampled() && deleted != 1 {
-			continue
-		}
 		p := newPeriods(t)
 		p.release()
 		backup := p.backUp("backups")

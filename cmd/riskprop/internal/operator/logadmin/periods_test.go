@@ -296,6 +296,7 @@ func TestCreateNamesTheMonthThatKeepsAQuota(t *testing.T) {
 
 // A generated account allows 16 subscriptions, and status reads more logs than that.
 func TestStatusOfManyLogs(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
 	first := dates.AddMonths(p.month, -24)
