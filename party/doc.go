@@ -20,8 +20,8 @@
 // # The other packages
 //
 // These are exported for riskprop's own commands and tests. They stay compatible, but lack the
-// guards of the entry point. A program meets a few of their types in outcomes, errors and callbacks.
-// New code goes below party/internal, which docs/architecture.md maps.
+// guards of the entry point. A program meets a few of their types in outcomes, errors and
+// callbacks. New code goes below party/internal, which docs/architecture.md maps.
 //
 // The protocols:
 //
@@ -36,8 +36,8 @@
 //   - [riskprop/party/node] connects a machine to a log.
 //   - [riskprop/party/client] logs a party in at the servers.
 //   - [riskprop/party/session] looks sessions up on a log, and follows their progress.
-//   - [riskprop/party/local] runs all banks in one process. It has nothing to do with a bank's local
-//     report, which is in package analysis.
+//   - [riskprop/party/local] runs all banks in one process. It has nothing to do with a bank's
+//     local report, which is in package analysis.
 //
 // A bank's data:
 //
@@ -61,16 +61,16 @@
 //     [riskprop/crypto/biprime], with the secret sharing of [riskprop/crypto/shamir].
 //   - [riskprop/crypto/ladder] finds the highest scores without opening the others.
 //   - [riskprop/crypto/seal] encrypts a message for its recipient.
-//   - [riskprop/crypto/modular], [riskprop/crypto/fixed] and [riskprop/crypto/sample] provide modular
-//     arithmetic, fixed-point numbers and random integers.
+//   - [riskprop/crypto/modular], [riskprop/crypto/fixed] and [riskprop/crypto/sample] provide
+//     modular arithmetic, fixed-point numbers and random integers.
 //
 // Utilities:
 //
 //   - [riskprop/bus/disk] writes files atomically, [riskprop/party/human] formats values, and
 //     [riskprop/party/parallel] spreads loops over the processors.
-//   - [riskprop/party/partytest], [riskprop/party/partytest/testbed], [riskprop/party/partytest/long],
-//     [riskprop/bus/bustest], [riskprop/bus/linktest], [riskprop/bus/serverconf/servertest] and
-//     [riskprop/crypto/paillier/pailliertest] support tests.
+//   - [riskprop/party/partytest], [riskprop/party/partytest/testbed],
+//     [riskprop/party/partytest/long], [riskprop/bus/bustest], [riskprop/bus/linktest],
+//     [riskprop/bus/serverconf/servertest] and [riskprop/crypto/paillier/pailliertest] support tests.
 //
 // # Terms
 //

@@ -196,7 +196,8 @@ func TestDocumentedJSON(t *testing.T) {
 	} {
 		keys := jsonKeys(report)
 		if heading == "### party" { // the command adds what its process has used
-			keys = append(keys, captures(`json:"(\w+)`, readPage(t, "cmd/riskprop/internal/bank/participate/party.go"))...)
+			keys = append(keys, captures(`json:"(\w+)`,
+				readPage(t, "cmd/riskprop/internal/bank/participate/party.go"))...)
 		}
 		for _, key := range keys {
 			if !slices.Contains(page, key) {

@@ -110,7 +110,8 @@ func arrows() []row {
 			"party/dates party/human party/internal/scrypt party/internal/store",
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/cache party/config party/dates party/human " +
-			"party/internal/page party/internal/prose party/internal/htmlreport party/parallel party/cases party/ledger " +
+			"party/internal/page party/internal/prose party/internal/htmlreport " +
+			"party/parallel party/cases party/ledger " +
 			"party/ledger/tabular party/plain party/internal/behaviour party/internal/store",
 			"gonum.org/v1/gonum"},
 		{"party/learn", shell, "schema party/internal/behaviour party/parallel party/ledger " +

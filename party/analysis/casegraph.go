@@ -23,7 +23,8 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 	shown := prose.Listed(len(c.Alerts), drawnAlerts)
 	for i, a := range c.Alerts {
 		if i < shown {
-			alerts = append(alerts, htmlreport.NewNode("alert "+string(a.Status), c.Anchor("alert", i), a.ID, a.standing()))
+			alerts = append(alerts,
+				htmlreport.NewNode("alert "+string(a.Status), c.Anchor("alert", i), a.ID, a.standing()))
 		} else if i == shown {
 			alerts = append(alerts,
 				htmlreport.NewNode("alert", c.Anchor("alert", i), human.Count(len(c.Alerts)-i, "more alert"), ""))

@@ -110,7 +110,8 @@ func TestForgetRefuses(t *testing.T) {
 		_, err := Forget(c, months, false)
 		return err
 	}
-	if err := folders.WithLock("2020-01", forget); !errors.Is(err, store.ErrLocked) || datadir.CheckKept(c, "2020-01") != nil {
+	if err := folders.WithLock("2020-01", forget); !errors.Is(err, store.ErrLocked) ||
+		datadir.CheckKept(c, "2020-01") != nil {
 		t.Errorf("while monthly is at work: %v", err)
 	}
 	if err := forget(); err != nil {
@@ -123,7 +124,8 @@ func TestForgetRefuses(t *testing.T) {
 	if forget() == nil {
 		t.Error("a forgotten month is excepted")
 	}
-	if err := os.WriteFile(c.ForgottenFile(), []byte("{}"), 0o600); err != nil || datadir.CheckKept(c, "2020-01") == nil {
+	if err := os.WriteFile(c.ForgottenFile(), []byte("{}"), 0o600); err != nil ||
+		datadir.CheckKept(c, "2020-01") == nil {
 		t.Errorf("a damaged record lets a month run: %v", err)
 	}
 }

@@ -84,8 +84,8 @@ type LabelState struct {
 	Lost     int `json:"lost"`     // reported accounts that a sharp fall has taken, until it is accepted
 	Unknown  int `json:"unknown"`  // lines with a word that has no meaning
 
-	// Unreadable is the number of bad lines, or 1 for a file that cannot be read at all. Problems has
-	// the file and line of the first 20.
+	// Unreadable is the number of bad lines, or 1 for a file that cannot be read at all. Problems
+	// has the file and line of the first 20.
 	Unreadable int      `json:"unreadable"`
 	Problems   []string `json:"problems,omitempty"`
 }

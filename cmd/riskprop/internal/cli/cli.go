@@ -1,9 +1,9 @@
 // Package cli is the command line of riskprop: it parses the arguments, runs the command, and turns
 // its error into an exit status.
 //
-// Every command is a struct: its fields are the flags, and its method Run does the work. The sibling
-// folders group the commands by who runs them, and commands.go names the package of each. The
-// packages below cli have what commands share, and those below engine work without flags or a
+// Every command is a struct: its fields are the flags, and its method Run does the work. The
+// sibling folders group the commands by who runs them, and commands.go names the package of each.
+// The packages below cli have what commands share, and those below engine work without flags or a
 // terminal. Examples and exit statuses are in help.txt.
 package cli
 
