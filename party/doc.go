@@ -70,7 +70,8 @@
 //     [riskprop/party/parallel] spreads loops over the processors.
 //   - [riskprop/party/partytest], [riskprop/party/partytest/testbed],
 //     [riskprop/party/partytest/long], [riskprop/bus/bustest], [riskprop/bus/linktest],
-//     [riskprop/bus/serverconf/servertest] and [riskprop/crypto/paillier/pailliertest] support tests.
+//     [riskprop/bus/serverconf/servertest] and [riskprop/crypto/paillier/pailliertest] support
+//     tests.
 //
 // # Terms
 //
