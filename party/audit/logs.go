@@ -66,7 +66,8 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 	candidates := logs
 	isMember := slices.ContainsFunc(logs, func(l config.Log) bool { return l.Name == own.logName })
 	if invited := own.known.Invited(a.wantedMonth()); !isMember && invited != nil { // a future month
-		if _, isMember = invited.Find(p.Name); isMember {
+		_, isMember = invited.Find(p.Name)
+		if isMember {
 			candidates = append(candidates, config.Log{Name: own.logName, Members: invited.Roster().Names()})
 		}
 	}
