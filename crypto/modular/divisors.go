@@ -58,6 +58,7 @@ func newDivisors(e *engine, primes []int) *Divisors {
 	for _, p := range primes {
 		d.primes = append(d.primes, divisible{inverseOfWord(uint64(p)), ^uint64(0) / uint64(p)})
 	}
+	d.moduli = make([]divisor, 0, len(primes)/3+1) // three primes below 2^19 fit into a modulus
 	for from := 0; from < len(primes); {
 		m, count := product(primes[from:], divisorBits)
 		d.moduli = append(d.moduli, newDivisor(m, from, from+count))
