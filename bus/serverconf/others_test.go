@@ -113,13 +113,14 @@ type operatorMode struct {
 }
 
 // newOperatorMode makes an operator that requires signing keys. It uses the nsc that is installed,
-// and otherwise installs one.
+// and otherwise installs one. Its few calls do not repay an optimised build.
 func newOperatorMode(t *testing.T) *operatorMode {
 	t.Helper()
 	o := &operatorMode{t, t.TempDir(), os.Environ()}
 	if _, err := exec.LookPath("nsc"); err != nil {
 		o.env = append(o.env, "GOBIN="+o.dir)
-		o.run("go install github.com/nats-io/nsc/v2@v2.15.0")
+		o.run("go install -gcflags='github.com/...=-N -l -dwarf=false' -ldflags='-s -w' " +
+			"github.com/nats-io/nsc/v2@v2.15.0")
 	}
 	o.env = append(o.env, "PATH="+os.Getenv("PATH")+":"+o.dir,
 		"HOME="+o.dir, "NSC_HOME="+o.dir, "NKEYS_PATH="+o.dir, "XDG_CONFIG_HOME="+o.dir, "XDG_DATA_HOME="+o.dir)

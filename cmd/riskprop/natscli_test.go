@@ -14,13 +14,15 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// natsCLI returns the nats CLI that is installed, and otherwise installs one.
+// natsCLI returns the nats CLI that is installed, and otherwise installs one. Its few calls do
+// not repay an optimised build.
 func natsCLI(t *testing.T) string {
 	if path, err := exec.LookPath("nats"); err == nil {
 		return path
 	}
 	dir := t.TempDir()
-	install := exec.CommandContext(t.Context(), "go", "install", "github.com/nats-io/natscli/nats@v0.5.0")
+	install := exec.CommandContext(t.Context(), "go", "install", "-gcflags=github.com/...=-N -l -dwarf=false",
+		"-ldflags=-s -w", "github.com/nats-io/natscli/nats@v0.5.0")
 	install.Env = append(os.Environ(), "GOBIN="+dir)
 	if out, err := install.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
