@@ -133,6 +133,7 @@ func TestCutLink(t *testing.T) {
 
 // After a reconnect, a transfer does not give up while it waits for its next turn.
 func TestRetryBehindOtherParts(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	log, link := overLink(t, startConsortium(t), 8, 5*time.Second)
 	data := random(partSize)

@@ -130,6 +130,7 @@ func rolledBack(t *testing.T, then func(*jet.Log)) error {
 }
 
 func TestTailDetectsRollback(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	for name, then := range map[string]func(*jet.Log){
 		"nothing is written":                 func(*jet.Log) {},

@@ -263,6 +263,7 @@ func TestAServerThatIsAway(t *testing.T) {
 // TestServerIsCutOff: a server that runs, but that the others do not reach, takes the connections
 // of the parties and of the operator's watch. They must go on at another one.
 func TestServerIsCutOff(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := servertest.New(t, 3, false, "alice")
 	s.StartAll(t)

@@ -14,6 +14,7 @@ import (
 	"riskprop/bus/natsserver"
 	"riskprop/bus/serverconf"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 const (
@@ -103,6 +104,7 @@ func (s stopped) wantIntact() {
 // nats-server deletes a stream that it fails to open. A folder in place of a block makes a read
 // fail, as a failing disk does.
 func TestReadErrorAtStart(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	for name, servers := range map[string]int{"single": 1, "cluster": 3} {
 		t.Run(name, func(t *testing.T) {

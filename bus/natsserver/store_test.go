@@ -11,10 +11,12 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/natsserver"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 // A store is refused under a different number of servers, and keeps working under its own.
 func TestStoreOfAnotherTopology(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	for from, to := range map[int]int{1: 3, 3: 1} {
 		t.Run(fmt.Sprint(from, " to ", to), func(t *testing.T) {

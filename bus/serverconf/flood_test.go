@@ -260,6 +260,7 @@ func (d *deaf) Dial(network, address string) (_ net.Conn, err error) {
 // If a process of bob's stops reading in the middle, and so does not tell the server how much it
 // has read, another process of his still gets everything.
 func TestADeafProcessStopsNobody(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s, _ := open(t, 1, 0)
 	first := &deaf{stopped: make(chan struct{}), end: t.Context().Done()}

@@ -73,7 +73,7 @@ func comments(t *testing.T, root string, check func(place, folder, text string))
 
 // TestReferencesLeadSomewhere: a document that a comment names exists, with the section that it names.
 func TestReferencesLeadSomewhere(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	root := moduleRoot(t)
 	known, count := documents(t, root), 0
@@ -124,7 +124,7 @@ func hasSection(headings []string, section string) bool {
 // TestDocLinksLeadSomewhere: a link in brackets in a package's comments names something of
 // that package.
 func TestDocLinksLeadSomewhere(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	root := moduleRoot(t)
 	names := make(map[string]map[string]bool) // by folder

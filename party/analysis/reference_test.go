@@ -9,6 +9,7 @@ import (
 
 	"riskprop/party/analysis"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 var (
@@ -30,6 +31,7 @@ func rebuilt(t *testing.T, r *analysis.Result) (path string, pasted []string) {
 // case still has its alerts, and names no other customer. A reference and a set of alerts always
 // mean each other.
 func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	var lasted, refused int
 	for seed := range 4 {

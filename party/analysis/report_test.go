@@ -11,6 +11,7 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // sample is a result with two cases, and an account whose score is withheld. Text stands
@@ -129,6 +130,7 @@ func TestReportHostile(t *testing.T) {
 
 // TestSize: the files of a result fit into what is said of their size, which is not much more.
 func TestSize(t *testing.T) {
+	long.Gate(t)
 	const many = 30_000
 	var accounts, transactions strings.Builder
 	var scores []ledger.Score

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 const margin = "id_source,bank_source,id_destination,bank_destination,amount\nb1x,bob,a1,alice,1\n"
@@ -129,6 +130,7 @@ func TestWritingIsOptional(t *testing.T) {
 }
 
 func TestTrainingIsTheSameFromTheCache(t *testing.T) {
+	long.Gate(t)
 	earlier := []*folder{newFolder(t, 1), newFolder(t, 2)}
 	now := learn.Month{Features: must(learn.Read(t.Context(), newFolder(t, 3).files(), "alice"))}
 	labels := []byte("id,label,date\n")

@@ -59,6 +59,7 @@ func TestIdentity(t *testing.T) {
 // TestWriteEncryptedIdentity checks how the file of an identity is encrypted, with the work factor
 // of real files.
 func TestWriteEncryptedIdentity(t *testing.T) {
+	long.Gate(t)
 	path := filepath.Join(t.TempDir(), "identity.age")
 	id := testIdentity(t, "alice", Member)
 	if err := WriteIdentity(path, id, []byte("pass")); err != nil {

@@ -13,6 +13,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -109,6 +110,7 @@ func (w *tracedSession) candidates(check func(a *keygen.Attempt, c int)) {
 // are -1 modulo m0, and those of the others are 0. Each piece has a random multiple of m0·M of its
 // own. The values that are published in moduli interpolate N, which is 1 modulo m0.
 func TestEveryCandidateOfASessionHasTheForm(t *testing.T) {
+	long.Gate(t)
 	everySession(t, func(t *testing.T, w *tracedSession) {
 		found, multiples := map[string]bool{}, map[string]bool{}
 		w.candidates(func(a *keygen.Attempt, c int) {

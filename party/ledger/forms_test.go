@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"riskprop/party/partytest/long"
 )
 
 const iban, spacedIBAN = "NL91ABNA0417164300", "nl91 abna 0417 1643 00"
@@ -109,6 +111,7 @@ func TestReadLabels(t *testing.T) {
 }
 
 func TestLargeInputsTakeLittleMemory(t *testing.T) {
+	long.Gate(t)
 	for _, unit := range []string{"x", ",", "x,", "\n"} {
 		for _, reconcile := range []bool{false, true} {
 			text := goodHeader + strings.Repeat(unit, 3<<20)

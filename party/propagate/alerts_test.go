@@ -261,6 +261,7 @@ func TestMismatchEndsTheSessionBeforeTheKey(t *testing.T) {
 // from the beginning. A second session from the same seals must write the same bytes undisturbed.
 // Without slow tests he is killed in every fifth round.
 func TestKillsAndTwinsWithAlerts(t *testing.T) {
+	long.Gate(t)
 	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	log := s.log(t)
 	readers := append(s.readers(log), s.reader(log, 0, nil))
@@ -303,7 +304,7 @@ func TestKillsAndTwinsWithAlerts(t *testing.T) {
 // Two of five banks stop in the round that gives the first scores. The others finish, and so do the
 // two when they read the log later. Before that round the others wait, and nobody has a score.
 func TestMajorityOpensAlerts(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	s := newSession6(t, drawBanks(t, 5, 12, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	log := s.until("flags.3")
 	present := s.readers(s.copyOf(log))[1:]

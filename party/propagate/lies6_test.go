@@ -189,7 +189,7 @@ func TestJacobiSymbolsAreRandom(t *testing.T) {
 
 // Bob sends a value that makes alice's result impossible. She votes like everybody, and tells no one.
 func TestRangeErrorStaysLocal(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	banks := [3]books{{"a,0.7\n", paid("a", "5"), ""}, {"x,0\n", paid("a", "5"), ""}}
 	for _, share := range []uint32{0, 100_000} {
 		s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -64,6 +65,7 @@ func checkLongMessages(t *testing.T, log *partytest.Log) {
 // TestLongMessages stops alice between the two parts for bob, so that what charlie gets is partly
 // restored and partly computed.
 func TestLongMessages(t *testing.T) {
+	long.Gate(t)
 	c, configs := longMessages(t)
 	log := c.log(t)
 	var readers []*partytest.Reader

@@ -222,7 +222,7 @@ func TestOpeningMoreThanTheShare(t *testing.T) {
 }
 
 func TestCrashesWithNoiseAndOpenShare(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	rows := paid("a", "5") + pays("b", 7, "")
 	third := "x,bob,p,charlie,3,0,\n" // so that the score of x goes to two banks
 	ledgers := readBooks(t, neighbourhood(0),

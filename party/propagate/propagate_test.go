@@ -139,6 +139,7 @@ func TestExampleData(t *testing.T) {
 
 // TestSevenBanks runs a consortium in which four of seven banks can decrypt.
 func TestSevenBanks(t *testing.T) {
+	long.Gate(t)
 	folders, err := exampledata.Random(exampledata.Config{Banks: 7, Accounts: 28, Transactions: 60, Periods: 2, Seed: 7})
 	if err != nil {
 		t.Fatal(err)

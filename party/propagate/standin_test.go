@@ -38,6 +38,7 @@ func largeCircle(t *testing.T, names []string) []*ledger.Ledger {
 // the other. The remaining banks must get the same scores as in an undisturbed session. So must
 // those that stopped, when they read the log later.
 func TestBanksStopInAnyRound(t *testing.T) {
+	long.Gate(t)
 	names := []string{"alice", "bob", "charlie", "dave", "erin"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 1, 0.5)

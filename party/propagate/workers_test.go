@@ -80,6 +80,7 @@ func TestWorkersKeepTheLog(t *testing.T) {
 
 // TestLiesWithWorkers checks that a party with workers blames as one without does.
 func TestLiesWithWorkers(t *testing.T) {
+	long.Gate(t)
 	c, configs := longMessages(t)
 	key := configs[0].Key
 	width := key.Ring().Width()

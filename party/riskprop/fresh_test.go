@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // TestPartyWithDataOfLastMonth: a party does not begin the session of a month with the data of
 // another one. It can repeat the month, and start a session again that has begun.
 func TestPartyWithDataOfLastMonth(t *testing.T) {
+	long.Gate(t)
 	b := newBanksWithKey(t)
 	for session, covers := range map[string]string{"november": "2026-11", "again": "2026-11", "december": "2026-12", "year": "2026"} {
 		b.write(t, session+".yaml", strings.Replace(testPropagate, "session: run", "session: "+session, 1)+"covers: "+covers+"\n")

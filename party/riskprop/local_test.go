@@ -12,11 +12,13 @@ import (
 
 	"riskprop/party/analysis"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
 )
 
 // The zero parameters are the command's defaults, for which expected.csv was computed.
 func TestLocalHasTheDefaultsOfTheCommand(t *testing.T) {
+	long.Gate(t)
 	for _, plaintext := range []bool{true, false} {
 		var rounds atomic.Int32
 		l := riskprop.Local{Banks: exampleBanks(), Parameters: riskprop.Parameters{KeyBits: 512}, Plaintext: plaintext}

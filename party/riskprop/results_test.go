@@ -80,7 +80,7 @@ func newMonths(t *testing.T) *banks {
 
 // A report without the outcomes or the previous month would show old alerts as new ones.
 func TestReportWithoutItsInputs(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	const folder = "scores-alice/run-2026-11"
 	const previous = "scores-alice/run-2026-10/"
 	for _, file := range []string{"alice/labels.csv", previous + "cases.csv", previous + "run.json"} {

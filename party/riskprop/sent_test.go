@@ -15,6 +15,7 @@ import (
 	"riskprop/bus/mem"
 	"riskprop/party/config"
 	"riskprop/party/internal/sent"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 )
 
@@ -43,6 +44,7 @@ func isOverLimit(err error) bool {
 
 // A session has passed the early check, and waits. Meanwhile the data run with other members.
 func TestSentOnceUnderTwoRosters(t *testing.T) {
+	long.Gate(t)
 	b := newBanksWithKey(t)
 	first := b.once(t, "first", "")
 	b.interrupt(t, first, "risk.first.propagate.1.*.*.*")
@@ -68,6 +70,7 @@ func TestSentOnceUnderTwoRosters(t *testing.T) {
 
 // Each source alone shows a run and its limit to a session that has none.
 func TestSentLimitIsInherited(t *testing.T) {
+	long.Gate(t)
 	for _, source := range []string{"record", "result", "log"} {
 		b := newBanksWithKey(t)
 		first := b.once(t, "first", "")
@@ -164,6 +167,7 @@ func TestGuardPrecedesRecordAndScores(t *testing.T) {
 
 // Only the invitation knows the keys with which alice has begun the first session.
 func TestSentUnderFormerKeys(t *testing.T) {
+	long.Gate(t)
 	template := strings.NewReplacer("session: run", "session: run-MONTH", "Q4", "MONTH", "max_runs: 1\n", "")
 	for round, sent := range map[string]bool{"prove": false, "scores.0.0": true} {
 		b := newBanks(t)

@@ -13,11 +13,13 @@ import (
 	"riskprop/bus/linktest"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/partytest/long"
 )
 
 // The heads take longer to download than any fixed timeout of the checks, and timing a part stores
 // nothing.
 func TestLongDownload(t *testing.T) {
+	long.Gate(t)
 	const heads, mbit = 80, 8
 	s := newSite(t).start(true)
 	s.timeout = time.Second

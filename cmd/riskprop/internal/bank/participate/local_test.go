@@ -81,7 +81,7 @@ func (l *league) wantOutcomes(file string) {
 }
 
 func TestLocalReport(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	const first, second = "2025-01", "2025-02"
 	l := newLeague(t)

@@ -7,12 +7,14 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 )
 
 // TestStatusOverAServer: with the permissions that the three roles have, from the files of
 // the consortium, over TLS.
 func TestStatusOverAServer(t *testing.T) {
+	long.Gate(t)
 	c := testbed.NewSite(t).Start(true)
 	for name := range c.IDs {
 		c.Configure(name)

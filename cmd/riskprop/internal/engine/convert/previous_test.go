@@ -81,7 +81,7 @@ func alarmsOf(t *testing.T, month time.Month, entries []entry, out, previous str
 
 // TestFaultsShowAgainstLastMonth spoils March in ways that no reader can notice.
 func TestFaultsShowAgainstLastMonth(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Chdir(t.TempDir())
 	prepareMonth(t, time.February, madeUpMonth(time.February), "february", "").wantSuccess(t)
 	r := rand.New(rand.NewPCG(1, 1))

@@ -61,6 +61,7 @@ func TestBenchJSON(t *testing.T) {
 // TestBenchStopped: a benchmark that is stopped between its sessions, or that cannot be shown,
 // leaves nothing.
 func TestBenchStopped(t *testing.T) {
+	long.Gate(t)
 	cause := errors.New("enough")
 	for _, processes := range [][]string{nil, {"--processes"}} {
 		clitest.ChdirTemp(t)

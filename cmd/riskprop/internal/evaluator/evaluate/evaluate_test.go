@@ -8,6 +8,7 @@ import (
 
 	"riskprop/exampledata"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // TestQuality: 10 launderers in a list of 300, half of them layers.
@@ -63,6 +64,7 @@ func TestEstimate(t *testing.T) {
 
 // TestAloneNeedsNobody: what a bank finds alone does not depend on scores of other banks.
 func TestAloneNeedsNobody(t *testing.T) {
+	long.Gate(t)
 	n, err := exampledata.World{}.Generate(exampledata.Size{Banks: 3, Accounts: 1000, Seed: 1})
 	if err != nil {
 		t.Fatal(err)

@@ -187,7 +187,7 @@ func TestAlerts(t *testing.T) {
 
 // TestReportsDisclosed: noise does not hide who is reported, and opening few accounts does.
 func TestReportsDisclosed(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	tr := newTrial(generate(t, 4000, 0.7), 1)
 	noisy := tr.measure(Row{Method: neighbourhood, Scores: initialScores, Limits: Limits{Noise: 0.05}})
 	few := tr.measure(Row{Method: neighbourhood, Scores: initialScores, Limits: Limits{OpenShare: 0.001}})

@@ -96,6 +96,7 @@ func TestForgetKeepsADivergedBackup(t *testing.T) {
 }
 
 func TestForgetOfNothing(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
 	for _, name := range []string{"audrey", "oscar"} {

@@ -231,6 +231,7 @@ func TestPruneKeepsForeignFiles(t *testing.T) {
 
 // log create keeps failing after it has recreated a member's streams without their records.
 func TestCreateAfterALoss(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := newLossSite(t)
 	s.lose("store/jetstream/RISKPROP/streams/RISK-HEADS-bob")

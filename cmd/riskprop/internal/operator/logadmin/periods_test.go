@@ -232,6 +232,7 @@ func TestBackupsOfThePeriods(t *testing.T) {
 }
 
 func TestAllLeftOutBackupsAreNamed(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
 	backup := p.backUp("backups")
@@ -287,6 +288,7 @@ func TestDoctorOfThePeriods(t *testing.T) {
 }
 
 func TestCreateNamesTheMonthThatKeepsAQuota(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
 	if got := p.mustRun("log", "create", "--config=oscar.yaml"); !strings.Contains(got, "until "+p.month) {

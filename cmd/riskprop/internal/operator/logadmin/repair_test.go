@@ -10,6 +10,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 )
 
@@ -54,6 +55,7 @@ func TestRepairKeepsNewerSessions(t *testing.T) {
 }
 
 func TestRepairReplacesProbes(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := newLossSite(t)
 	records := s.Records()

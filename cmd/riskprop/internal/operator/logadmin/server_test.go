@@ -15,6 +15,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/client"
+	"riskprop/party/partytest/long"
 )
 
 // TestServerAndStream: from nothing to a log that members use, as the commands make it. It
@@ -64,6 +65,7 @@ func TestServerAndStream(t *testing.T) {
 // TestThreeServers: a cluster from the commands, of which one server may fail. The operator need not
 // wait for it: stream does.
 func TestThreeServers(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := newConsortium(t, 3)
 	var created clitest.Outcome
