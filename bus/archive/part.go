@@ -9,7 +9,8 @@ import (
 	"riskprop/bus/disk"
 )
 
-// openPart opens the unfinished file for path, or creates it. It is locked until it is closed.
+// openPart opens the unfinished file for path, or creates it, and locks it.
+// Release it with [disk.UnlockAndClose].
 func openPart(path string) (*os.File, error) {
 	for {
 		if err := disk.CheckNew(path); err != nil {
@@ -23,7 +24,7 @@ func openPart(path string) (*os.File, error) {
 		if ours {
 			return file, nil
 		}
-		if err = errors.Join(err, file.Close()); err != nil {
+		if err = errors.Join(err, disk.UnlockAndClose(file)); err != nil {
 			return nil, err
 		}
 	}

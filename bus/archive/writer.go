@@ -34,7 +34,7 @@ func Create(path string, documents []Document) (*Writer, error) {
 	}
 	w := &Writer{path: path, contents: newContents(file), packer: newPacker()}
 	if err := w.begin(documents); err != nil {
-		return nil, errors.Join(err, file.Close())
+		return nil, errors.Join(err, disk.UnlockAndClose(file))
 	}
 	return w, nil
 }
@@ -132,12 +132,12 @@ func (w *Writer) Finish() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(disk.SyncFolder(filepath.Dir(w.path)), file.Close())
+	return errors.Join(disk.SyncFolder(filepath.Dir(w.path)), disk.UnlockAndClose(file))
 }
 
 // Close leaves the unfinished file for a later Create. After Finish it does nothing.
 func (w *Writer) Close() error {
-	if err := w.contents.file.Close(); !errors.Is(err, fs.ErrClosed) {
+	if err := disk.UnlockAndClose(w.contents.file); !errors.Is(err, fs.ErrClosed) {
 		return err
 	}
 	return nil

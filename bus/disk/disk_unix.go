@@ -11,14 +11,22 @@ import (
 // NoFollow is a flag of os.OpenFile: a symbolic link is not followed, if the system has such a flag.
 const NoFollow = syscall.O_NOFOLLOW
 
-// Lock takes an exclusive lock on a file, and reports whether nobody else has it. The lock ends when the
-// file is closed or the process dies.
+// Lock takes an exclusive lock on a file, and reports whether nobody else has it. The lock ends
+// with [UnlockAndClose], or when no process has the descriptor open any more.
 func Lock(file *os.File) (bool, error) {
 	err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// UnlockAndClose releases the lock that was taken through file, if any, and closes the file.
+// Closing alone may release it late: a child process that another goroutine is starting shares
+// the descriptor, and thus the lock, between fork and exec.
+func UnlockAndClose(file *os.File) error {
+	_ = syscall.Flock(int(file.Fd()), syscall.LOCK_UN) // if it fails, closing still releases the lock
+	return file.Close()
 }
 
 // Names returns how many names a file has.

@@ -10,8 +10,8 @@ import (
 // NoFollow is a flag of os.OpenFile: a symbolic link is not followed, if the system has such a flag.
 const NoFollow = 0
 
-// Lock takes an exclusive lock on a file, and reports whether nobody else has it. The lock ends when the
-// file is closed or the process dies.
+// Lock takes an exclusive lock on a file, and reports whether nobody else has it. The lock ends
+// with [UnlockAndClose], or when no process has the descriptor open any more.
 func Lock(file *os.File) (bool, error) {
 	const flags = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
 	far := &windows.Overlapped{OffsetHigh: 1 << 30} // beyond the end, since others cannot read what is locked
@@ -21,6 +21,9 @@ func Lock(file *os.File) (bool, error) {
 	}
 	return err == nil, err
 }
+
+// UnlockAndClose closes a file, which releases its lock: no child process inherits the handle.
+func UnlockAndClose(file *os.File) error { return file.Close() }
 
 // Names returns how many names a file has.
 func Names(file *os.File) (int, error) {

@@ -8,8 +8,7 @@ import (
 )
 
 // lockFile opens path, or creates it, and takes an exclusive lock on it. If another process or
-// server has the lock, the error wraps ErrLocked. The lock ends when the file is closed or the
-// process dies.
+// server has the lock, the error wraps ErrLocked. Release it with [disk.UnlockAndClose].
 func lockFile(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600) // NFS needs write access for the lock
 	if err != nil {

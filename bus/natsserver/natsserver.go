@@ -40,6 +40,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/certificate"
+	"riskprop/bus/disk"
 )
 
 const (
@@ -306,7 +307,7 @@ func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	}
 	s, err := runOnStore(opts, logger)
 	if err != nil {
-		return nil, errors.Join(err, lock.Close())
+		return nil, errors.Join(err, disk.UnlockAndClose(lock))
 	}
 	s.lock = lock
 	return s, nil
@@ -403,7 +404,7 @@ func (s *Server) Shutdown() {
 		s.releasing.Wait()
 		s.nats.SetLogger(nil, false, false) // some of its goroutines log after the shutdown
 		if s.lock != nil {
-			s.lock.Close() // releases the lock; nothing was written, so the error does not matter
+			_ = disk.UnlockAndClose(s.lock) // nothing was written, so the error does not matter
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -43,6 +44,20 @@ func TestAStoreDirectoryHasOneServer(t *testing.T) {
 	}
 	startTest(t, Config{StoreDir: t.TempDir(), Name: "a"}) // another directory is not locked
 	first.Shutdown()
+	first.Shutdown()
+	startTest(t, cfg)
+}
+
+// A child process shares its parent's locks between fork and exec. This one keeps the descriptor.
+func TestShutdownUnlocksDespiteAChild(t *testing.T) {
+	cfg := Config{StoreDir: t.TempDir(), Name: "a"}
+	first := startTest(t, cfg)
+	child := exec.CommandContext(t.Context(), "sleep", "600")
+	child.Stdin = first.lock
+	if err := child.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = child.Wait() }) // killed by the context
 	first.Shutdown()
 	startTest(t, cfg)
 }

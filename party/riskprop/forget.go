@@ -158,11 +158,11 @@ func (m *Month) markForgotten(months config.Forgotten, items []store.Item) error
 		if item.Own == nil || locked[item.Month] {
 			continue
 		}
-		lock, err := m.files().Lock(item.Month)
+		unlock, err := m.files().Lock(item.Month)
 		if err != nil {
 			return fmt.Errorf("%s: %w", item.Month, err)
 		}
-		defer lock.Close()
+		defer unlock()
 		locked[item.Month] = true
 	}
 	return store.Write(m.files().ForgottenFile(), months.Marshal())

@@ -97,11 +97,11 @@ func (f *Folders) WithLock(month store.Month, work func() error) error {
 	if f.DryRun {
 		return work()
 	}
-	lock, err := f.Config.Store().Lock(month)
+	unlock, err := f.Config.Store().Lock(month)
 	if err != nil {
 		return err
 	}
-	defer lock.Close()
+	defer unlock()
 	if err := CheckKept(f.Config, month); err != nil {
 		return err
 	}

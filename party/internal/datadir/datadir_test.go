@@ -2,7 +2,9 @@ package datadir
 
 import (
 	"errors"
+	"os/exec"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 
 	"riskprop/party/config"
@@ -27,6 +29,30 @@ func TestLockAdmitsOnlyDryRuns(t *testing.T) {
 		if !errors.Is(err, want) {
 			t.Errorf("dry run is %t: %v", dryRun, err)
 		}
+	}
+}
+
+// A child process shares its parent's locks between fork and exec.
+func TestLockEndsWhileChildrenStart(t *testing.T) {
+	var done atomic.Bool
+	go func() {
+		defer done.Store(true)
+		for range 100 {
+			if err := exec.Command("true").Run(); err != nil {
+				t.Error(err)
+				return
+			}
+		}
+	}()
+	f := Folders{Config: newBank(t)}
+	var failure error
+	for !done.Load() {
+		if err := f.WithLock(month, func() error { return nil }); err != nil {
+			failure = err
+		}
+	}
+	if failure != nil {
+		t.Error(failure)
 	}
 }
 

@@ -17,10 +17,10 @@ var ErrLocked = errors.New("another call of riskprop is at work: try again in a 
 
 func (b Bank) lockFile(key string) string { return filepath.Join(b.State, "."+b.Name+"-"+key+".lock") }
 
-// Lock keeps other calls from changing a month's folders, until the file is closed.
-func (b Bank) Lock(m Month) (*os.File, error) { return b.lock(string(m)) }
+// Lock keeps other calls from changing a month's folders, until unlock is called.
+func (b Bank) Lock(m Month) (unlock func(), err error) { return b.lock(string(m)) }
 
-func (b Bank) lock(key string) (*os.File, error) {
+func (b Bank) lock(key string) (unlock func(), err error) {
 	if err := disk.MakeFolder(b.State); err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (b Bank) lock(key string) (*os.File, error) {
 		_ = file.Close() // nothing was written
 		return nil, cmp.Or(err, ErrLocked)
 	}
-	return file, nil
+	return func() { _ = disk.UnlockAndClose(file) }, nil
 }
 
 // The hidden folders beside a month's data. Release 0.3.0 left unfinished data in the second.

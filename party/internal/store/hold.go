@@ -40,5 +40,5 @@ func (b Bank) Lift(month string) error {
 	return disk.SyncFolder(b.State)
 }
 
-// LockHolds keeps other calls from deleting months or changing holds, until the file is closed.
-func (b Bank) LockHolds() (*os.File, error) { return b.lock("holds") }
+// LockHolds keeps other calls from deleting months or changing holds, until unlock is called.
+func (b Bank) LockHolds() (unlock func(), err error) { return b.lock("holds") }

@@ -146,11 +146,11 @@ func beginBackup(out, log string) (partial string, release func(), err error) {
 		err = errors.Join(os.RemoveAll(partial), os.Mkdir(partial, 0o700))
 	}
 	if err != nil {
-		return "", nil, errors.Join(err, lock.Close())
+		return "", nil, errors.Join(err, disk.UnlockAndClose(lock))
 	}
 	return partial, func() {
 		_ = os.RemoveAll(partial) // the next backup tries again
-		_ = lock.Close()
+		_ = disk.UnlockAndClose(lock)
 	}, nil
 }
 

@@ -136,11 +136,11 @@ func (f *forgetting) run(ctx context.Context) error {
 			f.party.Name)
 	}
 	if !f.result.DryRun || f.Hold != nil {
-		lock, err := f.party.Store().LockHolds()
+		unlock, err := f.party.Store().LockHolds()
 		if err != nil {
 			return fmt.Errorf("nothing was held, lifted or deleted: %w", err)
 		}
-		defer lock.Close()
+		defer unlock()
 	}
 	unchanged := f.changeHolds()
 	holds, err := f.party.Store().Holds()
