@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"sync/atomic"
+	"syscall"
 )
 
 // The ports lie below the ephemeral range, from which the system would give them to other sockets
@@ -30,6 +32,12 @@ func FreePorts(n int) (int, error) {
 
 // free reports whether nobody listens on n ports from the first one on.
 func free(first, n int) bool {
+	// A child that is forked meanwhile would keep the port in use until its exec. On some other
+	// systems net.Listen takes this lock itself, and taking it twice can deadlock.
+	if runtime.GOOS == "linux" {
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+	}
 	for port := first; port < first+n; port++ {
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		if err != nil {

@@ -145,7 +145,7 @@ exec %[1]q "$@"
 	if err := errors.Join(
 		os.Rename(copyConfigs(t, port), filepath.Join(root, "configs")),
 		os.CopyFS(filepath.Join(root, "exampledata"), os.DirFS("../../exampledata")),
-		os.WriteFile(filepath.Join(root, "riskprop"), []byte(wrapper), 0o700),
+		writeScript(filepath.Join(root, "riskprop"), wrapper),
 	); err != nil {
 		t.Fatal(err)
 	}
@@ -160,6 +160,14 @@ exec %[1]q "$@"
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return root
+}
+
+// writeScript writes an executable while no other test forks. A child would keep the file open for
+// writing until its exec, and running the file would fail with ETXTBSY.
+func writeScript(path, text string) error {
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	return os.WriteFile(path, []byte(text), 0o700)
 }
 
 // readPage returns a file by its path in the module.
