@@ -124,8 +124,8 @@ func arrows() []row {
 		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +
 			"party/parallel", "github.com/nats-io/nats.go"},
 		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},
-		{"party/internal/heads", shell, "bus schema crypto/ladder party party/client party/config party/human " +
-			"party/propagate party/session party/internal/evidence", std},
+		{"party/internal/heads", shell, "bus bus/archive schema crypto/ladder party party/client party/config " +
+			"party/human party/propagate party/session party/internal/evidence", std},
 		{"party/internal/register", shell, "bus schema party party/client party/config party/dates party/human " +
 			"party/month party/session party/internal/evidence party/internal/heads party/internal/prose " +
 			"party/internal/store", std},

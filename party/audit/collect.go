@@ -69,6 +69,9 @@ func (c *collector) collect(ctx context.Context, logs []*source, paths []string)
 
 // addSource surveys a source. saved is the summary of saved heads, and otherwise nil.
 func (c *collector) addSource(ctx context.Context, s *source, saved *evidence.Summary) error {
+	if err := s.snapshot(ctx); err != nil {
+		return err
+	}
 	surveyed := s.forRegister()
 	surveyed.Saved = saved
 	c.sources[surveyed] = s

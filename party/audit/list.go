@@ -104,6 +104,9 @@ func (l *Listing) Text(all bool) string {
 func (r *replayer) list(
 	ctx context.Context, log *source, since time.Time,
 ) (list []*Session, others []string, err error) {
+	if err := log.snapshot(ctx); err != nil {
+		return nil, nil, err
+	}
 	sessions, others, err := heads.Sessions(ctx, log.log, log.consortium, since)
 	if err != nil {
 		return nil, nil, err

@@ -74,7 +74,7 @@ func (a *audit) findMonth(ctx context.Context) error {
 // attemptsOnLog returns the attempts that a member has begun, in all runs, oldest first.
 // With Follow it includes those that nobody has, so that the last is the current one.
 func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Description, err error) {
-	s := a.sources.first()
+	s := *a.sources.first() // the audit may follow the log beyond the snapshot below
 	if s.known.Invitation == nil {
 		return nil, fmt.Errorf("%s is no invitation, and so has no months: name a session under --session",
 			a.Consortium)
@@ -84,6 +84,9 @@ func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Descript
 	}
 	runs, err := runsOf(s.known.Invitation, a.Month)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.snapshot(ctx); err != nil {
 		return nil, err
 	}
 	for _, terms := range runs {

@@ -68,6 +68,9 @@ func membersOn(known, c *config.Consortium, name string) []string {
 // saveHeads saves the heads of the log that a replayer reads.
 func saveHeads(ctx context.Context, replayer *replayer, path, name string) error {
 	log := replayer.sources.first()
+	if err := log.snapshot(ctx); err != nil { // so that the replays fit the saved heads
+		return err
+	}
 	records, err := headsAndManifests(ctx, log.log)
 	if err != nil {
 		return err
@@ -99,12 +102,9 @@ func saveHeads(ctx context.Context, replayer *replayer, path, name string) error
 		}
 	}
 	summary := evidence.Summary{Software: config.Build(), Saver: log.reader, Log: name}
-	if len(records) > 0 {
-		log.log = prefix{log.log, records[len(records)-1].Seq}
-		summary.Replays, err = replayer.replayAll(ctx, log, reusable)
-		if err != nil {
-			return err
-		}
+	summary.Replays, err = replayer.replayAll(ctx, log, reusable)
+	if err != nil {
+		return err
 	}
 	return replaceHeads(path, summary, records)
 }
@@ -212,25 +212,4 @@ func replaceHeads(path string, summary evidence.Summary, records []bus.Record) e
 		return err
 	}
 	return disk.SyncFolder(folder)
-}
-
-// prefix is a log whose Tail delivers no head after last, so that a replay fits the saved heads.
-type prefix struct {
-	bus.Log
-	last uint64
-}
-
-// Window implements bus.Remote.
-func (p prefix) Window() (reads, writes int) { return bus.Window(p.Log) }
-
-// Tail implements bus.Log.
-func (p prefix) Tail(ctx context.Context, after uint64, filter string,
-	record func(bus.Record) error, caughtUp func() error,
-) error {
-	return p.Log.Tail(ctx, after, filter, func(r bus.Record) error {
-		if r.Seq > p.last {
-			return nil
-		}
-		return record(r)
-	}, caughtUp)
 }

@@ -16,6 +16,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/heads"
 	"riskprop/party/internal/register"
 	"riskprop/party/session"
 )
@@ -47,6 +48,14 @@ type source struct {
 }
 
 func (s *source) isExport() bool { return s.index != nil }
+
+// snapshot prepares a log or saved heads for reading many sessions. The source then gets no new heads.
+func (s *source) snapshot(ctx context.Context) (err error) {
+	if !s.isExport() {
+		s.log, err = heads.Index(ctx, s.log)
+	}
+	return err
+}
 
 func (s *source) forRegister() *register.Source {
 	return &register.Source{Name: s.name, LogName: s.logName, Log: s.log, IsExport: s.isExport(), Sessions: s.sessions}

@@ -22,6 +22,9 @@ func TermsOf(c *config.Consortium, id string) []config.Terms {
 // Starts returns the records that claim to be starting events or first heads of an attempt, in the
 // order of the log. It verifies no signature.
 func Starts(ctx context.Context, log bus.Log, id string) (records []bus.Record, err error) {
+	if indexed, ok := log.(interface{ Only(session string) bus.Log }); ok { // see heads.Index
+		log = indexed.Only(id)
+	}
 	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
 		head, err := schema.DecodeHead(r.Data)
 		starts := err == nil && head.Month != nil && head.Month.State == schema.MonthStarting

@@ -19,6 +19,7 @@ func Sessions(
 ) (sessions []party.Session, others []string, err error) {
 	rosters := Rosters(c)
 	known := make(map[party.Session]bool)
+	unread := make(map[string]bool)
 	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
 		if r.Time.Before(since) {
 			return nil
@@ -33,7 +34,8 @@ func Sessions(
 		}
 		slot, err := schema.ParseSubject(r.Subject)
 		head, wrong := schema.DecodeHead(r.Data) // whoever has signed it
-		if err == nil && wrong == nil && len(head.Parts) > 0 && !slices.Contains(others, slot.Session) {
+		if err == nil && wrong == nil && len(head.Parts) > 0 && !unread[slot.Session] {
+			unread[slot.Session] = true
 			others = append(others, slot.Session)
 		}
 		return nil
@@ -47,10 +49,9 @@ func Sessions(
 			return nil, nil, err
 		}
 		sessions[i].Roster = one.Roster()
+		delete(unread, s.ID)
 	}
-	others = slices.DeleteFunc(others, func(id string) bool {
-		return slices.ContainsFunc(sessions, func(s party.Session) bool { return s.ID == id })
-	})
+	others = slices.DeleteFunc(others, func(id string) bool { return !unread[id] })
 	return sessions, others, nil
 }
 

@@ -126,7 +126,7 @@ func (b *builder) examineAll(ctx context.Context) ([]*Entry, error) {
 	for _, e := range entries {
 		e.Run = e.Run || e.isJoint() && b.survey.confirmsRun(e.month, e.Session)
 		b.survey.compareTerms(e)
-		b.checkKept(e, copies)
+		b.checkKept(e)
 		e.noteLateness()
 		if e.Status == heads.StatusResult && e.Run && !e.chain.IsVoted() {
 			e.Notes.addf("no majority has signed its end in %s", e.Source)
@@ -145,7 +145,7 @@ func (b *builder) examine(ctx context.Context, e *Entry) error {
 	if e.source.Saved != nil {
 		return b.takeRecord(ctx, e)
 	}
-	if slices.Contains(e.source.others, e.Session) {
+	if e.source.others[e.Session] {
 		if recent {
 			b.result.Others = append(b.result.Others, e.Session)
 		}
@@ -175,8 +175,8 @@ func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
 	r.Outcome = schema.Printable(r.Outcome)
 	e.RecordedBy = e.source.Saved.Saver
 	problem := e.chain.Contradiction(r, e.described)
-	_, done := b.survey.stated(e.month, func(s statement) bool {
-		return s.source == e.source && s.Session == e.Session && s.State == schema.MonthDone
+	_, done := b.survey.stated(e.month, b.survey.bySession[e.Session], func(s statement) bool {
+		return s.source == e.source && s.State == schema.MonthDone
 	})
 	if problem == "" && done && (r.Status == heads.StatusFailed || r.Status == heads.StatusUnfinished) {
 		problem = "the record has no result, and the members have signed that they have one"
@@ -197,7 +197,7 @@ func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
 
 // checkKept adds a deviation if a file has more of a session than its log. Saved heads stand in for
 // a log that does not answer.
-func (b *builder) checkKept(e *Entry, copies []*Entry) {
+func (b *builder) checkKept(e *Entry) {
 	name := e.Log
 	if history := b.survey.History(e.month); name == "" && e.Terms == TermsAgreed {
 		name = history[0].Excerpt().Log
@@ -208,9 +208,9 @@ func (b *builder) checkKept(e *Entry, copies []*Entry) {
 	live := slices.ContainsFunc(b.survey.logs, func(s *Source) bool { return s.LogName == name && s.Saved == nil })
 	keeps := func(other *Entry) bool {
 		return !other.source.IsExport && (other.source.Saved == nil || !live) &&
-			other.chain.Contains(e.chain)
+			other.chain != nil && other.chain.Contains(e.chain) // a copy outside the period has no chain
 	}
-	if b.survey.hasLog(name) && !slices.ContainsFunc(copies, keeps) {
+	if b.survey.hasLog(name) && !slices.ContainsFunc(b.survey.copies[e.Name], keeps) {
 		e.Deviations.addf("the log %s has lost what %s has of it", name, e.Source)
 	}
 }
@@ -231,9 +231,8 @@ func (b *builder) addLost(ctx context.Context, entries []*Entry) ([]*Entry, erro
 		}
 		entries[find(m.proto, m.Session)].Deviations.addf("%s", text)
 	}
-	for _, s := range b.survey.statements {
-		if s.isScored() && b.wants(s.Month) && find(schema.Propagate, s.Session) < 0 &&
-			b.survey.confirmsRun(s.Month, s.Session) {
+	for _, s := range b.survey.statedRuns() {
+		if b.wants(s.Month) && find(schema.Propagate, s.Session) < 0 {
 			lost(Mark{Session: s.Session, Covers: s.Month, Log: s.source.LogName, proto: schema.Propagate},
 				"the members have signed that they sent scores in it, and "+s.source.Name+" lacks its heads")
 		}

@@ -111,12 +111,15 @@ func (e *Entry) setReplay(r evidence.Replay) {
 // verified one. It keeps the deviations of the other copies. Copies whose transcripts diverge count
 // as separate sessions.
 func merge(copies []*Entry) (entries []*Entry) {
+	places := make(map[evidence.Name][]int) // in entries
 	for _, e := range copies {
-		at := slices.IndexFunc(entries, e.isCopyOf)
-		if at < 0 {
+		found := slices.IndexFunc(places[e.Name], func(at int) bool { return e.isCopyOf(entries[at]) })
+		if found < 0 {
+			places[e.Name] = append(places[e.Name], len(entries))
 			entries = append(entries, e)
 			continue
 		}
+		at := places[e.Name][found]
 		best, other := entries[at], e
 		longer := e.chain.Len() - best.chain.Len()
 		if longer > 0 || longer == 0 && e.hasEnded() && !best.hasEnded() {

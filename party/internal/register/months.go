@@ -108,11 +108,7 @@ func (b *builder) dueMonths(entries []*Entry) []string {
 			months = append(months, e.month)
 		}
 	}
-	named := make(map[string]bool)
-	for _, s := range b.survey.statements {
-		named[s.Month] = true
-	}
-	for name := range named {
+	for name := range b.survey.byMonth {
 		if _, credible := b.survey.ready(name); credible {
 			months = append(months, name)
 		}
@@ -127,7 +123,7 @@ func (b *builder) lastMonth() string { return dates.LastMonth(b.Now()) }
 
 // ready returns the banks that have offered to run a month.
 func (v *Survey) ready(name string) (banks []string, credible bool) {
-	return v.stated(name, func(s statement) bool { return s.Month == name && month.Waits(s.State) })
+	return v.stated(name, v.byMonth[name], func(s statement) bool { return month.Waits(s.State) })
 }
 
 func (b *builder) newRow(t config.Terms, entries []*Entry) *Row {

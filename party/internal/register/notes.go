@@ -19,7 +19,9 @@ func (b *builder) addDoubts() {
 	outdated, missed := false, false
 	for _, r := range b.result.Months {
 		terms, _ := b.survey.known.Invitation.Terms(r.Month) // each row has terms
-		_, later := b.survey.stated(r.Month, func(s statement) bool { return int(s.Edition) > terms.Edition })
+		_, later := b.survey.stated(r.Month, b.survey.statements, func(s statement) bool {
+			return int(s.Edition) > terms.Edition
+		})
 		outdated = outdated || later
 		missed = missed || r.State == StateMissed
 		if r.State == StateOpen && b.survey.consents[r.Log] != nil {
@@ -128,7 +130,7 @@ func (b *builder) addNotes() {
 	}
 	var later []string
 	for _, e := range b.survey.entries {
-		if b.isAfterPeriod(e.month) && !slices.Contains(later, e.Session) {
+		if b.isAfterPeriod(e.month) && e == b.survey.copies[e.Name][0] {
 			later = append(later, e.Session)
 		}
 	}

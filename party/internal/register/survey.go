@@ -3,6 +3,7 @@ package register
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -25,17 +26,19 @@ type Source struct {
 	Saved    *evidence.Summary // of saved heads
 
 	begun  map[string]bool // the ids with a first head
-	others []string        // those of them that no known roster can read
+	others map[string]bool // those of them that no known roster can read
 }
 
 // Survey is what the first heads and manifests of some sources show, without any replay.
 type Survey struct {
-	known      *config.Consortium
-	logs       []*Source // live or saved
-	entries    []*Entry  // one for each copy of a session
-	statements []statement
-	consents   map[string][]string       // by log: the banks that have agreed to retire it
-	histories  map[string][]config.Terms // by month
+	known              *config.Consortium
+	logs               []*Source // live or saved
+	entries            []*Entry  // one for each copy of a session
+	copies             map[evidence.Name][]*Entry
+	statements         []statement
+	byMonth, bySession map[string][]statement
+	consents           map[string][]string       // by log: the banks that have agreed to retire it
+	histories          map[string][]config.Terms // by month
 }
 
 // statement is a bank's verified event. A ready note counts as one, without an edition.
@@ -48,7 +51,9 @@ type statement struct {
 
 // NewSurvey returns an empty survey. known is the trusted consortium, with all its rosters.
 func NewSurvey(known *config.Consortium) *Survey {
-	return &Survey{known: known, consents: make(map[string][]string), histories: make(map[string][]config.Terms)}
+	return &Survey{known: known, copies: make(map[evidence.Name][]*Entry),
+		byMonth: make(map[string][]statement), bySession: make(map[string][]statement),
+		consents: make(map[string][]string), histories: make(map[string][]config.Terms)}
 }
 
 func (v *Survey) hasLog(name string) bool {
@@ -56,9 +61,12 @@ func (v *Survey) hasLog(name string) bool {
 }
 
 // Add notes the sessions and statements of a source.
-func (v *Survey) Add(ctx context.Context, s *Source) error {
+func (v *Survey) Add(ctx context.Context, s *Source) (err error) {
 	if s.IsExport {
 		return v.addSessions(ctx, s, s.Sessions)
+	}
+	if s.Log, err = heads.Index(ctx, s.Log); err != nil {
+		return err
 	}
 	if err := v.addStatements(ctx, s); err != nil {
 		return err
@@ -67,8 +75,9 @@ func (v *Survey) Add(ctx context.Context, s *Source) error {
 	if err != nil {
 		return err
 	}
-	s.others = others
+	s.others = make(map[string]bool)
 	for _, id := range others {
+		s.others[id] = true
 		sessions = append(sessions, party.Session{Proto: schema.Propagate, ID: id, Roster: v.known.Roster()})
 	}
 	return v.addSessions(ctx, s, sessions)
@@ -91,6 +100,7 @@ func (v *Survey) addSessions(ctx context.Context, s *Source, sessions []party.Se
 			e.month = config.Month(e.described.Propagate)
 		}
 		v.entries = append(v.entries, e)
+		v.copies[e.Name] = append(v.copies[e.Name], e)
 	}
 	return nil
 }
@@ -105,27 +115,33 @@ func (v *Survey) addStatements(ctx context.Context, s *Source) error {
 		switch event, err := schema.OpenAny(r.Subject, r.Data, rosters); {
 		case err != nil:
 		case event.Head.Month != nil:
-			v.statements = append(v.statements, statement{*event.Head.Month, slot.From, r.Time, s})
+			v.addStatement(statement{*event.Head.Month, slot.From, r.Time, s})
 		case event.Head.Note == nil:
 		case event.Head.Note.Topic == schema.NoteRetire:
 			v.consents[event.Head.Note.Name] = append(v.consents[event.Head.Note.Name], slot.From)
 		case event.Head.Note.Topic == schema.NoteReady:
 			ready := schema.MonthEvent{Month: monthOf(event.Head.Note.Name), State: schema.MonthReady}
-			v.statements = append(v.statements, statement{ready, slot.From, r.Time, s})
+			v.addStatement(statement{ready, slot.From, r.Time, s})
 		}
 		return nil
 	})
 }
 
-// stated returns the members of a month that have made a matching statement. It is credible if they
-// outnumber the threshold, since one of them is then honest.
-func (v *Survey) stated(month string, matches func(statement) bool) (names []string, credible bool) {
+func (v *Survey) addStatement(s statement) {
+	v.statements = append(v.statements, s)
+	v.byMonth[s.Month] = append(v.byMonth[s.Month], s)
+	v.bySession[s.Session] = append(v.bySession[s.Session], s)
+}
+
+// stated returns the members of a month that have a matching statement in a list. It is credible if
+// they outnumber the threshold, since one of them is then honest.
+func (v *Survey) stated(month string, list []statement, matches func(statement) bool) (names []string, credible bool) {
 	c := v.known.Invited(month)
 	if c == nil {
 		return nil, false
 	}
 	for _, name := range c.Roster().Names() {
-		if slices.ContainsFunc(v.statements, func(s statement) bool { return s.from == name && matches(s) }) {
+		if slices.ContainsFunc(list, func(s statement) bool { return s.from == name && matches(s) }) {
 			names = append(names, name)
 		}
 	}
@@ -137,15 +153,33 @@ func (s statement) isScored() bool { return s.State == schema.MonthSent || s.Sta
 // confirmsRun reports whether more banks than the threshold have stated that they sent scores in a
 // session.
 func (v *Survey) confirmsRun(month, id string) bool {
-	_, credible := v.stated(month, func(s statement) bool { return s.isScored() && s.Session == id })
+	_, credible := v.stated(month, v.bySession[id], statement.isScored)
 	return credible
+}
+
+// statedRuns returns one statement for each session in which the members confirm a run.
+func (v *Survey) statedRuns() (runs []statement) {
+	for _, id := range slices.Sorted(maps.Keys(v.bySession)) {
+		byMonth := make(map[string][]statement) // a liar can name any month
+		for _, s := range v.bySession[id] {
+			if s.isScored() {
+				byMonth[s.Month] = append(byMonth[s.Month], s)
+			}
+		}
+		for month, list := range byMonth {
+			if _, credible := v.stated(month, list, statement.isScored); credible {
+				runs = append(runs, list[0])
+			}
+		}
+	}
+	return runs
 }
 
 // keySource returns where a key generation can be replayed, preferably in a given source.
 func (v *Survey) keySource(key party.Session, preferred *Source) *Source {
 	found := preferred
-	for _, e := range v.entries {
-		if e.named.ID != key.ID || e.named.Proto != key.Proto || e.source.Saved != nil {
+	for _, e := range v.copies[evidence.Name{Protocol: key.Proto, Session: key.ID}] {
+		if e.source.Saved != nil {
 			continue
 		}
 		if e.source == preferred {
@@ -158,7 +192,7 @@ func (v *Survey) keySource(key party.Session, preferred *Source) *Source {
 
 // Has reports whether a source that was added has the heads of a session.
 func (v *Survey) Has(s *Source, name evidence.Name) bool {
-	return slices.ContainsFunc(v.entries, func(e *Entry) bool { return e.source == s && e.Name == name })
+	return slices.ContainsFunc(v.copies[name], func(e *Entry) bool { return e.source == s })
 }
 
 // ReadableLogs returns the logs of the invitation. A bank gets only those that it is a member of.

@@ -50,7 +50,7 @@ func (v *Survey) compareTerms(e *Entry) {
 		return
 	case at > 0:
 		followed := history[at]
-		informed, credible := v.stated(e.month, func(s statement) bool {
+		informed, credible := v.stated(e.month, v.statements, func(s statement) bool {
 			return int(s.Edition) > followed.Edition && s.stored.Before(e.Began)
 		})
 		text := fmt.Sprintf("it follows edition %d of the invitation", followed.Edition)

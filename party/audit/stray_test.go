@@ -1,0 +1,80 @@
+package audit
+
+import (
+	"context"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/schema"
+)
+
+// signAs appends a member's head, with the initial transcript of its session.
+func (c *club) signAs(name rune, slot schema.Slot, head schema.Head) {
+	head.Protocol = schema.Protocol6
+	record, err := c.party(name).SignNote(c.terms.Consortium.Roster(), slot, head)
+	noError(c.T, err)
+	noError(c.T, c.log.Append(c.Context(), slot.Subject(), record))
+}
+
+// countedLog counts the calls of Tail, each of which scans all heads whatever its filter.
+type countedLog struct {
+	bus.Log
+	scans *int
+}
+
+func (l countedLog) Tail(ctx context.Context, after uint64, filter string,
+	record func(bus.Record) error, caughtUp func() error,
+) error {
+	*l.scans++
+	return l.Log.Tail(ctx, after, filter, record, caughtUp)
+}
+
+// stray lets d propose, begin and abort attempts on its own, and claim scores in them.
+func (c *club) stray(attempts int) {
+	for attempt := range attempts {
+		named := party.Session{Proto: schema.Propagate, ID: client.MonthTerms(c.terms).SessionOf(attempt + 1)}
+		inAttempt := func(e *schema.MonthEvent) { e.Session = named.ID }
+		c.propose("d", "", inAttempt, inState(schema.MonthSent))
+		c.propose("d", "", inAttempt)
+		c.terms.Session = c.terms.Session.Renamed(named.ID)
+		c.play("d", "abcd", 1, 1)
+		c.terms.Session = c.terms.Session.Renamed(attemptID)
+		c.signAs('d', named.HeadSlot(1, "d"), schema.Head{Abort: &schema.Abort{Reason: "no"}})
+	}
+}
+
+func TestStrayHeadsCostLinearTime(t *testing.T) {
+	const attempts = 30
+	c := newClub(t, "abcd", startBy)
+	c.stray(attempts)
+	log := countedLog{c.log, new(int)}
+	c.log = client.Reader(log)
+	for name, work := range map[string]func(*audit) error{
+		"saving the heads": func(a *audit) error {
+			return saveHeads(t.Context(), a.replayer, filepath.Join(t.TempDir(), "RISK.rpheads"), "RISK")
+		},
+		"the register": func(*audit) error { return c.register(2).Err() },
+		"the list": func(a *audit) error {
+			_, _, err := a.replayer.list(t.Context(), a.sources.first(), time.Time{})
+			return err
+		},
+		"finding the month's session": func(a *audit) error {
+			a.Session, a.Month = "", "2026-01"
+			return a.findMonth(t.Context())
+		},
+		"one audit": func(a *audit) error {
+			_, err := a.report(t.Context())
+			return err
+		},
+	} {
+		*log.scans = 0
+		noError(t, work(c.on(2)))
+		if *log.scans >= attempts {
+			t.Errorf("%s scans the log %d times", name, *log.scans)
+		}
+	}
+}
