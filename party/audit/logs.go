@@ -11,7 +11,6 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/register"
-	"riskprop/schema"
 )
 
 func liveSource(p *config.Party, known *config.Consortium, log *jet.Log, name string) *source {
@@ -48,24 +47,24 @@ func hasSavedHeads(p *config.Party, log string) bool {
 }
 
 // wantedMonth returns the month that the options name or imply, or "".
-func (a *audit) wantedMonth() string {
+func (a *audit) wantedMonth(p *config.Party) string {
 	if a.Agreed != nil {
 		manifest, _ := a.Agreed.Propagation() // a key generation has no month
 		return config.Month(manifest)
 	}
-	return cmp.Or(a.Month, config.Month(schema.PropagateManifest{Session: a.Session}))
+	return cmp.Or(a.Month, p.Invitation.MonthOf(a.Session))
 }
 
 // findLog returns the log that has a.Session or a.Month. If nobody has begun such a session, that
 // is own, the log on which the invitation expects it.
 func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*source, error) {
-	if len(p.Logs(a.now())) < 2 || a.Session+a.Month == "" || a.Follow && a.wantedMonth() != "" {
+	if len(p.Logs(a.now())) < 2 || a.Session+a.Month == "" || a.Follow && a.wantedMonth(p) != "" {
 		return own, nil
 	}
 	logs := register.ReadableLogs(p, a.now())
 	candidates := logs
 	isMember := slices.ContainsFunc(logs, func(l config.Log) bool { return l.Name == own.logName })
-	if invited := own.known.Invited(a.wantedMonth()); !isMember && invited != nil { // a future month
+	if invited := own.known.Invited(a.wantedMonth(p)); !isMember && invited != nil { // a future month
 		_, isMember = invited.Find(p.Name)
 		if isMember {
 			candidates = append(candidates, config.Log{Name: own.logName, Members: invited.Roster().Names()})
@@ -83,7 +82,7 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 	found := slices.IndexFunc(sources, func(s *source) bool { return s.logName == cmp.Or(name, own.logName) })
 	unread := len(logs) - len(answered)
 	switch {
-	case name == "" && unread > 0 && a.wantedMonth() == "" && !a.Follow:
+	case name == "" && unread > 0 && a.wantedMonth(p) == "" && !a.Follow:
 		return nil, fmt.Errorf("no live log has a session %q, and %d of the invitation's logs were retired or "+
 			"do not answer: riskprop audit sessions also lists the sessions in saved heads", a.Session, unread)
 	case found >= 0:

@@ -84,7 +84,7 @@ func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 
 // dial connects to the log of a configuration.
 func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consortium) error {
-	p = p.OnLog(p.LogOf(a.wantedMonth()))
+	p = p.OnLog(p.LogOf(a.wantedMonth(p)))
 	log, done, err := a.connect(ctx, p)
 	if err != nil {
 		return err
@@ -170,7 +170,7 @@ func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
 	if a.Data == "" {
 		a.bank.config = p
 	}
-	return cmp.Or(a.bank.checkKept(a.wantedMonth()), a.sources.checkReader(a.As))
+	return cmp.Or(a.bank.checkKept(a.wantedMonth(p)), a.sources.checkReader(a.As))
 }
 
 // loadGrant loads the grant with which a member's side is replayed, if there is one.

@@ -15,7 +15,7 @@ func TermsOf(c *config.Consortium, id string) []config.Terms {
 	if c.Invited(id) == nil {
 		return nil
 	}
-	history := c.Invitation.History(config.Month(schema.PropagateManifest{Session: id}))
+	history := c.Invitation.History(c.Invitation.MonthOf(id))
 	return slices.DeleteFunc(history, func(t config.Terms) bool { return !MonthTerms(t).Owns(id) })
 }
 

@@ -6,10 +6,35 @@ import (
 	"riskprop/schema"
 )
 
-// Invited returns the consortium that the invitation has for the month in a session's id. It is nil
-// without an invitation, without such a month, and before the first edition.
+// MonthOf returns the month of a session whose manifest is not at hand: the one to which an edition
+// gives that id, or else the only one in the id, or "". The invitation may be nil.
+// It is exported for riskprop's own commands.
+func (v *Invitation) MonthOf(session string) string {
+	var candidates []string // every template has the month in its id
+	for end := len(lastMonth); end <= len(session); end++ {
+		if month := session[end-len(lastMonth) : end]; IsMonth(month) {
+			candidates = append(candidates, month)
+		}
+	}
+	only := Month(schema.PropagateManifest{Session: session})
+	if v == nil || len(candidates) == 1 && only != "" {
+		return only
+	}
+	names := func(t Terms) bool {
+		return t.Session.ID == session || t.Session.ID == attemptSuffix.ReplaceAllString(session, "")
+	}
+	for _, month := range candidates {
+		if slices.ContainsFunc(v.History(month), names) {
+			return month
+		}
+	}
+	return only
+}
+
+// Invited returns the consortium that the invitation has for a month, or for that of a session. It
+// is nil without an invitation, without such a month, and before the first edition.
 func (c *Consortium) Invited(session string) *Consortium {
-	month := Month(schema.PropagateManifest{Session: session})
+	month := c.Invitation.MonthOf(session)
 	if c.Invitation == nil || month == "" {
 		return nil
 	}
@@ -32,6 +57,24 @@ func (v *Invitation) History(month string) (history []Terms) {
 		}
 	}
 	return history
+}
+
+// EarlierRuns returns the ids of the sessions that a repeat follows, oldest first. It returns nil
+// for any other session. It is exported for riskprop's own commands.
+func (v *Invitation) EarlierRuns(month, session string) []string {
+	repeats := v.repeats(month)
+	repeat, found := repeats[session]
+	if !found {
+		return nil
+	}
+	ids := []string{repeat.of}
+	for id, r := range repeats {
+		if r.number < repeat.number {
+			ids = append(ids, id)
+		}
+	}
+	slices.SortFunc(ids, func(a, b string) int { return repeats[a].number - repeats[b].number })
+	return slices.Compact(ids)
 }
 
 // HasThreshold reports whether an edition has the roster of a consortium with its threshold.
