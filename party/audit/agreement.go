@@ -13,6 +13,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/heads"
 	"riskprop/party/internal/prose"
 	"riskprop/party/session"
 	"riskprop/schema"
@@ -45,30 +46,20 @@ func newAgreement(t config.Terms, s *session.Description, records []bus.Record) 
 	if g.absent.Len()+s.Roster.Len() != roster.Len() {
 		return nil
 	}
-	var begun, backers schema.Members
 	for _, r := range records {
 		head, err := schema.Open(r.Subject, r.Data, s.Roster)
 		if err != nil || head.Head == nil {
 			continue
 		}
 		e := head.Head.Month
-		matches := client.IsStart(e, t, s.ID)
-		switch {
-		case e == nil || begun.Has(head.Sender):
-			begun |= 1 << head.Sender
-		case matches:
-			backers |= 1 << head.Sender
-		default:
-			backers &^= 1 << head.Sender
-		}
 		kept, has := g.starts[head.Slot.From]
-		if matches && e.Absent == g.absent && (!has || g.isEarly(kept)) {
+		if client.IsStart(e, t, s.ID) && e.Absent == g.absent && (!has || g.isEarly(kept)) {
 			event := evidence.Event{Subject: r.Subject, Record: r.Data}
 			g.starts[head.Slot.From] = start{event, time.Unix(e.Time, 0).UTC()}
 		}
 	}
 	if g.isSigned() {
-		g.backers = backers.Len()
+		g.backers = heads.SignedTerms(records, s.Session)[t.Digest].Len()
 	}
 	return g
 }
@@ -111,21 +102,10 @@ func (g *agreement) breach() string {
 				name, human.List(g.absentNames()), prose.Timestamp(start.at), prose.Timestamp(g.earliest()))
 		}
 	}
-	return excess(s, g.Session.Ceilings)
+	return heads.Excess(s, g.Session.Ceilings)
 }
 
 func (g *agreement) absentNames() []string { return g.absent.Names(g.Consortium.Roster().Names()) }
-
-// excess names the first announcement above its ceiling, or returns "".
-func excess(s *session.Description, ceilings map[string]int) string {
-	for _, name := range s.Roster.Names() {
-		if ceiling, agreed := ceilings[name]; agreed && s.Accounts[name] > ceiling {
-			return fmt.Sprintf("%s has announced %d accounts, and its agreed ceiling is %d",
-				name, s.Accounts[name], ceiling)
-		}
-	}
-	return ""
-}
 
 // forEvidence returns nil if a file needs no terms, or could not prove them. g may be nil.
 func (g *agreement) forEvidence() *evidence.Terms {
@@ -199,7 +179,7 @@ func (s *Session) checkTerms(
 		breach = g.breach()
 		s.setCeilings(g.Session.Ceilings)
 	case agreed != nil && agreed.ID == s.Session:
-		breach = excess(described, agreed.Ceilings)
+		breach = heads.Excess(described, agreed.Ceilings)
 		s.setCeilings(agreed.Ceilings)
 	}
 	if breach != "" && (s.Holds || s.Unfinished) {
@@ -234,7 +214,7 @@ func (s *source) doubts(g *agreement, described *session.Description) (list text
 		}
 		list.addf("%s does not fit the latest edition of the invitation, and no signed event shows that it ran on "+
 			"an earlier one. %s.", described.ID, remedy)
-		if breach := excess(described, history[0].Session.Ceilings); breach != "" {
+		if breach := heads.Excess(described, history[0].Session.Ceilings); breach != "" {
 			list.addf("By the latest edition, %s.", breach)
 		}
 	}

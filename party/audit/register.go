@@ -63,6 +63,7 @@ type row struct {
 	MaxRuns    int            `json:"max_runs"`
 	Released   map[string]int `json:"released"`
 	AtMost     bool           `json:"at_most,omitempty"`
+	Incomplete bool           `json:"incomplete,omitempty"`
 	Deviations texts          `json:"deviations,omitempty"`
 	Sessions   []*entry       `json:"sessions"`
 
@@ -74,7 +75,7 @@ func publishRows(rows []*register.Row) []*row {
 	for i, r := range rows {
 		published[i] = &row{Month: r.Month, State: r.State, Log: r.Log, Basis: r.Basis,
 			Members: r.Members, Absent: r.Absent, Ready: r.Ready,
-			Runs: r.Runs, MaxRuns: r.MaxRuns, Released: r.Released, AtMost: r.AtMost,
+			Runs: r.Runs, MaxRuns: r.MaxRuns, Released: r.Released, AtMost: r.AtMost, Incomplete: r.Incomplete,
 			Deviations: texts(r.Deviations), Sessions: publishEntries(r.Sessions), agreed: r.Agreed}
 	}
 	return published
@@ -82,7 +83,7 @@ func publishRows(rows []*register.Row) []*row {
 
 // isIncomplete reports whether the month may have released scores that nobody has counted.
 func (r *row) isIncomplete() bool {
-	return r.State == register.StateUnknown || slices.ContainsFunc(r.Sessions, func(e *entry) bool {
+	return r.Incomplete || r.State == register.StateUnknown || slices.ContainsFunc(r.Sessions, func(e *entry) bool {
 		return e.Released == nil && e.Deviations != nil &&
 			(e.Status == heads.StatusLost || e.Status == heads.StatusUnverified)
 	})

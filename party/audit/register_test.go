@@ -114,6 +114,7 @@ func expectTexts(t *testing.T, got []string, fragments ...string) {
 func TestRegisterComparesTerms(t *testing.T) {
 	later := func(informed string, a func(*club) config.Amendment) func(*club) {
 		return func(c *club) {
+			c.sign("abc", "")
 			c.invite(a(c))
 			c.propose(informed, "", inState(schema.MonthChecked), func(e *schema.MonthEvent) { e.Edition = 2 })
 		}
@@ -143,7 +144,8 @@ func TestRegisterComparesTerms(t *testing.T) {
 		"a log replaced afterwards": {later("", log), register.TermsEarlier, nil},
 		"a log that was known as old": {later("ab", log), register.TermsOther,
 			[]string{"log RISK, and the terms have NEXT"}},
-		"a retired key": {later("", key), register.TermsOther, []string{"b signed with a retired key"}},
+		"a retired key": {func(c *club) { c.invite(key(c)) }, register.TermsOther,
+			[]string{"b signed with a retired key"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, folder := newRegisterClub(t, "abc"), t.TempDir()
@@ -170,8 +172,8 @@ func TestRegisterCountsRuns(t *testing.T) {
 	long.Test(t)
 	c := newRegisterClub(t, "abc")
 	c.play("abc", "abc", 1, toTheEnd)
-	c.invite(config.Amendment{Repeat: "2026-01"})
-	c.follow()
+	c.repeat()
+	c.sign("abc", "")
 	c.play("abc", "abc", 1, toTheEnd)
 	r := c.register(2)
 	if m := r.Months[0]; r.Err() != nil || m.runs() != "2 of 2" || m.terms() != register.TermsAgreed ||

@@ -26,7 +26,7 @@ var registerText string
 const (
 	lineWidth = 100
 	legend    = "Under each bank are the scores released to it over all runs. ≤ marks an upper bound, " +
-		"and ? a run whose numbers are unknown. A month with ! has a deviation."
+		"and ? runs or numbers that are unknown. A month with ! has a deviation."
 )
 
 // Text returns a table of the months, the deviations, and the sessions of each month that has more
@@ -149,18 +149,23 @@ func (r *row) isPlain() bool {
 }
 
 func (r *row) runs() string {
+	count := strconv.Itoa(r.Runs)
+	if r.Incomplete {
+		count += "+?"
+	}
 	switch {
-	case r.State == register.StateUnknown:
+	case r.State == register.StateUnknown && r.Runs == 0:
 		return "?"
 	case r.MaxRuns == 0:
-		return strconv.Itoa(r.Runs)
+		return count
 	}
-	return fmt.Sprintf("%d of %d", r.Runs, r.MaxRuns)
+	return fmt.Sprintf("%s of %d", count, r.MaxRuns)
 }
 
 // terms returns the worst relation of a session to the terms.
 func (r *row) terms() string {
-	for _, terms := range []string{register.TermsOther, register.TermsEarlier, register.TermsAgreed} {
+	worstFirst := []string{register.TermsOther, register.TermsUnsigned, register.TermsEarlier, register.TermsAgreed}
+	for _, terms := range worstFirst {
 		if slices.ContainsFunc(r.Sessions, func(e *entry) bool { return e.Terms == terms }) {
 			return terms
 		}

@@ -137,6 +137,7 @@ func (r *replayer) replay(ctx context.Context, log bus.Log, s *Session, trace *t
 	s.State, s.Rounds = s.status.State, s.status.Rounds
 	s.Code = s.status.Code
 	plan := machine.Round().Plan()
+	s.encrypting = plan.Phase == propagate.Encryption
 	s.opening = plan.Phase == propagate.Opening
 	s.withholding = !machine.HeadsComplete() &&
 		slices.ContainsFunc(plan.Messages, func(m party.Message) bool { return m.Withheld })

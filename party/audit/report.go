@@ -112,6 +112,7 @@ type Session struct {
 	signed  signed
 	stages  []Stage
 
+	encrypting  bool // the replay has stopped in the first round of scores
 	withholding bool // the replay has stopped in a round whose broadcasts wait for a missing head
 }
 

@@ -58,7 +58,11 @@ func (s *source) snapshot(ctx context.Context) (err error) {
 }
 
 func (s *source) forRegister() *register.Source {
-	return &register.Source{Name: s.name, LogName: s.logName, Log: s.log, IsExport: s.isExport(), Sessions: s.sessions}
+	r := &register.Source{Name: s.name, LogName: s.logName, Log: s.log, IsExport: s.isExport(), Sessions: s.sessions}
+	if s.month != nil {
+		r.Events = s.month.Events
+	}
+	return r
 }
 
 // has reports whether a file has a session.

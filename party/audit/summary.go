@@ -12,7 +12,7 @@ import (
 func (s *Session) summary() evidence.Replay {
 	r := evidence.Replay{Name: evidence.Name{Protocol: s.Protocol, Session: s.Session}, Status: heads.StatusFailed,
 		Outcome: s.Outcome, Transcript: s.History, Without: s.Without,
-		Run: s.status.Senders(propagate.Encryption) > s.Threshold}
+		Run: s.scoreSenders() > s.Threshold}
 	switch {
 	case s.Unfinished:
 		r.Status = heads.StatusUnfinished
@@ -32,4 +32,18 @@ func (s *Session) summary() evidence.Replay {
 		r.Released[a.Bank] = a.Released
 	}
 	return r
+}
+
+// scoreSenders counts the members that have signed a head in the first round of scores. If the replay
+// has stopped in that round, some of those heads may follow the record that stopped it.
+func (s *Session) scoreSenders() (n int) {
+	if !s.encrypting {
+		return s.status.Senders(propagate.Encryption)
+	}
+	for _, round := range s.signed.reached {
+		if round >= s.status.Round {
+			n++
+		}
+	}
+	return n
 }

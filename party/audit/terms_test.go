@@ -115,19 +115,10 @@ func early(e *schema.MonthEvent) { e.Time-- }
 // play lets some members of a roster take part, up to a round. They enforce no ceilings.
 func (c *club) play(players, members string, threshold, round int) {
 	consortium := c.consortium(members, threshold)
-	roster := consortium.Roster()
-	manifest, err := c.terms.Session.PropagateManifest(consortium, [32]byte{})
-	noError(c.T, err)
-	log := partytest.NewLog(roster) // no replay: these tests are the audit
+	log := partytest.NewLog(consortium.Roster()) // no replay: these tests are the audit
 	var readers []*partytest.Reader
 	for _, name := range players {
-		l, err := ledger.Read(propagate.Rules(manifest), string(name), roster.Names(),
-			ledger.File{Name: "accounts", Data: []byte(testbed.MonthAccounts)},
-			ledger.File{Name: "transactions", Data: []byte(testbed.MonthTransactions)})
-		noError(c.T, err)
-		m, err := propagate.NewMachine(propagate.Config{Manifest: manifest, Roster: roster, Ledger: l}, c.party(name))
-		noError(c.T, err)
-		readers = append(readers, partytest.NewReader(log, m))
+		readers = append(readers, partytest.NewReader(log, c.machine(name, consortium)))
 	}
 	for moved := true; moved; {
 		moved = false
@@ -142,6 +133,19 @@ func (c *club) play(players, members string, threshold, round int) {
 	for _, subject := range log.Order {
 		noError(c.T, c.log.Append(c.Context(), subject, log.Records[subject]))
 	}
+}
+
+func (c *club) machine(name rune, consortium *config.Consortium) *party.Machine {
+	roster := consortium.Roster()
+	manifest, err := c.terms.Session.PropagateManifest(consortium, [32]byte{})
+	noError(c.T, err)
+	l, err := ledger.Read(propagate.Rules(manifest), string(name), roster.Names(),
+		ledger.File{Name: "accounts", Data: []byte(testbed.MonthAccounts)},
+		ledger.File{Name: "transactions", Data: []byte(testbed.MonthTransactions)})
+	noError(c.T, err)
+	m, err := propagate.NewMachine(propagate.Config{Manifest: manifest, Roster: roster, Ledger: l}, c.party(name))
+	noError(c.T, err)
+	return m
 }
 
 func (c *club) party(name rune) *party.Identity {

@@ -139,6 +139,16 @@ func (c *Chain) leadsTo(transcript string, without []string) bool {
 	return slices.ContainsFunc(c.trail, same) || c.endsIn(transcript, without)
 }
 
+// StopsAt reports whether no majority has got beyond a transcript, given in hexadecimal.
+func (c *Chain) StopsAt(transcript string) bool {
+	last := c.last()
+	later := slices.DeleteFunc(slices.Clone(c.Aborts), func(e schema.Event) bool {
+		return e.Slot.Round <= last.round+2 // a member that has sent the next head aborts in the slot after it
+	})
+	isLast := fmt.Sprintf("%x", last.transcript) == transcript || c.endsIn(transcript, nil)
+	return isLast && !c.isMajority(sendersOf(later)|c.sendersAfter(last.round))
+}
+
 // Confirms reports whether the chain has a transcript, given in hexadecimal. The chain of an
 // unknown roster cannot be followed, and so refutes no transcript.
 func (c *Chain) Confirms(transcript string) bool {

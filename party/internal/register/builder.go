@@ -1,9 +1,10 @@
 // Package register compares the months of an invitation with the sessions that took place.
 //
 // A [Survey] collects the sessions and the banks' statements from logs and files. [Build] merges
-// the copies of each session (entry.go), identifies the terms that it followed (terms.go), looks
-// for sessions that only a bank's files still record (marks.go), and gives each month its state
-// (months.go). Package audit opens the sources, replays the sessions, and prints the result.
+// the copies of each session (entry.go), identifies the terms that its members signed (editions.go),
+// compares it with them (terms.go), looks for sessions that only a bank's files still record
+// (marks.go), and gives each month its state (months.go), unless the sources cannot tell (gaps.go).
+// Package audit opens the sources, replays the sessions, and prints the result.
 package register
 
 import (
@@ -107,7 +108,7 @@ func (b *builder) examineAll(ctx context.Context) ([]*Entry, error) {
 	for _, e := range b.survey.entries {
 		b.recent[e.month] = b.recent[e.month] || !e.joined.Before(b.Since)
 	}
-	var copies []*Entry
+	var copies, unverified []*Entry
 	for _, e := range b.survey.entries {
 		if b.isAfterPeriod(e.month) || !b.wants(e.month) && e.joined.Before(b.Since) {
 			continue
@@ -115,16 +116,19 @@ func (b *builder) examineAll(ctx context.Context) ([]*Entry, error) {
 		if err := b.examine(ctx, e); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Source, err)
 		}
+		e.Run = e.Run || e.isJoint() && b.survey.confirmsRun(e.month, e.Session)
 		if e.Status == heads.StatusUnverified && (e.isJoint() || e.RecordedBy != "" || e.source.IsExport) {
-			e.Deviations.addf("%s (%s)", e.Outcome, e.Source)
+			unverified = append(unverified, e)
 		}
 		if len(e.chain.Senders) > 0 { // a key generation of an earlier consortium has none
 			copies = append(copies, e)
 		}
 	}
+	if err := b.reportUnverified(ctx, unverified); err != nil {
+		return nil, err
+	}
 	entries := merge(copies)
 	for _, e := range entries {
-		e.Run = e.Run || e.isJoint() && b.survey.confirmsRun(e.month, e.Session)
 		b.survey.compareTerms(e)
 		b.checkKept(e)
 		e.noteLateness()
@@ -165,6 +169,34 @@ func (b *builder) examine(ctx context.Context, e *Entry) error {
 	return nil
 }
 
+// reportUnverified adds a deviation to each copy that fails verification, or a note if it is only a
+// spoiled attempt. An export may have been altered, so its log must fail at the same point.
+func (b *builder) reportUnverified(ctx context.Context, copies []*Entry) error {
+	spoiled := make(map[evidence.Name]string) // the last transcripts on logs and in saved heads
+	for _, e := range copies {
+		if e.described == nil {
+			continue
+		}
+		breach, err := b.Verifier.Breach(ctx, e.source, e.described)
+		if err != nil {
+			return fmt.Errorf("%s: %w", e.Source, err)
+		}
+		e.breached = breach != ""
+		if !e.source.IsExport && e.isSpoiled() {
+			spoiled[e.Name] = e.Transcript
+		}
+	}
+	for _, e := range copies {
+		if spoiled[e.Name] != e.Transcript || !e.isSpoiled() {
+			e.Deviations.addf("%s (%s)", e.Outcome, e.Source)
+			continue
+		}
+		e.Notes.addf("it %s", e.Outcome)
+		e.Status, e.Outcome = heads.StatusFailed, "no result: it was aborted before it became a run"
+	}
+	return nil
+}
+
 // takeRecord completes an entry from saved heads with the saver's replay, unless signed data
 // contradict that.
 func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
@@ -199,7 +231,8 @@ func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
 // a log that does not answer.
 func (b *builder) checkKept(e *Entry) {
 	name := e.Log
-	if history := b.survey.History(e.month); name == "" && e.Terms == TermsAgreed {
+	history := b.survey.History(e.month)
+	if name == "" && e.Terms != "" && e.Terms != TermsOther {
 		name = history[0].Excerpt().Log
 		if slices.ContainsFunc(history, func(t config.Terms) bool { return !b.survey.hasLog(t.Excerpt().Log) }) {
 			return // an export need not name its log
@@ -222,7 +255,7 @@ func (b *builder) addLost(ctx context.Context, entries []*Entry) ([]*Entry, erro
 	}
 	lost := func(m Mark, text string) {
 		if find(m.proto, m.Session) < 0 {
-			e := newEntry(m.proto, m.Session, m.Log)
+			e := b.survey.newEntry(m.proto, m.Session, m.Log)
 			e.Status, e.Outcome = heads.StatusLost, "lost"
 			if m.Covers != "" { // a watermark alone does not show that scores were sent
 				e.month, e.Run = m.Month(), true
@@ -233,7 +266,8 @@ func (b *builder) addLost(ctx context.Context, entries []*Entry) ([]*Entry, erro
 	}
 	for _, s := range b.survey.statedRuns() {
 		if b.wants(s.Month) && find(schema.Propagate, s.Session) < 0 {
-			lost(Mark{Session: s.Session, Covers: s.Month, Log: s.source.LogName, proto: schema.Propagate},
+			lost(Mark{Session: s.Session, Covers: s.Month, Log: s.source.LogName, proto: schema.Propagate,
+				month: s.Month},
 				"the members have signed that they sent scores in it, and "+s.source.Name+" lacks its heads")
 		}
 	}

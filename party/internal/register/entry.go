@@ -10,7 +10,6 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
-	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/internal/heads"
@@ -28,12 +27,14 @@ type Entry struct {
 	Began       time.Time
 	Members     []string // that have signed a first head
 	Absent      []string
-	Terms       string // TermsAgreed, TermsEarlier or TermsOther; empty if they were not compared
+	Terms       string // such as TermsAgreed; empty if they were not compared
 	AtMost      bool   // Released has upper bounds
 	Deviations  texts
 	Notes       texts
 
 	month     string
+	signed    [32]byte  // digest of the terms in its members' starting events, or zero
+	breached  bool      // its verification has failed because it breaks those terms
 	maxRuns   int       // of the terms that the session followed
 	joined    time.Time // when the last member sent its first head
 	source    *Source   // nil if the session is lost
@@ -47,11 +48,11 @@ type texts []string
 
 func (t *texts) addf(format string, args ...any) { *t = append(*t, fmt.Sprintf(format, args...)) }
 
-func newEntry(proto, id, log string) *Entry {
+func (v *Survey) newEntry(proto, id, log string) *Entry {
 	e := &Entry{Log: log}
 	e.Name = evidence.Name{Protocol: proto, Session: id}
 	if proto == schema.Propagate {
-		e.month = monthOf(id)
+		e.month = v.known.Invitation.MonthOf(id)
 	}
 	return e
 }
@@ -107,6 +108,14 @@ func (e *Entry) setReplay(r evidence.Replay) {
 	}
 }
 
+// isSpoiled reports whether a copy that fails verification is only an attempt that was aborted before
+// it became a run, as after one member's false head.
+func (e *Entry) isSpoiled() bool {
+	failed := e.Replay
+	failed.Status = heads.StatusFailed
+	return !e.Run && !e.breached && e.chain.StopsAt(e.Transcript) && e.chain.Contradiction(failed, e.described) == ""
+}
+
 // merge returns one entry for all copies of a session: the longest copy, and of those the first
 // verified one. It keeps the deviations of the other copies. Copies whose transcripts diverge count
 // as separate sessions.
@@ -125,6 +134,8 @@ func merge(copies []*Entry) (entries []*Entry) {
 		if longer > 0 || longer == 0 && e.hasEnded() && !best.hasEnded() {
 			best, other = e, best
 		}
+		best.signed = cmp.Or(best.signed, other.signed)
+		best.breached = best.breached || other.breached
 		best.Log = cmp.Or(best.Log, other.Log)
 		best.Deviations = append(best.Deviations, other.Deviations...)
 		if best.hasEnded() && other.hasEnded() && !other.AtMost && !maps.Equal(best.Released, other.Released) {
@@ -153,6 +164,3 @@ func (e *Entry) isCopyOf(other *Entry) bool {
 func (e *Entry) hasEnded() bool {
 	return e.Status == heads.StatusResult || e.Status == heads.StatusFailed
 }
-
-// monthOf returns the month in a session's id, or "".
-func monthOf(id string) string { return config.Month(schema.PropagateManifest{Session: id}) }

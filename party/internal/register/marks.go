@@ -25,11 +25,11 @@ type Mark struct {
 	Log        string
 	Transcript string // before or after any round; may be empty
 
-	proto, file string
+	proto, file, month string
 }
 
 // Month returns the month of the session, or "".
-func (m Mark) Month() string { return string(store.MonthOf(m.Session, m.Covers)) }
+func (m Mark) Month() string { return m.month }
 
 // Losses describes the sessions that the bank's files record, but none of the given logs confirms.
 func Losses(
@@ -126,14 +126,14 @@ func ReadMarks(p *config.Party, now time.Time) (marks []Mark, problems texts) {
 	unreadable(p.Scores, err)
 	for _, r := range runs {
 		if r.Bank == p.Name && r.Consortium != "" || r.Err != nil && !r.Missing() {
-			add(Mark{r.Session, r.Covers(), "", r.Transcript, schema.Propagate, r.File()}, r.Err)
+			add(Mark{r.Session, r.Covers(), "", r.Transcript, schema.Propagate, r.File(), ""}, r.Err)
 		}
 	}
 	sent, err := files.SentFiles()
 	unreadable(p.State, err)
 	for _, path := range sent {
 		s, err := store.ReadSent(path)
-		add(Mark{s.Session, s.Covers, s.Log, s.Transcript, schema.Propagate, path}, err)
+		add(Mark{s.Session, s.Covers, s.Log, s.Transcript, schema.Propagate, path, ""}, err)
 	}
 	watermarks, _ := files.Watermarks() // SentFiles has failed too
 	for _, w := range watermarks {
@@ -154,6 +154,10 @@ func ReadMarks(p *config.Party, now time.Time) (marks []Mark, problems texts) {
 				m.Log = cmp.Or(m.Log, other.Log)
 				m.Covers = cmp.Or(m.Covers, other.Covers)
 			}
+		}
+		m.month = m.Covers
+		if !config.IsMonth(m.month) {
+			m.month = p.Invitation.MonthOf(m.Session)
 		}
 		m.Log = cmp.Or(m.Log, p.LogOf(m.Month()))
 	}

@@ -45,6 +45,7 @@ type Row struct {
 	MaxRuns    int            // with the agreed repeats; 0: no limit
 	Released   map[string]int // over all runs
 	AtMost     bool
+	Incomplete bool  // it may have had runs that Runs and Released lack
 	Deviations texts // with those of its sessions
 	Sessions   []*Entry
 
@@ -95,8 +96,11 @@ func (b *builder) setPeriod() {
 // month, the earliest with such activity is the first.
 func (b *builder) dueMonths(entries []*Entry) []string {
 	last := b.lastMonth()
-	months := []string{last}
+	var months []string
 	for _, log := range b.survey.known.Invitation.Logs(b.Now()) {
+		if b.isUnattested(log) || log.From > last {
+			continue
+		}
 		from := log.From
 		if from == "" && !b.survey.hasLog(log.Name) && b.Party != nil {
 			from = log.Until
@@ -113,7 +117,10 @@ func (b *builder) dueMonths(entries []*Entry) []string {
 			months = append(months, name)
 		}
 	}
-	for name := max(slices.Min(months), firstRow); name < last; name = dates.AddMonths(name, 1) {
+	if months == nil {
+		return nil
+	}
+	for name := max(slices.Min(months), firstRow); name <= last; name = dates.AddMonths(name, 1) {
 		months = append(months, name)
 	}
 	return slices.DeleteFunc(months, func(name string) bool { return !b.wants(name) })
@@ -149,6 +156,10 @@ func (b *builder) newRow(t config.Terms, entries []*Entry) *Row {
 	}
 	r.Basis = b.basisOf(r)
 	b.setState(r, t)
+	r.Incomplete = r.State == StateUnknown
+	if r.Basis != BasisNone {
+		b.checkEarlierRuns(r)
+	}
 	if r.State != StateDone {
 		r.Ready, _ = b.survey.ready(r.Month)
 	}
@@ -176,9 +187,7 @@ func (b *builder) setState(r *Row, t config.Terms) {
 	subject, sessions := r.Month, r.Sessions
 	if b.survey.isRepeated(r.Month) {
 		subject = "the repeat " + t.Session.ID
-		sessions = slices.DeleteFunc(slices.Clone(sessions), func(e *Entry) bool {
-			return !client.MonthTerms(t).Owns(e.Session)
-		})
+		sessions = slices.DeleteFunc(slices.Clone(sessions), func(e *Entry) bool { return !e.isAttemptOf(t) })
 	}
 	has := func(status string) bool {
 		return slices.ContainsFunc(sessions, func(e *Entry) bool {
@@ -188,6 +197,7 @@ func (b *builder) setState(r *Row, t config.Terms) {
 	ran := slices.ContainsFunc(sessions, func(e *Entry) bool { return e.Run })
 	deadline := t.Session.Deadline
 	expired := !deadline.IsZero() && b.Now().After(deadline)
+	spent := ran && r.MaxRuns > 0 && r.Runs >= r.MaxRuns && !has(heads.StatusUnfinished)
 	switch {
 	case has(heads.StatusResult):
 		r.State = StateDone
@@ -195,9 +205,9 @@ func (b *builder) setState(r *Row, t config.Terms) {
 		r.State = heads.StatusUnverified
 	case has(heads.StatusLost):
 		r.State = heads.StatusLost
-	case r.Basis == BasisNone:
+	case r.Basis == BasisNone, !spent && b.mayBeStale(r):
 		r.State = StateUnknown
-	case ran && (expired || r.MaxRuns > 0 && r.Runs >= r.MaxRuns && !has(heads.StatusUnfinished)):
+	case spent, ran && expired:
 		r.State = heads.StatusFailed
 		r.Deviations.addf("%s has no result, although scores were sent", subject)
 	case expired:
@@ -206,13 +216,27 @@ func (b *builder) setState(r *Row, t config.Terms) {
 	default:
 		r.State = StateOpen
 	}
+	b.reportMissingLog(r, subject, expired || r.Month < b.lastMonth())
+}
+
+// reportMissingLog reports a month whose log is not at hand, or only in part. Offline, that is a
+// deviation only once the month is overdue.
+func (b *builder) reportMissingLog(r *Row, subject string, overdue bool) {
 	switch {
+	case r.Basis == BasisHeads && r.State == StateUnknown:
+		const text = "%s has no result in the saved heads of %s, which may have been saved while it was open: " +
+			"name the operator's copy under --evidence"
+		if b.Party != nil || overdue {
+			r.Deviations.addf(text, subject, r.Log)
+		} else {
+			b.result.Notes.addf(text+".", subject, r.Log)
+		}
 	case r.Basis != BasisNone || b.isUnreadable(r.Log):
 	case b.Party != nil:
 		r.Deviations.addf("%s is on the log %s, which neither answers nor has saved heads", r.Month, r.Log)
 		b.Hooks.Notify(client.Warning, "the log %s of %s does not answer: "+
 			"if it was retired, name a copy of the operator's saved heads under --evidence", r.Log, r.Month)
-	case r.State == StateUnknown && (expired || r.Month < b.lastMonth()):
+	case r.State == StateUnknown && overdue:
 		r.Deviations.addf("%s has neither an export nor saved heads of its log %s", r.Month, r.Log)
 	}
 }

@@ -27,10 +27,6 @@ func (b *builder) addDoubts() {
 		if r.State == StateOpen && b.survey.consents[r.Log] != nil {
 			released = append(released, r.Month)
 		}
-		if r.Basis == BasisExports && b.survey.isRepeated(r.Month) && r.Runs < r.MaxRuns {
-			notes.addf("%s was repeated, and its row counts only the exported runs: export each with --session.",
-				r.Month)
-		}
 	}
 	if outdated {
 		notes.addf("The members have accepted a later edition of the invitation, which may change any row.")
@@ -114,6 +110,9 @@ func (b *builder) addNotes() {
 			unread = append(unread, log.Name)
 		case log.Replaced && b.Party != nil:
 			replaced = append(replaced, log.Name)
+		case b.isUnattested(log) && !log.Replaced && b.wants(log.Until):
+			notes.addf("The invitation names no first month, and its log %s for the months up to %s is not at hand. "+
+				"If it ever existed, name its saved heads under --evidence to check them.", log.Name, log.Until)
 		}
 	}
 	if unread != nil {

@@ -1,6 +1,7 @@
 package register
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -9,6 +10,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/internal/heads"
@@ -23,10 +25,12 @@ type Source struct {
 	Log      bus.Log
 	IsExport bool
 	Sessions []party.Session   // of an export
+	Events   []bus.Record      // of an export that states its terms
 	Saved    *evidence.Summary // of saved heads
 
-	begun  map[string]bool // the ids with a first head
-	others map[string]bool // those of them that no known roster can read
+	begun      map[string]bool // the ids with a first head
+	others     map[string]bool // those of them that no known roster can read
+	lastStored time.Time       // of the last first head, event or note
 }
 
 // Survey is what the first heads and manifests of some sources show, without any replay.
@@ -85,7 +89,7 @@ func (v *Survey) Add(ctx context.Context, s *Source) (err error) {
 
 func (v *Survey) addSessions(ctx context.Context, s *Source, sessions []party.Session) error {
 	for _, named := range sessions {
-		e := newEntry(named.Proto, named.ID, s.LogName)
+		e := v.newEntry(named.Proto, named.ID, s.LogName)
 		e.Source = s.Name
 		e.source, e.named = s, named
 		err := bus.ReadAll(ctx, s.Log, 0, schema.Prefix(named.ID, named.Proto)+"0.all.*.head", e.noteFirstHead)
@@ -97,7 +101,14 @@ func (v *Survey) addSessions(ctx context.Context, s *Source, sessions []party.Se
 			return err
 		}
 		if e.described != nil {
-			e.month = config.Month(e.described.Propagate)
+			starts, err := client.Starts(ctx, s.Log, named.ID)
+			if err != nil {
+				return err
+			}
+			manifest := e.described.Propagate
+			signers := heads.SignedTerms(slices.Concat(s.Events, starts), named)
+			e.signed = credibleTerms(signers, cmp.Or(int(manifest.Threshold), v.known.Threshold))
+			e.month = config.Month(manifest)
 		}
 		v.entries = append(v.entries, e)
 		v.copies[e.Name] = append(v.copies[e.Name], e)
@@ -112,6 +123,7 @@ func (v *Survey) addStatements(ctx context.Context, s *Source) error {
 	return bus.ReadAll(ctx, s.Log, 0, schema.FirstHeads, func(r bus.Record) error {
 		slot, _ := schema.ParseSubject(r.Subject) // OpenAny fails too
 		s.begun[slot.Session] = true
+		s.lastStored = r.Time
 		switch event, err := schema.OpenAny(r.Subject, r.Data, rosters); {
 		case err != nil:
 		case event.Head.Month != nil:
@@ -120,7 +132,8 @@ func (v *Survey) addStatements(ctx context.Context, s *Source) error {
 		case event.Head.Note.Topic == schema.NoteRetire:
 			v.consents[event.Head.Note.Name] = append(v.consents[event.Head.Note.Name], slot.From)
 		case event.Head.Note.Topic == schema.NoteReady:
-			ready := schema.MonthEvent{Month: monthOf(event.Head.Note.Name), State: schema.MonthReady}
+			id := event.Head.Note.Name
+			ready := schema.MonthEvent{Month: v.known.Invitation.MonthOf(id), Session: id, State: schema.MonthReady}
 			v.addStatement(statement{ready, slot.From, r.Time, s})
 		}
 		return nil

@@ -8,68 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/heads"
 	"riskprop/party/internal/prose"
 	"riskprop/schema"
 )
-
-// How a session relates to the terms of its month.
-const (
-	TermsAgreed  = "agreed"
-	TermsEarlier = "earlier" // it follows an edition that may have been the latest at its time
-	TermsOther   = "other"
-)
-
-// compareTerms identifies the edition of the invitation that a propagation followed, and notes how
-// it differs from the latest. Editions have no dates, so following an earlier one is no deviation,
-// unless the members had accepted a later one before the session began. Signing with a retired key
-// is always a deviation.
-func (v *Survey) compareTerms(e *Entry) {
-	if e.Protocol != schema.Propagate || e.described == nil || !e.isJoint() {
-		return
-	}
-	history := v.History(e.month)
-	if len(history) == 0 {
-		e.Terms = TermsOther
-		e.Deviations.addf("it covers no month of the invitation")
-		return
-	}
-	owns := func(t config.Terms) bool { return client.MonthTerms(t).Owns(e.Session) }
-	if v.isRepeated(e.month) { // each run has its own terms
-		history = history[max(0, slices.IndexFunc(history, owns)):]
-	}
-	agreed := history[0]
-	e.Absent = e.absentFrom(agreed)
-	at := slices.IndexFunc(history, func(t config.Terms) bool { return e.departures(t) == nil })
-	switch {
-	case at == 0:
-		e.Terms, e.maxRuns = TermsAgreed, agreed.MaxRuns
-		return
-	case at > 0:
-		followed := history[at]
-		informed, credible := v.stated(e.month, v.statements, func(s statement) bool {
-			return int(s.Edition) > followed.Edition && s.stored.Before(e.Began)
-		})
-		text := fmt.Sprintf("it follows edition %d of the invitation", followed.Edition)
-		switch {
-		case credible:
-			e.Notes.addf("%s, although %s had accepted a later one before it began", text, human.List(informed))
-		case e.retiredKeys(agreed) != nil:
-			e.Notes.addf("%s: ask the members whether the keys were replaced only afterwards", text)
-		default:
-			e.Terms, e.maxRuns = TermsEarlier, followed.MaxRuns
-			e.Absent = e.absentFrom(followed)
-			e.Notes.addf("%s, and nothing shows that the members had a later one by then. "+
-				"It differs from edition %d in that %s", text, agreed.Edition, strings.Join(e.departures(agreed), "; "))
-			return
-		}
-	}
-	e.Terms = TermsOther
-	e.Deviations = append(e.Deviations, e.departures(agreed)...)
-}
 
 func (v *Survey) isRepeated(month string) bool {
 	return slices.Contains(v.known.Invitation.Repeated(), month)
@@ -89,7 +34,7 @@ func (v *Survey) History(month string) []config.Terms {
 // departures lists how a session differs from some terms.
 func (e *Entry) departures(t config.Terms) (list texts) {
 	template := t.Session
-	if client.MonthTerms(t).Owns(e.Session) {
+	if e.isAttemptOf(t) {
 		template = template.Renamed(e.Session)
 	}
 	manifest, _ := template.PropagateManifest(t.Consortium, [32]byte{}) // ParseInvitation has checked it
@@ -106,6 +51,9 @@ func (e *Entry) departures(t config.Terms) (list texts) {
 	}
 	if absent := e.absentFrom(t); len(absent) > t.Spare() {
 		list.addf("it leaves out %s, and the terms allow %s", human.List(absent), human.Count(t.Spare(), "absence"))
+	}
+	if excess := heads.Excess(e.described, t.Session.Ceilings); excess != "" && !e.breached {
+		list.addf("%s", excess)
 	}
 	for _, name := range e.Members {
 		if _, member := t.Consortium.Roster().Index(name); !member {
@@ -209,15 +157,14 @@ func (v *Survey) Compare(ctx context.Context, s evidence.Replay, month string) (
 	own := slices.IndexFunc(entries, func(e *Entry) bool { return e.Session == s.Session })
 	var c Comparison
 	for i, e := range entries {
+		e.Run = e.Run || e.isJoint() && v.confirmsRun(month, e.Session) || i == own && s.Run
 		v.compareTerms(e)
-		e.Run = e.Run || e.isJoint() && v.confirmsRun(month, e.Session)
 		if i != own {
 			if e.Run {
 				c.OtherRuns = append(c.OtherRuns, e.Session)
 			}
 			continue
 		}
-		e.Run = e.Run || s.Run
 		c.Deviations = e.Deviations
 		c.Notes = e.Notes
 	}

@@ -1,0 +1,218 @@
+package audit
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/heads"
+	"riskprop/party/internal/register"
+	"riskprop/party/node"
+	"riskprop/party/partytest/long"
+	"riskprop/party/partytest/testbed"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// resume restarts some members on the log, and appends any aborts with which they end.
+func (c *club) resume(names string) {
+	for _, name := range names {
+		_, err := node.Run(c.Context(), node.Config{Log: c.log, Roster: c.terms.Consortium.Roster(),
+			Machine: c.machine(name, c.terms.Consortium), Logger: zerolog.Nop()})
+		if !party.VerdictOf(err).Ended() {
+			c.Fatal(err)
+		}
+	}
+}
+
+func (c *club) attempt() party.Session {
+	return party.Session{Proto: schema.Propagate, ID: attemptID, Roster: c.terms.Consortium.Roster()}
+}
+
+// c spoils the attempt in round 3, with the transcript of round 0.
+func TestOneFalseHeadIsNoLastingDeviation(t *testing.T) {
+	abort := schema.Head{Abort: &schema.Abort{Reason: "no"}}
+	for name, lie := range map[string]struct {
+		round int
+		head  schema.Head
+	}{"head": {3, schema.Head{}}, "head out of order": {9, schema.Head{}}, "abort": {3, abort},
+		"abort out of order": {9, abort}} {
+		t.Run(name, func(t *testing.T) {
+			c := newRegisterClub(t, "abc")
+			c.play("abc", "abc", 1, 3)
+			c.signAs('c', c.attempt().HeadSlot(lie.round, "c"), lie.head)
+			if c.register(2).Err() == nil && lie.head.Abort == nil {
+				t.Error("no deviation, although nobody has ended the attempt")
+			}
+			c.resume("ab")
+			archive := filepath.Dir(c.export())
+			if c.offline(archive).Err() == nil {
+				t.Error("no deviation for an export alone, which may have been altered")
+			}
+			c.save(archive)
+			registers := append(c.registers(), c.offline(archive))
+			for _, r := range registers {
+				if e := r.Months[0].Sessions[0]; r.Err() != nil || e.Status != heads.StatusFailed || e.Run {
+					t.Error(r.Text(true))
+				}
+			}
+			if registers[0].Total.Incomplete || c.audited().Holds {
+				t.Error("the totals must be complete, and the audit of the attempt must still fail")
+			}
+			c.propose("ab", "", inState(schema.MonthSent))
+			if r := c.register(2); r.Err() == nil || r.Months[0].State != heads.StatusUnverified {
+				t.Error(r.Text(true))
+			}
+		})
+	}
+}
+
+// copyLog appends some records to the log.
+func (c *club) copyLog(from []bus.Record, keep func(schema.Slot) bool) {
+	for _, r := range from {
+		slot, err := schema.ParseSubject(r.Subject)
+		noError(c.T, err)
+		if keep(slot) {
+			noError(c.T, c.log.Append(c.Context(), r.Subject, r.Data))
+		}
+	}
+}
+
+// Neither a false head nor a lost record turns a session that has sent scores into a mere attempt.
+func TestSpoiledRunStaysADeviation(t *testing.T) {
+	long.NoRace(t)
+	c := newRegisterClub(t, "abc")
+	c.play("abc", "abc", 1, toTheEnd)
+	described, err := session.Describe(t.Context(), c.log, c.attempt())
+	noError(t, err)
+	scores, err := described.EncryptionRound(t.Context(), c.log)
+	noError(t, err)
+	all := records(t, c.export())
+	for name, lost := range map[string]func(schema.Slot) bool{
+		"nothing": func(schema.Slot) bool { return false },
+		"a head":  func(s schema.Slot) bool { return s.Round == 3 && s.From == "b" },
+		"parts":   func(s schema.Slot) bool { return s.Round > 0 && s.Part != schema.HeadPart },
+	} {
+		c.log = mem.NewStore().Open(nil)
+		c.copyLog(all, func(s schema.Slot) bool { return s.Round < scores && !lost(s) })
+		c.signAs('c', c.attempt().HeadSlot(scores, "c"), schema.Head{})
+		c.copyLog(all, func(s schema.Slot) bool { return s.Round == scores && s.From != "c" })
+		c.signAs('c', c.attempt().HeadSlot(scores+1, "c"), schema.Head{Abort: &schema.Abort{Reason: "no"}})
+		for _, r := range c.registers() {
+			if r.Err() == nil || r.Months[0].State != heads.StatusUnverified {
+				t.Errorf("without %s: %s", name, r.Text(true))
+			}
+		}
+	}
+}
+
+// run makes the present session count as a run, by the members' word.
+func (c *club) run() {
+	c.sign("abc", "")
+	c.play("abc", "abc", 1, 1)
+	c.sign("abc", "", inState(schema.MonthSent))
+}
+
+func (c *club) repeat() {
+	c.invite(config.Amendment{Repeat: "2026-01"})
+	c.follow()
+}
+
+func TestRepeatWithoutItsEarlierRun(t *testing.T) {
+	nothing := func(*club) {}
+	const distant = "2099-01-01T00:00:00Z"
+	for name, k := range map[string]struct {
+		deadline string
+		first    func(*club)
+		runs     string
+		deviates bool
+	}{
+		"which is there":     {distant, (*club).run, "2 of 2", false},
+		"without a trace":    {distant, nothing, "1+? of 2", true},
+		"or but a liar's":    {distant, func(c *club) { c.sign("c", "") }, "1+? of 2", true},
+		"after some waited":  {distant, func(c *club) { c.sign("ab", "") }, "1+? of 2", false},
+		"after an abort":     {distant, func(c *club) { c.begin("abc", 1) }, "1+? of 2", false},
+		"after its deadline": {testbed.Epoch().Format(time.RFC3339), nothing, "1+? of 2", false},
+		"of a repeat": {distant, func(c *club) {
+			c.run()
+			c.repeat()
+		}, "2+? of 3", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newRegisterClub(t, "abc")
+			c.change("20d after MONTH", k.deadline)
+			c.follow()
+			k.first(c)
+			c.repeat()
+			c.run()
+			for range 2 {
+				r := c.register(2)
+				if r.Months[0].runs() != k.runs || r.Total.Incomplete != (k.runs != "2 of 2") ||
+					(r.Err() != nil) != k.deviates {
+					t.Error(r.Text(true))
+				}
+				c.change("20d after MONTH", k.deadline) // which undoes the repeat
+			}
+		})
+	}
+}
+
+func TestHeadsOfAnOpenMonth(t *testing.T) {
+	c := newRegisterClub(t, "abc")
+	c.sign("ab", "")
+	summary, saved := c.save(t.TempDir())
+	deadline := c.terms.Session.Deadline
+	for _, k := range []struct {
+		saver  string
+		stored time.Time
+		want   string
+	}{
+		{"audrey", deadline, register.StateUnknown},
+		{"audrey", deadline.Add(time.Second), register.StateMissed},
+		{"a", deadline, register.StateMissed},
+		{"o", deadline, register.StateMissed},
+	} {
+		a := c.on(3)
+		known := a.sources.first().known
+		a.sources.list, a.Evidence = nil, []string{t.TempDir()}
+		summary.Saver, saved[1].Time = k.saver, k.stored
+		noError(t, evidence.WriteHeads(filepath.Join(a.Evidence[0], "RISK.rpheads"), summary, saved))
+		list, err := a.listMonths(t.Context(), known, time.Time{})
+		noError(t, err)
+		if m := list.Register.Months[0]; m.State != k.want || m.Incomplete != (k.want == register.StateUnknown) ||
+			len(m.Deviations) != 1 {
+			t.Errorf("%+v: %s", k, list.Register.Text(true))
+		}
+	}
+}
+
+// The first edition has no first month, and its log was never created.
+func TestFirstEditionThatNeverRan(t *testing.T) {
+	for from, want := range map[string]string{"2026-01": "[2026-01]", "2026-02": "[]"} {
+		c := newClub(t, "abc", "")
+		c.invitation = new(config.Invitation)
+		c.invite(config.Amendment{Consortium: c.consortium("abc", 0), Servers: []string{"nats://127.0.0.1:1"},
+			Session: c.template(), Log: "NEVER"})
+		c.invite(config.Amendment{From: from, Log: "RISK"})
+		a := c.on(2)
+		survey := register.NewSurvey(a.sources.first().known)
+		noError(t, survey.Add(t.Context(), a.sources.first().forRegister()))
+		auditor := &config.Party{Name: "audrey", State: t.TempDir()}
+		r, err := register.Build(t.Context(), survey, register.Options{Party: auditor, Now: a.now})
+		noError(t, err)
+		var months []string
+		for _, m := range r.Months {
+			months = append(months, m.Month)
+		}
+		expectTexts(t, append(r.Deviations, fmt.Sprint(months)), want)
+		expectTexts(t, r.Notes, "NEVER")
+	}
+}

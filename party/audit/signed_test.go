@@ -1,0 +1,148 @@
+package audit
+
+import (
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"riskprop/party/config"
+	"riskprop/party/internal/register"
+	"riskprop/schema"
+)
+
+const lowCeiling = "max_accounts: {a: 2, b: 1, c: 2, d: 2}\n"
+
+func withLine(line string) []string { return []string{"version: 3\n", "version: 3\n" + line} }
+
+// change adds an edition from January on, which the members ignore until follow.
+func (c *club) change(changes ...string) {
+	c.invite(config.Amendment{From: "2026-01", Session: c.template(changes...)})
+}
+
+// sign is propose for the session and the edition that the members follow.
+func (c *club) sign(signers, absent string, changes ...func(*schema.MonthEvent)) {
+	c.propose(signers, absent, func(e *schema.MonthEvent) {
+		e.Session, e.Edition = c.terms.Session.ID, uint32(c.terms.Edition)
+		e.Time += 3600 // after the default grace
+		for _, change := range changes {
+			change(e)
+		}
+	})
+}
+
+// registers returns those of the log and of its saved heads.
+func (c *club) registers() []*Register {
+	folder := c.TempDir()
+	noError(c.T, saveHeads(c.Context(), c.on(2).replayer, filepath.Join(folder, "RISK.rpheads"), "RISK"))
+	return []*Register{c.register(2), c.offline(folder)}
+}
+
+// expectTerms also requires a deviation exactly if the terms are others.
+func (c *club) expectTerms(want string, registers ...*Register) {
+	c.Helper()
+	for _, r := range registers {
+		if r.Months[0].terms() != want || (r.Err() != nil) != (want == register.TermsOther) {
+			c.Errorf("want %s:\n%s", want, r.Text(true))
+		}
+	}
+}
+
+// Each story is a list of steps. The members are a to d, with the threshold 1.
+func TestRegisterGoesBySignedTerms(t *testing.T) {
+	checked := inState(schema.MonthChecked)
+	steps := map[string]func(*club){
+		"share":      func(c *club) { c.change("0.5", "0.9") },
+		"undo":       func(c *club) { c.change() },
+		"ceiling":    func(c *club) { c.change(withLine(lowCeiling)...) },
+		"mean":       func(c *club) { c.change(withLine("mean_score: 0.01\n")...) },
+		"start_by":   func(c *club) { c.change(withLine(startBy)...) },
+		"postpone":   func(c *club) { c.change(withLine("start_by: 15d after MONTH\n")...) },
+		"join":       (*club).follow,
+		"depart":     func(c *club) { c.depart("0.5", "0.9") },
+		"check":      func(c *club) { c.sign("abcd", "", checked) },
+		"know3":      func(c *club) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Edition = 3 }) },
+		"february":   func(c *club) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Month = "2026-02" }) },
+		"sign":       func(c *club) { c.sign("abcd", "") },
+		"sign-d":     func(c *club) { c.sign("d", "") },
+		"sign-other": func(c *club) { c.sign("abcd", "", func(e *schema.MonthEvent) { e.Terms[0]++ }) },
+		"lie-d":      func(c *club) { c.sign("d", "", func(e *schema.MonthEvent) { e.Terms[0]++ }) },
+		"sign-abc":   func(c *club) { c.sign("abc", "d") },
+		"begin":      func(c *club) { c.begin("abcd", 1) },
+		"begin-abc":  func(c *club) { c.begin("abc", 1) },
+		"sent":       func(c *club) { c.sign("abcd", "", inState(schema.MonthSent)) },
+		"key": func(c *club) {
+			c.ids['b'], _ = config.NewIdentity("b", config.Member, rand.NewChaCha8([32]byte{2}))
+			c.invite(config.Amendment{From: "2026-01", Consortium: c.consortium("abcd", 0)})
+		},
+	}
+	for want, stories := range map[string][]string{
+		register.TermsAgreed: {
+			"begin", "sign lie-d begin", "share join sign lie-d begin", "sign share join sign begin",
+			"sign begin share undo", "start_by join sign-abc begin-abc",
+		},
+		register.TermsEarlier: {
+			"sign begin share", "sign begin mean join sign", "sign ceiling begin", "sign begin key",
+			"start_by join sign-abc begin-abc postpone",
+		},
+		register.TermsUnsigned: {
+			"share join begin", "share join sign-d begin", "sign-d share join begin", "depart begin share undo",
+			"begin ceiling", "check share join begin february", "february share join begin",
+		},
+		register.TermsOther: {
+			"ceiling join check begin", "ceiling join sign begin", "ceiling join sign begin undo",
+			"start_by join postpone know3 sign-abc begin-abc", "postpone join sign-abc begin-abc start_by",
+			"check depart begin share", "sign depart begin share join sign", "sign depart begin share undo",
+			"depart begin february share join check", "sign-other begin", "sign begin sent key",
+		},
+	} {
+		for _, story := range stories {
+			t.Run(story, func(t *testing.T) {
+				c := newRegisterClub(t, "abcd")
+				for step := range strings.FieldsSeq(story) {
+					steps[step](c)
+				}
+				c.expectTerms(want, c.registers()...)
+			})
+		}
+	}
+}
+
+// An export has the events only if it states its terms. Saved heads supply them.
+func TestSignedTermsOfExports(t *testing.T) {
+	for line, want := range map[string]string{
+		"mean_score: 0.01\n": register.TermsUnsigned, ceilings: register.TermsAgreed,
+	} {
+		c, folder := newRegisterClub(t, "abcd"), t.TempDir()
+		c.change(withLine(line)...)
+		c.follow()
+		c.sign("abcd", "")
+		c.begin("abcd", 1)
+		noError(t, os.Rename(c.export(), filepath.Join(folder, "run.rplog")))
+		c.expectTerms(want, c.offline(folder))
+		c.save(folder)
+		c.expectTerms(register.TermsAgreed, c.offline(folder))
+	}
+}
+
+// A template's name may have a second month, or a digit next to its own.
+func TestTermsApplyUnderAnyAcceptedName(t *testing.T) {
+	for _, name := range []string{"pilot-2025-10-MONTH", "v2MONTH", "MONTH1-2026-02"} {
+		for _, suffix := range []string{"", "-try2"} {
+			play := func(line, present, absent string) *club {
+				c := newRegisterClub(t, "abcd")
+				c.change(append(withLine(line), "run-MONTH", name)...)
+				c.follow()
+				c.terms.Session = c.terms.Session.Renamed(c.terms.Session.ID + suffix)
+				c.sign(present, absent)
+				c.play(present, present, 1, 1)
+				return c
+			}
+			c := play(lowCeiling, "abcd", "")
+			c.expectTerms(register.TermsOther, c.registers()...)
+			c = play(startBy, "abc", "d")
+			c.expectTerms(register.TermsAgreed, c.registers()...)
+		}
+	}
+}

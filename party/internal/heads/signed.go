@@ -1,0 +1,46 @@
+package heads
+
+import (
+	"fmt"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// SignedTerms returns the members that have begun a session on some terms, by the digest of those
+// terms. Of each member, the last starting event before its first head counts. The records are
+// those of client.Starts, or the events of an export.
+func SignedTerms(records []bus.Record, named party.Session) map[[32]byte]schema.Members {
+	var begun schema.Members
+	last := make(map[int][32]byte) // by member
+	for _, r := range records {
+		record, err := schema.Open(r.Subject, r.Data, named.Roster)
+		if err != nil || record.Head == nil || begun.Has(record.Sender) {
+			continue
+		}
+		switch e := record.Head.Month; {
+		case e == nil:
+			begun |= 1 << record.Sender
+		case e.State == schema.MonthStarting && e.Session == named.ID:
+			last[record.Sender] = e.Terms
+		}
+	}
+	signers := make(map[[32]byte]schema.Members)
+	for member, digest := range last {
+		signers[digest] |= 1 << member
+	}
+	return signers
+}
+
+// Excess names the first announcement above its ceiling, or returns "".
+func Excess(s *session.Description, ceilings map[string]int) string {
+	for _, name := range s.Roster.Names() {
+		if ceiling, agreed := ceilings[name]; agreed && s.Accounts[name] > ceiling {
+			return fmt.Sprintf("%s has announced %d accounts, and its agreed ceiling is %d",
+				name, s.Accounts[name], ceiling)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,187 @@
+package register
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// How a session relates to the terms of its month.
+const (
+	TermsAgreed   = "agreed"
+	TermsEarlier  = "earlier"  // its members signed an edition that may have been the latest at its time
+	TermsUnsigned = "unsigned" // it fits an edition, and no event shows that its members had that one
+	TermsOther    = "other"
+)
+
+// compareTerms identifies the terms that a propagation's members signed, and compares the session
+// with them and with the latest edition of the invitation.
+func (v *Survey) compareTerms(e *Entry) {
+	if e.Protocol != schema.Propagate || e.described == nil || !e.isJoint() {
+		return
+	}
+	e.Terms = TermsOther
+	history := v.History(e.month)
+	if len(history) == 0 {
+		e.Deviations.addf("it covers no month of the invitation")
+		return
+	}
+	if v.isRepeated(e.month) { // each run has its own terms
+		history = history[max(0, slices.IndexFunc(history, e.isAttemptOf)):]
+	}
+	latest := history[0]
+	e.Absent = e.absentFrom(latest)
+	followed, deviations := v.followedTerms(e, history)
+	if deviations == nil && followed.Digest != latest.Digest {
+		deviations = v.checkSuperseded(e, followed, latest)
+	}
+	e.Deviations = append(e.Deviations, deviations...)
+	if deviations != nil {
+		return
+	}
+	e.maxRuns = followed.MaxRuns
+	e.Absent = e.absentFrom(followed)
+	switch {
+	case e.breached: // the replay has reported the deviation
+	case followed.Digest == latest.Digest && (e.isSigned() || len(history) == 1 && v.existed(followed, 1)):
+		// Terms that date from the first edition need no events, since there never were others.
+		e.Terms = TermsAgreed
+	case e.isSigned():
+		e.Terms = TermsEarlier
+		e.Notes.addf("it follows edition %d of the invitation, and nothing shows that the members had a later one "+
+			"by then. It differs from edition %d in that %s",
+			followed.Edition, latest.Edition, strings.Join(e.differences(followed, latest), "; "))
+	default:
+		e.Terms = TermsUnsigned
+		note := fmt.Sprintf("it fits edition %d of the invitation, but %s has no signed events that show which "+
+			"edition its members had", followed.Edition, e.Source)
+		if list := e.departures(latest); list != nil {
+			note += fmt.Sprintf(". It differs from edition %d in that %s", latest.Edition, strings.Join(list, "; "))
+		}
+		e.Notes.addf("%s", note)
+	}
+}
+
+func (e *Entry) isAttemptOf(t config.Terms) bool { return client.MonthTerms(t).Owns(e.Session) }
+
+func (e *Entry) isSigned() bool { return e.signed != [32]byte{} }
+
+// credibleTerms returns the only digest that more members than the threshold have signed, or zero.
+func credibleTerms(signers map[[32]byte]schema.Members, threshold int) [32]byte {
+	digests := slices.DeleteFunc(slices.Collect(maps.Keys(signers)), func(digest [32]byte) bool {
+		return signers[digest].Len() <= threshold
+	})
+	if len(digests) != 1 {
+		return [32]byte{}
+	}
+	return digests[0]
+}
+
+// followedTerms returns the terms that a session's members signed, and how it breaks them. Without
+// such signatures, it looks for any terms that the session fits and that they can have joined.
+func (v *Survey) followedTerms(e *Entry, history []config.Terms) (config.Terms, texts) {
+	if e.isSigned() {
+		for _, t := range history {
+			if t.Digest == e.signed {
+				return t, e.departures(t)
+			}
+		}
+		deviations := e.departures(history[0])
+		deviations.addf("its members signed terms that no edition of the invitation gives it: " +
+			"compare the invitation's digest with theirs")
+		return config.Terms{}, deviations
+	}
+	deviations := e.departures(history[0])
+	joined := v.joinedEdition(e, history[0])
+	for _, t := range history {
+		if e.departures(t) == nil && v.existed(t, joined) {
+			return t, nil
+		}
+	}
+	if deviations == nil {
+		deviations.addf("it fits only an edition after edition %d, the last that its members' events show", joined)
+	}
+	return config.Terms{}, deviations
+}
+
+// existed reports whether any edition up to a given one had some terms. Edition 0 is the latest.
+func (v *Survey) existed(t config.Terms, edition int) bool {
+	same := func(other config.Terms) bool { return other.Digest == t.Digest }
+	return edition == 0 || slices.ContainsFunc(v.known.Invitation.AsOf(edition).History(t.Month), same)
+}
+
+// joinedEdition returns an edition beyond which an honest member had not come when a session began,
+// or 0 if too few have events. A member's first later event tells that, or else its events so far,
+// if any of them concerns the month.
+func (v *Survey) joinedEdition(e *Entry, t config.Terms) int {
+	statements := slices.SortedStableFunc(slices.Values(v.statements), func(a, b statement) int {
+		return a.stored.Compare(b.stored)
+	})
+	var editions []int
+	for _, name := range e.Members {
+		edition, tells := 0, false
+		for _, s := range statements {
+			if s.from != name || s.Edition == 0 {
+				continue
+			}
+			edition = max(edition, int(s.Edition))
+			later := s.stored.After(e.joined)
+			tells = tells || later || s.Month == e.month
+			if later {
+				break
+			}
+		}
+		if tells {
+			editions = append(editions, edition)
+		}
+	}
+	if len(editions) <= t.Threshold() {
+		return 0
+	}
+	slices.Sort(editions)
+	return editions[t.Threshold()]
+}
+
+// checkSuperseded returns the deviations of a session that follows an earlier edition. Editions have
+// no dates, so there are none unless the members had accepted a later one before it began, or it
+// uses a retired key. An attempt that the members signed for, and that sent no scores, may do that.
+func (v *Survey) checkSuperseded(e *Entry, followed, latest config.Terms) texts {
+	informed, credible := v.stated(e.month, v.statements, func(s statement) bool {
+		return int(s.Edition) > followed.Edition && s.stored.Before(e.Began)
+	})
+	text := fmt.Sprintf("it fits edition %d of the invitation", followed.Edition)
+	switch {
+	case credible:
+		e.Notes.addf("%s, although %s had accepted a later one before it began", text, human.List(informed))
+	case e.retiredKeys(latest) != nil && (e.Run || !e.isSigned()):
+		e.Notes.addf("%s: ask the members whether the keys were replaced only afterwards", text)
+	default:
+		return nil
+	}
+	return e.differences(followed, latest)
+}
+
+// differences lists how a session on some terms differs from the latest, also in what its manifest
+// lacks.
+func (e *Entry) differences(followed, latest config.Terms) texts {
+	list := e.departures(latest)
+	a, b := followed.Excerpt(), latest.Excerpt()
+	changed := map[string]bool{
+		"start_by": a.StartBy != b.StartBy, "mean_score": a.MeanScore != b.MeanScore,
+		"the ceilings": !maps.Equal(a.Ceilings, b.Ceilings), "the invitation's version": a.Version != b.Version,
+		"the file of bank codes": followed.Codes != latest.Codes,
+		"the roster":             followed.Consortium.Roster().Digest() != latest.Consortium.Roster().Digest() && list == nil,
+		"the log":                a.Log != b.Log && e.Log == "",
+	}
+	maps.DeleteFunc(changed, func(_ string, differs bool) bool { return !differs })
+	if len(changed) > 0 {
+		list.addf("a later edition has changed %s", human.List(slices.Sorted(maps.Keys(changed))))
+	}
+	return list
+}
