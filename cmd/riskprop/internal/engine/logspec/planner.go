@@ -114,6 +114,13 @@ func (r *Planner) single(ctx context.Context, p *config.Party, c *config.Consort
 	return log, nil
 }
 
+// OpenMonths returns the months of a past log that may still get a result.
+func OpenMonths(ctx context.Context, v *config.Invitation, log config.Log, live bus.Log, now time.Time) []string {
+	repeated := v.Repeated()
+	months := readMonths(ctx, client.Reader(live), runnable(v, log, now, repeated), now)
+	return openMonths(v, log, now, repeated, months)
+}
+
 // readMonths returns the progress of some months, or nil if the log cannot be read. Such a log keeps
 // its state, and the command that then works on it reports the cause.
 func readMonths(ctx context.Context, log bus.Log, months []config.Terms, now time.Time) map[string]progress {

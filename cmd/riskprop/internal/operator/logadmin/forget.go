@@ -63,6 +63,7 @@ type logFate struct {
 	Month   string   `json:"month,omitempty"`   // for which it is kept
 	Awaited []string `json:"awaited,omitempty"` // members that have not released it
 	Left    []string `json:"left,omitempty"`    // former members that have not, and are not awaited
+	Open    []string `json:"open,omitempty"`    // months that the auditor's saved heads may lack runs of
 	Heads   string   `json:"heads,omitempty"`   // the file
 	Bytes   int64    `json:"bytes,omitempty"`   // on each replica
 	Backups []string `json:"backups,omitempty"`

@@ -181,3 +181,24 @@ func TestForgetWarnsOfExceptions(t *testing.T) {
 		}
 	}
 }
+
+// The auditor saves the heads of an open month. Once the log is retired, they cannot show what followed.
+func TestAuditorSavesAnOpenMonth(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	got := p.run("forget", "--config=audrey.yaml", "--json", "--yes", "--before", dates.AddMonths(p.month, 1))
+	var saved struct{ Logs []struct{ Open []string } }
+	p.must(json.Unmarshal([]byte(got.Stdout), &saved))
+	if got.Status != cli.StatusOK || !slices.Equal(saved.Logs[len(saved.Logs)-1].Open, []string{p.month}) {
+		t.Fatalf("%+v", got)
+	}
+	p.release()
+	p.forget("oscar", cli.StatusOK, "retired", "--yes")
+	got = p.run("audit", "sessions", "--config=audrey.yaml", "--register", "--strict", "--json", "--until", p.month)
+	var r audit.Register
+	p.must(json.Unmarshal([]byte(got.Stdout), &r))
+	m := r.Months[len(r.Months)-1]
+	if got.Status != cli.StatusEnded || m.State != "unknown" || m.Basis != "heads" || m.Deviations == nil {
+		t.Errorf("%+v", got)
+	}
+}

@@ -6,14 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/engine/logspec"
 	"riskprop/party"
 	"riskprop/party/audit"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/human"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -62,6 +65,13 @@ func (f *forgetting) release(ctx context.Context, id *config.Identity, live *jet
 	if err != nil || found.kept != "" {
 		fate.Result, fate.Month = fateKept, found.kept
 		return err
+	}
+	if f.isAuditor() { // a bank cannot forget an open month
+		fate.Open = logspec.OpenMonths(ctx, f.party.Invitation, log, live, time.Now())
+	}
+	if fate.Open != nil {
+		f.Warn("the log %s may still get a run of %s: save its heads again afterwards, before it is retired",
+			log.Name, human.List(fate.Open))
 	}
 	if err := f.saveHeads(ctx, live, fate); err != nil {
 		return err
