@@ -134,7 +134,7 @@ func (m *MonthReader) openStatement(head bus.Record) *month.Record {
 		return nil
 	}
 	if event.Head.Month != nil {
-		return &month.Record{From: event.Slot.From, Event: event.Head.Month}
+		return &month.Record{From: event.Slot.From, Event: event.Head.Month, Stored: max(0, head.Time.Unix())}
 	}
 	note := event.Head.Note
 	if note == nil || note.Topic != schema.NoteReady {

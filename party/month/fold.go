@@ -13,6 +13,8 @@ type Record struct {
 	Event *schema.MonthEvent
 	Note  bool // the note "ready" for Session, which a waiting bank and a dry run write alike
 
+	Stored int64 // when the log stored Event, by its own clock; 0: unknown
+
 	Session    string
 	Round      int
 	Transcript [32]byte
@@ -28,7 +30,8 @@ type Fold struct {
 	notes    map[string]note                // by bank: the latest
 	attempts map[string]Attempt             // by session
 	seats    map[seatKey]Seat
-	latest   map[string]int // by bank: the last attempt that it has begun
+	latest   map[string]int   // by bank: the last attempt that it has begun
+	skews    map[string]int64 // by bank: how far its last event was ahead of the log's clock
 
 	position int                       // number of records so far
 	presence map[string]presence       // by bank
@@ -73,7 +76,7 @@ func New(terms Terms) *Fold {
 	return &Fold{
 		terms: terms, events: make(map[string][]schema.MonthEvent), notes: make(map[string]note),
 		attempts: make(map[string]Attempt), seats: make(map[seatKey]Seat), latest: make(map[string]int),
-		presence: make(map[string]presence), rosters: make(map[string]schema.Members),
+		presence: make(map[string]presence), rosters: make(map[string]schema.Members), skews: make(map[string]int64),
 	}
 }
 
@@ -83,7 +86,7 @@ func (f *Fold) Apply(r Record) {
 	switch {
 	case !slices.Contains(f.terms.Members, r.From):
 	case r.Event != nil:
-		f.applyEvent(r.From, *r.Event)
+		f.applyEvent(r.From, *r.Event, r.Stored)
 	case !r.Note && f.LeavesOut(r.Session, r.From):
 	case !r.Note:
 		f.applyHead(r)
@@ -92,9 +95,12 @@ func (f *Fold) Apply(r Record) {
 	}
 }
 
-func (f *Fold) applyEvent(bank string, e schema.MonthEvent) {
+func (f *Fold) applyEvent(bank string, e schema.MonthEvent, stored int64) {
 	if e.Month != f.terms.Month {
 		return
+	}
+	if stored > 0 {
+		f.skews[bank] = e.Time - stored
 	}
 	sameTerms := e.Terms == f.terms.Digest
 	if e.State == schema.MonthAlive {

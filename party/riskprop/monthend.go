@@ -63,6 +63,10 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 	switch {
 	case last.Kind == step.Late:
 		return w.explainLate(s)
+	case last.Kind == step.Clock:
+		return fmt.Errorf("%s, so %s is not ready for %s: set the clock, preferably by NTP, and call monthly again. "+
+			"If it is right, tell the operator to set the servers'; until then, a call succeeds once most banks "+
+			"have called monthly with clocks like this one", w.clock.text, s.Self, w.month)
 	case last.Kind == step.OverLimit:
 		return fmt.Errorf("%s has sent scores for %s in %s, and max_runs allows no further run, such as %s: %s",
 			s.Self, w.month, human.List(s.Sent), w.Session.ID, repeat)

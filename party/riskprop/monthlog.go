@@ -69,7 +69,7 @@ func (w *monthWork) tryConnect(ctx context.Context) {
 	}
 }
 
-// readLog brings the fold up to date, if there is a connection, and looks at the deadline.
+// readLog brings the fold up to date, if there is a connection, and checks deadline and clock.
 func (w *monthWork) readLog(ctx context.Context) error {
 	deadline := w.Session.Deadline
 	w.late = !deadline.IsZero() && time.Now().After(deadline)
@@ -80,8 +80,9 @@ func (w *monthWork) readLog(ctx context.Context) error {
 	if err := w.reader.Read(ctx, w.member.log); err != nil {
 		return err
 	}
+	w.checkClock(ctx)
 	view := w.view()
-	w.pacemaker.set(w.reader.Pulse(w.Config.Name, view), view.Session)
+	w.pacemaker.set(w.call.Pulse(w.reader.Fold, w.Config.Name, view), view.Session)
 	if w.Watch != nil {
 		w.Watch(view)
 	}

@@ -199,7 +199,7 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 func (w *monthWork) followMonth(ctx context.Context) {
 	view := w.view()
 	near := time.Now().Unix() > view.StartBy-month.Lease // the other banks' clocks may be ahead
-	listens := view.Spare > 0 && near && w.record.Announced.State != schema.MonthSent
+	listens := view.Spare > 0 && (near || w.call.WrongClock) && w.record.Announced.State != schema.MonthSent
 	if view.Phase != month.PhaseWaiting && !listens {
 		return
 	}

@@ -17,6 +17,7 @@ type pacemaker struct {
 	mu      sync.Mutex
 	pulse   month.Pulse
 	session string
+	setAt   time.Time
 }
 
 // set replaces the schedule by that of the latest fold.
@@ -28,13 +29,16 @@ func (p *pacemaker) set(pulse month.Pulse, session string) {
 	}
 	p.pulse = pulse
 	p.session = session
+	p.setAt = time.Now()
 }
 
-// due reports whether it is time for a heartbeat.
+// due reports whether it is time for a heartbeat. After the clock has leapt ahead, the first one
+// waits for a new schedule, and so for a check of the clock.
 func (p *pacemaker) due(now int64) (session string, due bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.session, p.pulse.Due(now)
+	leap := now - p.setAt.Unix() - int64(time.Since(p.setAt).Seconds()) // Since is monotonic
+	return p.session, p.pulse.Due(now) && (p.pulse.From == 0 || leap < month.ClockTolerance)
 }
 
 // rest begins the interval before the next heartbeat.

@@ -56,6 +56,7 @@ type monthWork struct {
 	member       *member // nil until the identity is needed
 	attempt      *run    // the latest that was loaded or run; nil until the identity is needed
 	reader       *client.MonthReader
+	clock        clockCheck
 	pacemaker    pacemaker
 	loads        int  // how often an attempt has read the data
 	showsReports bool // in the data that were read last, reported accounts have a score of 1

@@ -8,8 +8,9 @@ import (
 // spared returns the banks without which this one would run the month: all that it has not heard
 // from for a grace, or none if the terms do not allow that. A bank that has sent scores in an
 // earlier run spares none, since the difference of the two runs would show the absent banks' part.
+// Nor does one with a wrong clock, which cannot tell whether start_by has passed.
 func (s Snapshot) spared() schema.Members {
-	if unheard := s.Fold.Unheard(s.Self); s.Terms.Allows(unheard, s.Now) && len(s.Sent) == 0 {
+	if unheard := s.Fold.Unheard(s.Self); s.Terms.Allows(unheard, s.Now) && len(s.Sent) == 0 && !s.WrongClock {
 		return unheard
 	}
 	return 0
@@ -40,4 +41,14 @@ func (s Snapshot) offer(view month.View) schema.MonthEvent {
 		event.Absent = absent
 	}
 	return event
+}
+
+// Pulse returns the schedule of a bank's heartbeats. With a wrong clock it does not begin them: the
+// others would follow before start_by, and by then have slowed down, which lengthens the grace.
+func (c Call) Pulse(fold *month.Fold, bank string, view month.View) month.Pulse {
+	pulse := fold.Pulse(bank, view)
+	if c.WrongClock && pulse.From != 0 {
+		return month.Pulse{}
+	}
+	return pulse
 }

@@ -137,8 +137,10 @@ func (c *call) readLog() {
 			e.apply(c.fold, c.deal(c.period, c.edition).manifest)
 		}
 	}
+	c.memory.Skew = c.bank.skew - c.logSkew
+	c.memory.WrongClock = c.defect != clocksNotCompared && c.fold.WrongClock(c.bank.name, c.memory.Skew)
 	if c.mode == step.Run && c.terms.Spare > 0 {
-		c.pulse = c.fold.Pulse(c.bank.name, c.fold.View(c.now))
+		c.pulse = c.memory.Pulse(c.fold, c.bank.name, c.fold.View(c.clock()))
 		c.beating = c.beating && c.pulse.Interval > 0
 	}
 }
@@ -147,12 +149,12 @@ func (c *call) readLog() {
 func (w *world) tick(seconds int64) {
 	w.now += seconds
 	for _, c := range w.calls {
-		if c.fold == nil || !c.pulse.Due(w.now) || w.defect == silentWhileBusy && c.busy() {
+		if c.fold == nil || !c.pulse.Due(c.clock()) || w.defect == silentWhileBusy && c.busy() {
 			continue
 		}
-		event := c.terms.Event(schema.MonthAlive, c.terms.Session, w.now)
-		c.period.log = append(c.period.log, entry{Record: month.Record{From: c.bank.name, Event: &event}})
-		c.pulse.Last = w.now
+		event := c.terms.Event(schema.MonthAlive, c.terms.Session, c.clock())
+		w.publish(c.period, c.bank, event)
+		c.pulse.Last = c.clock()
 		c.beating = true
 		w.counts["heartbeats"]++
 	}
@@ -170,7 +172,7 @@ func (c *call) checkExclusion(next step.Step) {
 	if next.Kind == step.Withdraw {
 		absent = next.Absent
 	}
-	if absent != 0 && c.now < c.deal(c.period, c.edition).startBy+grace {
+	if absent != 0 && c.clock() < c.deal(c.period, c.edition).startBy+grace {
 		violate("exclusion", "%s leaves out a bank too early: %+v", c.bank.name, next)
 	}
 	if absent != 0 && len(c.disk.sent) > 0 {
@@ -244,6 +246,11 @@ func (w *world) revive() {
 			return !wasDead || !w.finished(p) || slices.Contains(w.participants(p), b)
 		})
 		b.dead = false
+		b.skew = 0
+		if b.astray {
+			b.astray = false
+			w.calls = slices.DeleteFunc(w.calls, func(c *call) bool { return c.bank == b })
+		}
 		for _, p := range finished {
 			scored := len(b.months[p].scored)
 			c := w.start(b, p, step.Run, 0)

@@ -42,6 +42,8 @@ func (s Snapshot) agree() Step {
 		return s.conclude(schema.MonthPaused, Step{Kind: Spent, Session: session})
 	case s.spent(view):
 		return s.conclude(schema.MonthStopped, Step{Kind: Spent, Session: session})
+	case s.WrongClock:
+		return s.conclude(schema.MonthFailed, Step{Kind: Clock})
 	case s.Mode == DryRun && (active || absent):
 		return Step{Kind: Checked, Session: session} // another call speaks for the bank
 	case s.Mode == DryRun:

@@ -61,9 +61,11 @@ func (s Snapshot) renews(state schema.MonthState) bool {
 }
 
 // fresh reports whether an event is too recent to need renewal. An event far in the future is not
-// fresh, since the clock was then set back.
+// fresh, since the clock was then set back. A bank whose clock is slow renews sooner, since its
+// events lapse sooner for the others.
 func (s Snapshot) fresh(event schema.MonthEvent) bool {
-	return max(s.Now-event.Time, event.Time-s.Now) < renewal
+	lag := min(max(0, -s.Skew), month.ClockTolerance)
+	return max(s.Now+lag-event.Time, event.Time-s.Now) < renewal
 }
 
 // conclude ends the call with lastStep, and first announces the bank's final state if there is a

@@ -45,7 +45,7 @@ func (w *world) start(b *bank, p *period, mode step.Mode, twin int) *call {
 		c.disk = new(*c.disk)
 		c.disk.kept = maps.Clone(c.disk.kept)
 	}
-	if b.dead || slices.ContainsFunc(w.calls, func(other *call) bool { return other.disk == c.disk }) {
+	if b.dead && !b.astray || slices.ContainsFunc(w.calls, func(other *call) bool { return other.disk == c.disk }) {
 		return nil
 	}
 	w.calls = append(w.calls, c)
@@ -72,7 +72,7 @@ func (c *call) snapshot() step.Snapshot {
 	}
 	d := c.deal(c.period, c.edition)
 	listens := c.terms.Spare > 0 && c.disk.record.Announced.State != schema.MonthSent
-	if c.fold != nil && (!c.inSession || listens || c.fold.View(c.now).Phase == month.PhaseWaiting) {
+	if c.fold != nil && (!c.inSession || listens || c.fold.View(c.clock()).Phase == month.PhaseWaiting) {
 		c.readLog()
 	}
 	c.source = c.inputs(c.bank, c.period)
@@ -82,7 +82,7 @@ func (c *call) snapshot() step.Snapshot {
 		in.Export = strconv.Itoa(c.source.export.version) + "/" + in.Codes
 	}
 	s := step.Snapshot{
-		Self: c.bank.name, Mode: c.mode, Now: c.now, Late: c.now > d.deadline, Terms: c.terms, MaxRuns: d.maxRuns,
+		Self: c.bank.name, Mode: c.mode, Now: c.clock(), Late: c.late(d), Terms: c.terms, MaxRuns: d.maxRuns,
 		Inputs: in, Record: c.disk.record, Sent: c.disk.sent, Fold: c.fold, Call: c.memory,
 		Results: slices.Contains(c.disk.results, c.disk.record.Session),
 	}
@@ -105,7 +105,7 @@ func (c *call) snapshot() step.Snapshot {
 // turn takes one turn, and reports whether the call has done more than wait.
 func (c *call) turn() bool {
 	if c.mode == step.Run {
-		c.own.alive = c.now
+		c.own.alive = max(c.own.alive, c.clock())
 	}
 	if next := c.pending; next != nil {
 		c.pending = nil
@@ -163,7 +163,7 @@ func (c *call) perform(next step.Step) {
 		c.disk.record = next.Record
 	case step.Load:
 		c.connect()
-		c.memory.Broken = c.twinHasRun(c.fold.View(c.now).Session)
+		c.memory.Broken = c.twinHasRun(c.fold.View(c.clock()).Session)
 		c.memory.Loaded = !c.memory.Broken
 	case step.Connect, step.TryConnect:
 		c.connect()
@@ -189,7 +189,7 @@ func (c *call) announce(event schema.MonthEvent) {
 		event.State = schema.MonthStarting
 	}
 	c.counts["events"]++
-	c.period.log = append(c.period.log, entry{Record: month.Record{From: c.bank.name, Event: &event}})
+	c.publish(c.period, c.bank, event)
 }
 
 func (c *call) connect() {
@@ -266,9 +266,9 @@ func (c *call) takePart(next step.Step) bool {
 	case complete == rounds:
 		c.disk.record.Labels = "digest"
 		c.leave()
-	case c.now > d.deadline && own.heads == 0:
+	case c.late(d) && own.heads == 0:
 		c.finish(step.Late)
-	case own.heads > complete && c.now > d.deadline:
+	case own.heads > complete && c.late(d):
 		p.abort(id, c.bank.name, own.slots, schema.AbortDeadline)
 	case own.heads > complete:
 		c.memory.Sending = false

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"riskprop/party/internal/step"
-	"riskprop/party/month"
 	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
@@ -20,17 +19,20 @@ var (
 )
 
 // TestSimulation drives the fold and the step function through seeded years with faults.
-func TestSimulation(t *testing.T) { simulate(t, newWorld) }
+func TestSimulation(t *testing.T) { simulate(t, newWorld, *years) }
 
 // TestSimulationOfAbsence adds start_by, banks that die, and servers that withhold events.
-func TestSimulationOfAbsence(t *testing.T) { simulate(t, newSparingWorld) }
+func TestSimulationOfAbsence(t *testing.T) { simulate(t, newSparingWorld, *years) }
+
+// TestSimulationOfClocks adds a clock for each bank and for the log. It runs a fifth of the years.
+func TestSimulationOfClocks(t *testing.T) { simulate(t, newSkewedWorld, max(4, *years/5)) }
 
 type worldMaker func(seed int, d defect, counts map[string]int) *world
 
-func simulate(t *testing.T, newWorld worldMaker) {
+func simulate(t *testing.T, newWorld worldMaker, years int) {
 	long.NoRace(t)
 	counts := make(map[string]int)
-	for year := range *years {
+	for year := range years {
 		w := newWorld(year, "", counts)
 		if *seed >= 0 {
 			w = newWorld(*seed, "", counts)
@@ -46,7 +48,7 @@ func simulate(t *testing.T, newWorld worldMaker) {
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		t.Logf("%12d %s", counts[name], name)
 	}
-	if 2*counts["months finished"] < 12**years || counts["withdrawals"] < *years {
+	if 2*counts["months finished"] < 12*years || counts["withdrawals"] < years {
 		t.Error("the faults leave too few months that can finish, or disturb too few attempts")
 	}
 }
@@ -79,6 +81,8 @@ const (
 	startByIgnored  defect = "banks are left out before start_by"
 	silentWhileBusy defect = "a long round has no heartbeats"
 	disjointSubsets defect = "any 2t+1 banks may run"
+
+	clocksNotCompared defect = "a bank with a wrong clock says that it is ready"
 )
 
 // finding is the invariant that a defect violates, and the seed at which the search for it begins.
@@ -107,6 +111,7 @@ func TestSimulationFindsDefects(t *testing.T) {
 		silentWhileBusy: {"exclusion", 14},
 		disjointSubsets: {"quorum", 124},
 	})
+	findDefects(t, newSkewedWorld, map[defect]finding{clocksNotCompared: {"liveness", 1}})
 }
 
 func findDefects(t *testing.T, newWorld worldMaker, findings map[defect]finding) {
@@ -188,6 +193,10 @@ func (w *world) openMonth(name string) {
 // fault does one thing that people, machines or liars do.
 func (w *world) fault() {
 	b, p := pick(w, w.banks), pick(w, w.open)
+	if w.skewed && w.IntN(8) == 0 {
+		w.clockFault(b)
+		return
+	}
 	if w.threshold > 0 && w.IntN(3) == 0 {
 		w.absenceFault(b, p)
 		return
@@ -321,7 +330,7 @@ func (w *world) lie(b *bank, p *period) {
 	if w.threshold > 0 && event.State == schema.MonthStarting {
 		event.Absent = 1<<w.IntN(9) | schema.Members(w.IntN(2)*w.IntN(256))
 	}
-	p.log = append(p.log, entry{Record: month.Record{From: b.name, Event: &event}})
+	w.publish(p, b, event)
 }
 
 // repair is what only a person can do: provide a right export, or accept its alarms.
@@ -373,6 +382,7 @@ func (w *world) calm() {
 		}
 	}
 	w.calmAbsence()
+	w.calmClocks()
 	w.joinAll()
 	obstacles := make(map[*period]string)
 	for _, p := range w.open {

@@ -48,6 +48,8 @@ type Call struct {
 	Loaded      bool              // [Load] has passed on the present data
 	Broken      bool              // an input cannot be read, or [Prepare], [Reuse] or [Load] has failed
 	Unreachable bool              // [TryConnect] has failed
+	Skew        int64             // how far the clock is ahead of the log's
+	WrongClock  bool              // see [month.Fold.WrongClock]
 	Stopping    bool              // the call was cancelled during [Wait]
 	Sending     bool              // the first score is about to leave
 	Ended       string            // a session that has ended without a result during [TakePart]
@@ -98,6 +100,7 @@ const (
 	Fail      Kind = "fail"       // with the error behind Call.Broken, Ended or Unusable
 	Hold      Kind = "hold"       // Session is outdated, and withdrawing from it would spend the month
 	Late      Kind = "late"       // the deadline has passed
+	Clock     Kind = "clock"      // see Call.WrongClock
 	OverLimit Kind = "over-limit" // the terms name a new run, and max_runs allows none
 	Spent     Kind = "spent"      // only a repeat can give the month a result
 	LeftOut   Kind = "left-out"   // the others have sent their scores in Session without the bank
@@ -105,6 +108,8 @@ const (
 
 // Ends reports whether a step of this kind ends the call.
 func (k Kind) Ends() bool {
-	final := []Kind{Idle, NoExport, Alarm, Usable, Checked, Done, Stop, Fail, Hold, Late, OverLimit, Spent, LeftOut}
+	final := []Kind{
+		Idle, NoExport, Alarm, Usable, Checked, Done, Stop, Fail, Hold, Late, Clock, OverLimit, Spent, LeftOut,
+	}
 	return slices.Contains(final, k)
 }

@@ -32,6 +32,9 @@ type world struct {
 
 	threshold int  // of a template with start_by; 0: it has neither
 	deceived  bool // the servers have withheld records of an open month
+
+	skewed  bool  // clocks jump
+	logSkew int64 // how far the log's clock is ahead of now
 }
 
 // deal is what an edition says about a month. Each number stands for a version of some terms.
@@ -73,6 +76,9 @@ type bank struct {
 	dead      bool     // its timer does not run
 	busyUntil int64    // end of a long round
 	deafTo    []string // see withhold
+
+	skew   int64 // how far its clock is ahead of now
+	astray bool  // it counts as dead, but calls with a wrong clock
 }
 
 // bankMonth is what a bank has for one month.
@@ -84,7 +90,7 @@ type bankMonth struct {
 	released map[export]bool // the exports for which it has recorded a run
 	scored   []string        // the sessions in which its scores have left
 	waited   map[string]bool // the sessions for which a real call has waited
-	alive    int64           // when a real call last took a step
+	alive    int64           // when a real call last took a step, by the fastest clock that the bank has had
 }
 
 type export struct {

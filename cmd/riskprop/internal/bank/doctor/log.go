@@ -290,17 +290,10 @@ func (l *logCheck) checkSkew() {
 		l.unknown("skew", "the log does not report its time")
 		return
 	}
-	skew, direction := time.Duration(0), ""
-	switch {
-	case at.Before(l.before):
-		skew, direction = l.before.Sub(at), "ahead of"
-	case at.After(l.after):
-		skew, direction = at.Sub(l.after), "behind"
-	}
+	skew, detail := client.CompareClocks(l.before, at, l.after)
+	skew = skew.Abs()
 	const remedy = "set the clock of this machine, preferably by NTP; if it is right, tell the operator: " +
 		"both clocks count for deadlines"
-	detail := fmt.Sprintf("the clock of this machine is %s %s that of the log",
-		human.Duration(skew.Seconds()), direction)
 	switch {
 	case skew > client.MaxSkew:
 		l.fail("skew", remedy, "%s", detail)

@@ -1,0 +1,156 @@
+package step_test
+
+import (
+	"fmt"
+	"testing"
+
+	"riskprop/party/internal/step"
+	"riskprop/party/month"
+	"riskprop/schema"
+)
+
+// newSkewedWorld has clocks that jump, also the log's. Three in four have start_by.
+func newSkewedWorld(seed int, d defect, counts map[string]int) *world {
+	w := newSparingWorld(seed, d, counts)
+	if seed%4 == 3 {
+		w = newWorld(seed, d, counts)
+	}
+	w.skewed = true
+	return w
+}
+
+func (c *call) clock() int64 { return c.now + c.bank.skew }
+
+// late reports whether a deadline has passed by the bank's clock, and the log's if it is connected.
+func (c *call) late(d deal) bool {
+	return c.clock() > d.deadline && (c.fold == nil || c.now+c.logSkew > d.deadline)
+}
+
+func (w *world) publish(p *period, b *bank, event schema.MonthEvent) {
+	p.log = append(p.log, entry{Record: month.Record{From: b.name, Event: &event, Stored: w.now + w.logSkew}})
+}
+
+// clockFault sets a bank's clock, or the log's.
+func (w *world) clockFault(b *bank) {
+	skew := pick(w, []int64{-1, 1}) * pick(w, []int64{0, 600, hour, month.ClockTolerance - 1, 4 * hour, day, 400 * day})
+	if w.IntN(6) == 0 {
+		w.logSkew = skew
+	} else {
+		b.skew = skew
+	}
+	if w.trace != nil {
+		w.trace("== clocks: %s %d, the log %d", b.name, b.skew, w.logSkew)
+	}
+}
+
+// calmClocks corrects the wrong clocks, and leaves the tolerated ones. The banks that were to stay
+// dead keep calling instead, each with another wrong clock.
+func (w *world) calmClocks() {
+	w.logSkew = 0
+	for i, b := range w.banks {
+		if max(b.skew, -b.skew) >= month.ClockTolerance {
+			b.skew = 0
+		}
+		if b.dead && w.skewed {
+			b.skew = pick(w, []int64{-day, day}) * int64(2+i)
+			b.astray = true
+		}
+	}
+}
+
+// clockWorld has five honest banks, of which one can be spared from the next day on.
+func clockWorld() (*world, *period) {
+	w := newWorld(0, "", make(map[string]int))
+	w.retries = true
+	w.threshold = 1
+	w.banks = nil
+	for _, name := range "abcde" {
+		w.banks = append(w.banks, &bank{name: string(name), edition: 1, months: make(map[*period]*bankMonth)})
+	}
+	w.openMonth("2030-01")
+	p := w.open[0]
+	p.first.deadline = w.now + 20*day
+	p.first.startBy = w.now + day
+	w.repair(p)
+	return w, p
+}
+
+// serve restarts the calls that have ended every half hour, for some time.
+func (w *world) serve(seconds int64) {
+	for end := w.now + seconds; w.now < end; w.tick(hour / 2) {
+		w.timer()
+		w.settle()
+	}
+}
+
+func TestClocks(t *testing.T) {
+	wantResults := func(t *testing.T, w *world, p *period, banks int) {
+		t.Helper()
+		if view, _ := w.status(p); !w.finished(p) || len(w.participants(p)) != banks {
+			t.Errorf("want results at %d banks: %+v", banks, view)
+		}
+	}
+	for _, skew := range []int64{month.ClockTolerance, -month.ClockTolerance, 2 * day, -2 * day, 400 * day} {
+		run := func(name string, story func(*testing.T, *world, *period, *bank)) {
+			t.Run(fmt.Sprint(name, " ", skew), func(t *testing.T) {
+				w, p := clockWorld()
+				story(t, w, p, w.banks[0])
+			})
+		}
+		run("told, then corrected", func(t *testing.T, w *world, p *period, b *bank) {
+			b.skew = skew
+			for _, mode := range []step.Mode{step.DryRun, step.Run, step.Run} {
+				c := w.start(b, p, mode, 0)
+				w.settle()
+				if c.end != step.Clock {
+					t.Errorf("mode %d ends with %q", mode, c.end)
+				}
+			}
+			if len(p.log) != 1 || p.log[0].Event.State != schema.MonthFailed {
+				t.Errorf("the log has %+v", p.log)
+			}
+			b.skew = 0
+			w.serve(1)
+			wantResults(t, w, p, 5)
+		})
+		run("jump while waiting", func(t *testing.T, w *world, p *period, b *bank) {
+			w.start(b, p, step.Run, 0)
+			w.settle()
+			b.skew = skew
+			w.serve(day + grace + hour)
+			wantResults(t, w, p, 4)
+		})
+		run("jump in a session", func(t *testing.T, w *world, p *period, b *bank) {
+			w.timer()
+			for p.session("run-2030-01-1").seat(b.name).heads == 0 {
+				pick(w, w.calls).turn()
+			}
+			b.skew = skew
+			w.calls = nil
+			w.serve(1)
+			wantResults(t, w, p, 5)
+		})
+		run("the log's is wrong", func(t *testing.T, w *world, p *period, _ *bank) {
+			w.logSkew = skew
+			w.serve(hour)
+			wantResults(t, w, p, 5)
+		})
+	}
+	w, p := clockWorld()
+	w.banks[0].skew = month.ClockTolerance - 1
+	w.banks[1].skew = 1 - month.ClockTolerance
+	w.serve(1)
+	wantResults(t, w, p, 5)
+}
+
+func TestSlowClockDoesNotLapse(t *testing.T) {
+	w, p := clockWorld()
+	w.banks[0].skew = 1 - month.ClockTolerance
+	w.banks[1].dead = true
+	for range 20 {
+		w.serve(1)
+		if view, _ := w.status(p); view.StandingOf("a") != month.Ready {
+			t.Fatalf("%+v", view)
+		}
+	}
+}

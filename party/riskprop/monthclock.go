@@ -1,0 +1,37 @@
+package riskprop
+
+import (
+	"context"
+	"time"
+
+	"riskprop/party/client"
+)
+
+// clockCheck is the latest comparison of this machine's clock with the log's.
+type clockCheck struct {
+	at   time.Time     // without a monotonic reading, so that a jump outdates the comparison
+	skew time.Duration // 0 if the log does not tell its time
+	text string
+}
+
+// refresh compares the clocks once a minute.
+func (c *clockCheck) refresh(ctx context.Context, logTime func(context.Context) (time.Time, error)) {
+	if time.Since(c.at).Abs() < time.Minute {
+		return
+	}
+	*c = clockCheck{at: time.Now().Round(0)}
+	if told, err := logTime(ctx); err == nil {
+		c.skew, c.text = client.CompareClocks(c.at, told, time.Now())
+	}
+}
+
+// checkClock finds out whether the bank's clock is wrong, and warns of a skew when it appears.
+func (w *monthWork) checkClock(ctx context.Context) {
+	warned := w.clock.skew.Abs() > client.MaxSkew
+	w.clock.refresh(ctx, w.member.logTime)
+	w.call.Skew = int64(w.clock.skew.Seconds())
+	w.call.WrongClock = w.reader.WrongClock(w.Config.Name, w.call.Skew)
+	if !warned && w.clock.skew.Abs() > client.MaxSkew {
+		w.Hooks.Notify(Warning, "%s: one of the two needs to be set", w.clock.text)
+	}
+}
