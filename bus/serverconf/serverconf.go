@@ -117,7 +117,7 @@ type Server struct {
 // Config describes a consortium and its servers. Paths are those on the servers. Relative paths are
 // relative to the directory in which the server is started.
 type Config struct {
-	Members  []User // 1 to MaxMembers
+	Members  []User // 1 to twice MaxMembers, since those that leave overlap with those that join
 	Auditor  *User  // nil if there is none
 	Operator User
 	Viewer   string   // public user key for a tool such as the nats CLI; may be empty
@@ -147,8 +147,8 @@ func (p *problems) add(format string, args ...any) {
 
 // checkUsers returns an error for everything that is wrong with the users.
 func (c Config) checkUsers() (wrong problems) {
-	if len(c.Members) == 0 || len(c.Members) > MaxMembers {
-		wrong.add("%d members, want 1 to %d", len(c.Members), MaxMembers)
+	if len(c.Members) == 0 || len(c.Members) > 2*MaxMembers {
+		wrong.add("%d members, want 1 to %d", len(c.Members), 2*MaxMembers)
 	}
 	names, keys := map[string]bool{}, map[string]bool{}
 	for _, m := range append(c.readers(), c.Operator) {

@@ -25,7 +25,7 @@ func TestConfigIsChecked(t *testing.T) {
 	}
 	for says, spoil := range map[string]func(*serverconf.Config){
 		"0 members":                 func(c *serverconf.Config) { c.Members = nil },
-		"32 members":                func(c *serverconf.Config) { c.Members = make([]serverconf.User, 32) },
+		"63 members":                func(c *serverconf.Config) { c.Members = make([]serverconf.User, 63) },
 		`user name "all"`:           func(c *serverconf.Config) { c.Members[0].Name = "all" },
 		`user name "al ice"`:        func(c *serverconf.Config) { c.Members[0].Name = "al ice" },
 		`user name "*"`:             func(c *serverconf.Config) { c.Operator.Name = "*" },

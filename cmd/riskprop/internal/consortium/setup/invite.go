@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,7 +15,7 @@ import (
 
 // InviteOptions are those of the command invite.
 type InviteOptions struct {
-	Files    []string `arg:"" optional:"" name:"file" help:"Public files of all parties, the operator's too."`
+	Files    []string `arg:"" optional:"" name:"file" help:"Public files of all parties, the operator's too; or one alone, to replace that party's keys."`
 	Config   string   `default:"config.yaml" placeholder:"FILE" help:"The operator's configuration (default: ${default})."`
 	Session  string   `placeholder:"FILE" help:"Template of the monthly session, such as neighbourhood.yaml."`
 	Codes    string   `placeholder:"FILE" help:"The members' bank codes, time zone and currency, such as codes.yaml."`
@@ -40,11 +41,6 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	a := config.Amendment{From: o.From, Servers: o.Server, Log: o.Log, CA: o.CA, Session: o.Session, Codes: o.Codes,
 		Version: o.Version, Repeat: o.Repeat, SharedAccount: o.SharedAccount, AllowNonTLS: o.AllowNonTLS}
-	if o.Files != nil {
-		if a.Consortium, err = combine(o.Files, 0); err != nil {
-			return err
-		}
-	}
 	for _, file := range o.Earlier {
 		earlier, err := config.Load(file, config.ParseConsortium)
 		if err != nil {
@@ -52,7 +48,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		}
 		a.Earlier = append(a.Earlier, earlier)
 	}
-	v, err := cmp.Or(p.Invitation, new(config.Invitation)).Amend(a)
+	v, err := o.amend(p.Invitation, a)
 	if err != nil {
 		return err
 	}
@@ -76,7 +72,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	o.sayIfExpired(u, v)
 	var accounts string
 	if o.Accounts != "" {
-		if accounts, err = renderAccounts(v.Consortium(), o.Accounts); err != nil {
+		if accounts, err = renderAccounts(v, o.Accounts); err != nil {
 			return err
 		}
 	}
@@ -97,19 +93,47 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("Wrote %s, which has no secret. Send it to every party, and tell each the full digest or this "+
 		"fingerprint another way, such as by telephone:", j.report.Invitation)
 	u.Answer("%s", v.Fingerprint())
-	if p.Invitation != nil && p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint() {
+	changed := p.Invitation != nil &&
+		(len(o.Files) == 1 || p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint())
+	if changed {
 		admit := "give the servers the accounts.conf that --accounts writes, send them SIGHUP,"
 		if *cmp.Or(o.SharedAccount, &p.SharedAccount) {
 			admit = "give new ones a login to the shared account, replace any that a former one knows,"
 		}
-		u.Say("The parties have changed: %s and run riskprop log create. "+
-			"If a bank leaves, wait until its last month is done.", admit)
+		u.Say("The parties have changed: %s and run riskprop log create.", admit)
+	}
+	if changed || o.Accounts != "" || o.Repeat != "" {
+		warnOfLeavers(u, v)
 	}
 	return u.Report(j.report)
 }
 
+// amend applies an amendment and the public files to the accepted invitation, which may be nil.
+func (o InviteOptions) amend(accepted *config.Invitation, a config.Amendment) (v *config.Invitation, err error) {
+	v = cmp.Or(accepted, new(config.Invitation))
+	switch {
+	case o.Files == nil:
+	case len(o.Files) > 1 || accepted == nil:
+		a.Consortium, err = combine(o.Files, 0)
+	case o.Repeat != "":
+		err = errors.New("new keys apply to later months too: invite with the public file and --from first, " +
+			"and then with --repeat")
+	default:
+		var public config.Public
+		if public, err = config.Load(o.Files[0], config.ParsePublic); err == nil {
+			v, err = v.WithKeys(public, o.From)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return v.Amend(a)
+}
+
 // renderAccounts returns the text of the accountsFile in a folder.
-func renderAccounts(consortium *config.Consortium, dir string) (string, error) {
+func renderAccounts(v *config.Invitation, dir string) (string, error) {
+	consortium := v.Consortium()
+	consortium.Invitation = v
 	users, err := usersOf(consortium, dir)
 	if err != nil {
 		return "", err

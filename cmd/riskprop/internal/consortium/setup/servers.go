@@ -74,6 +74,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
+	warnOfLeavers(u, consortium.Invitation)
 	if c.Accounts != "" {
 		return c.writeAccounts(u, consortium)
 	}
@@ -372,18 +373,30 @@ func (c *ServerOptions) server(i int, host string, earlier int, home string) ser
 // routeFile returns the name of the file with which a server knows the others.
 func routeFile(server int) string { return serverconf.ServerName(server) + "-routes.pem" }
 
-// usersOf returns a servers' configuration that has only users: those of a consortium, and the
-// viewer of the folder for the accounts.
+// usersOf returns a servers' configuration that has only users: those of a consortium, the leavers
+// of its invitation, and the viewer of the folder for the accounts.
 func usersOf(consortium *config.Consortium, dir string) (serverconf.Config, error) {
 	viewer, err := readViewer(dir)
 	users := serverconf.Config{Operator: userOf(consortium.Operator), Viewer: viewer}
 	for _, m := range consortium.Members {
 		users.Members = append(users.Members, userOf(m))
 	}
+	for _, leaver := range consortium.Invitation.Leavers(time.Now()) {
+		users.Members = append(users.Members, userOf(leaver.Public))
+	}
 	if consortium.Auditor != nil {
 		users.Auditor = new(userOf(*consortium.Auditor))
 	}
 	return users, err
+}
+
+// warnOfLeavers says how long the banks that leave need their logins. The invitation may be nil.
+func warnOfLeavers(u *ui.UI, v *config.Invitation) {
+	for _, leaver := range v.Leavers(time.Now()) {
+		u.Warn("%s leaves, but is a member of a month that is open until %s, so --accounts admits it until then: "+
+			"remove its login afterwards, or see \"Expelling a bank\" in docs/operations.md",
+			leaver.Name, leaver.Until.UTC().Format(human.Time))
+	}
 }
 
 // userOf returns the entry of a member, the auditor or the operator in a server's configuration.

@@ -3,6 +3,9 @@
 package logspec
 
 import (
+	"slices"
+	"time"
+
 	"riskprop/bus/jet"
 	"riskprop/party/config"
 )
@@ -17,9 +20,13 @@ const EnlargeCommon = "have the account's disk_max_stream_bytes raised and run r
 // RestoreSkipped is the remedy for logs in the state Skipped.
 const RestoreSkipped = "if a month ran on one of them, run riskprop log restore"
 
-// Describe describes the log of a consortium, as the operator's configuration wants it.
+// Describe describes the log of a consortium and its leavers, as the operator wants it.
 func Describe(p *config.Party, c *config.Consortium) jet.LogConfig {
 	log := jet.LogConfig{Name: p.Log, Members: c.Roster().Names()}
+	for _, leaver := range c.Invitation.Leavers(time.Now()) {
+		log.Members = append(log.Members, leaver.Name)
+	}
+	slices.Sort(log.Members)
 	if c.Auditor != nil {
 		log.Auditors = []string{c.Auditor.Name}
 	}

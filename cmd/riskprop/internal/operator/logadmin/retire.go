@@ -101,7 +101,7 @@ func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 	}
 	session, note := consentTo(old)
 	var missing, active []string
-	for _, name := range s.log.Members {
+	for _, name := range s.consortium.Roster().Names() {
 		subject := client.NoteSlot(session, name).Subject()
 		data, err := jet.ReadHead(ctx, s.connection, s.log, subject)
 		if err != nil && !errors.Is(err, bus.ErrNone) {

@@ -1,0 +1,55 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/tools/txtar"
+
+	"riskprop/party/dates"
+)
+
+// WithKeys returns the invitation with a party's new public file in every month that lists the
+// party, from one on, which by default is the current month. All other terms stay as they are.
+// It is exported for riskprop's own commands.
+func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
+	from = cmp.Or(from, dates.Month(time.Now()))
+	if !IsMonth(from) {
+		return nil, errors.New("--from is a month, such as 2026-12")
+	}
+	var editions []txtar.File
+	var previous *Consortium
+	listed := false
+	for _, span := range v.spans() {
+		month := max(span.From, from)
+		c := v.terms(month).consortium()
+		if !span.Contains(month) || c == previous {
+			continue
+		}
+		previous = c
+		parties := c.parties()
+		at := slices.IndexFunc(parties, func(q Public) bool { return q.Name == p.Name && q.Role == p.Role })
+		if at >= 0 {
+			listed = true
+			parties[at] = p
+		}
+		// An edition overrides all later months, so after the first every roster is restated.
+		if editions == nil && slices.Equal(parties, c.parties()) {
+			continue
+		}
+		changed, err := NewConsortium(parties, c.Threshold)
+		if err != nil {
+			return nil, err
+		}
+		editions = append(editions, txtar.File{Name: fromPrefix + month},
+			txtar.File{Name: consortiumSection, Data: changed.Marshal()})
+	}
+	if !listed {
+		return nil, fmt.Errorf("a single public file replaces a party's keys, but there is no %s %s from %s on: name "+
+			"an earlier month with --from, or give the public files of all parties to add one", p.Role, p.Name, from)
+	}
+	return ParseInvitation("the invitation", txtar.Format(&txtar.Archive{Comment: v.Marshal(), Files: editions}))
+}

@@ -1,0 +1,82 @@
+package config
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"riskprop/party/dates"
+)
+
+// Whatever rosters, thresholds and repeats an invitation has, only the one party's keys change.
+func TestWithKeys(t *testing.T) {
+	month := func(i int) string { return dates.AddMonths(dates.Month(time.Now()), i-6) }
+	dora := rekeyed(t, testPublic(t, "dora", Member), "new")
+	first := founding(t)
+	first.From = month(1)
+	for seed := range uint64(20) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		editions := []Amendment{first}
+		for range 4 {
+			c := consortiumWith(t, []string{"alice", "bob", "charlie", "dora", "erin"}[:3+random.IntN(3)]...)
+			c.Threshold = 1 + random.IntN(c.Threshold)
+			a := Amendment{From: month(1 + random.IntN(6)), Consortium: c}
+			if random.IntN(3) == 0 {
+				a = Amendment{Repeat: a.From, Consortium: c}
+			}
+			editions = append(editions, a)
+		}
+		before, from := amended(t, editions...), random.IntN(7)
+		after, err := before.WithKeys(dora, month(from))
+		listed := false
+		for i := max(1, from); i < 9; i++ {
+			listed = listed || before.terms(month(i)).has("dora")
+		}
+		if listed != (err == nil) {
+			t.Fatalf("seed %d: listed %t: %v", seed, listed, err)
+		}
+		if !listed {
+			continue
+		}
+		for i := 1; i < 9; i++ {
+			old, got := before.terms(month(i)), after.terms(month(i))
+			want := old.consortium().parties()
+			if i >= from && old.has("dora") {
+				want[3] = dora
+			}
+			if c := got.consortium(); !slices.Equal(c.parties(), want) || c.Threshold != old.consortium().Threshold {
+				t.Errorf("seed %d: %s has %s", seed, month(i), c.Marshal())
+			}
+			for name, s := range got {
+				if name != consortiumSection && !bytes.Equal(s.data, old[name].data) {
+					t.Errorf("seed %d: %s changes in %s", seed, name, month(i))
+				}
+			}
+		}
+		if !slices.Equal(before.Repeated(), after.Repeated()) {
+			t.Errorf("seed %d: the repeats are %v", seed, after.Repeated())
+		}
+		if _, err := (Review{Self: dora, Accepted: before, Now: time.Now()}).Check(after); err != nil {
+			t.Errorf("seed %d: dora cannot join: %v", seed, err)
+		}
+		if again, err := after.WithKeys(dora, month(from)); err != nil || again.Digest() != after.Digest() {
+			t.Errorf("seed %d: a second call changes more: %v", seed, err)
+		}
+	}
+}
+
+func TestWithKeysRefuses(t *testing.T) {
+	v := amended(t, founding(t))
+	bob := testPublic(t, "bob", Member)
+	for name, p := range map[string]Public{
+		"another role": testPublic(t, "bob", Auditor), "another party's keys": rekeyed(t, bob, "alice"),
+	} {
+		if _, err := v.WithKeys(p, ""); err == nil {
+			t.Errorf("%s is accepted", name)
+		}
+	}
+	_, err := v.WithKeys(bob, "March")
+	wantError(t, err, "--from")
+}
