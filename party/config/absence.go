@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 
+	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/schema"
 )
@@ -36,7 +37,7 @@ func (t terms) absence() (a MonthlyAbsence) {
 	agreed := Terms{Session: t.sample(), Consortium: t.consortium(), Version: t.version()}
 	a.Spare = agreed.Spare()
 	if a.Spare > 0 {
-		a.StartBy = t.setting("start_by")
+		a.StartBy = t[sessionSection].setting("start_by")
 	}
 	n := len(agreed.Consortium.Members)
 	for threshold := 1; threshold <= agreed.Threshold(); threshold++ {
@@ -63,8 +64,8 @@ func (t terms) absence() (a MonthlyAbsence) {
 }
 
 // setting returns a value of the template as it is written, with the word MONTH.
-func (t terms) setting(key string) (text string) {
-	top, err := parseYAML(sessionSection, t[sessionSection].data, fileLimits)
+func (s section) setting(key string) (text string) {
+	top, err := parseYAML(sessionSection, s.data, fileLimits)
 	if err != nil {
 		return ""
 	}
@@ -90,13 +91,17 @@ func (a MonthlyAbsence) Describe() string {
 }
 
 // absence warns if more members can be left out, or sooner.
-func (c *comparison) absence() {
-	before, after := c.before.absence(), c.after.absence()
-	switch {
-	case after.Spare > before.Spare:
+func (c *monthComparison) absence() {
+	before := Terms{Session: c.old, Consortium: c.before.consortium(), Version: c.before.version()}.Spare()
+	after := Terms{Session: c.next, Consortium: c.after.consortium(), Version: c.after.version()}.Spare()
+	if after > before {
 		c.warn("start_by", "the number of banks that may be missing rises from %d to %d: the servers can make a "+
-			"bank look absent, and comparing two months can show what it adds", before.Spare, after.Spare)
-	case after.Spare > 0 && c.firstSession(c.after).StartBy.Before(c.firstSession(c.before).StartBy):
+			"bank look absent, and comparing two months can show what it adds", before, after)
+	}
+	if after > 0 && before > 0 && c.next.StartBy.Before(c.old.StartBy) {
 		c.warn("start_by", "start_by is earlier: the others go on sooner without a late bank")
+	}
+	if after > 0 && (before == 0 || c.isNew()) && dates.Month(c.next.StartBy) <= c.month {
+		c.warn("start_by", "start_by passes before the month ends: the others wait only one grace for a late bank")
 	}
 }

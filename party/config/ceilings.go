@@ -122,11 +122,10 @@ func (t terms) ceilings() []Ceiling {
 }
 
 // ceilings warns of the members that may announce more accounts.
-func (c *comparison) ceilings() {
-	before, after := c.before.sample(), c.after.sample()
+func (c *monthComparison) ceilings() {
 	var changes []string
 	for _, name := range c.after.consortium().roster.Names() {
-		switch old, limit := before.ceiling(name), after.ceiling(name); {
+		switch old, limit := c.old.ceiling(name), c.next.ceiling(name); {
 		case limit <= old:
 		case limit == schema.MaxAccounts:
 			changes = append(changes, fmt.Sprintf("for %s from %d to no limit", name, old))

@@ -78,6 +78,7 @@ type section struct {
 	allowNonTLS   bool
 	log           string
 	codes         codes
+	session       string // the template's name for it, with the word MONTH
 }
 
 // terms are the sections that apply to a month, by name.
@@ -225,6 +226,7 @@ func (s *section) parse(source string) (err error) {
 		s.from = ""
 		s.summary, err = summarizeCA(source, s.data)
 	case sessionSection:
+		s.session = s.setting("session")
 		err = checkTemplate(source, s.data)
 	case codesSection:
 		s.codes, err = parseCodes(source, s.data)
@@ -294,10 +296,12 @@ func (t terms) sample() *Session {
 	return s
 }
 
-// manifest returns the parameters that a session on these terms uses, for sampleMonth. MaxRuns is
-// the limit that applies, which the signed manifest may lack.
-func (t terms) manifest() schema.PropagateManifest {
-	s := t.sample()
+// manifest returns the parameters of sampleMonth.
+func (t terms) manifest() schema.PropagateManifest { return t.manifestOf(t.sample()) }
+
+// manifestOf returns the parameters that a session on these terms uses. MaxRuns is the limit that
+// applies, which the signed manifest may lack.
+func (t terms) manifestOf(s *Session) schema.PropagateManifest {
 	m := s.withThreshold(t.consortium())
 	m.MaxRuns = t.maxRuns(s)
 	return m

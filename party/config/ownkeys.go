@@ -176,6 +176,11 @@ func (v *Invitation) latest(name string) Public {
 
 func (t terms) find(name string) (Public, bool) { return t[consortiumSection].find(name) }
 
+func (t terms) lists(name string) bool {
+	_, found := t.find(name)
+	return found
+}
+
 func (s section) find(name string) (Public, bool) {
 	if s.consortium == nil {
 		return Public{}, false

@@ -164,11 +164,15 @@ func (v *Invitation) repeats(month string) map[string]repeatedRun {
 		if template.name != sessionSection || template.from > month {
 			continue
 		}
+		if template.from < month { // parsing each for every month would take quadratic time
+			earlier[strings.ReplaceAll(template.session, monthly, month)] = true
+			continue
+		}
 		s, err := parseMonthly(template.name, template.data, month)
 		if err != nil { // the month is out of range
 			continue
 		}
-		if found := numbered.FindStringSubmatch(s.ID); found != nil && earlier[found[1]] && template.from == month {
+		if found := numbered.FindStringSubmatch(s.ID); found != nil && earlier[found[1]] {
 			number, _ := strconv.Atoi(found[2]) // digits
 			repeats[s.ID] = repeatedRun{found[1], number, int(s.propagate.MaxRuns)}
 		}

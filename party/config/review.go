@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"time"
@@ -98,6 +99,8 @@ type Review struct {
 	Former   []Public    // earlier identities for which it vouches
 	Accepted *Invitation // nil on a first join
 	Now      time.Time
+
+	Forgotten Forgotten // the months that it can no longer run
 }
 
 // TermWarning is a term of an invitation that is weak, or weaker than it was, in some months.
@@ -109,8 +112,9 @@ type TermWarning struct {
 }
 
 // Check returns an error unless an invitation continues the accepted one, and gives the party's
-// name only its own keys. It compares each month with the accepted terms of that month, or on a
-// first join with those of the party's first month, and warns of what protects a bank less.
+// name only its own keys. It compares each month with the accepted terms of that month, and warns
+// of what protects a bank less. A month that is new to the party is compared with the party's last
+// accepted month before it, or else with its first. A first join compares all with the first.
 func (r Review) Check(v *Invitation) ([]TermWarning, error) {
 	if err := v.continues(r.Accepted); err != nil {
 		return nil, err
@@ -118,31 +122,47 @@ func (r Review) Check(v *Invitation) ([]TermWarning, error) {
 	if err := r.checkKeys(v); err != nil {
 		return nil, err
 	}
-	warnings := []TermWarning{}
-	var before terms
+	var warnings []TermWarning
+	first := cmp.Or(r.Accepted, v).firstTerms(r.Self.Name)
+	c := comparison{Review: r, offered: v, before: first, codeChanges: make(map[[2]int][]string)}
 	for _, span := range v.spans() {
-		t := v.terms(span.From)
-		_, listed := t.find(r.Self.Name)
-		if r.Accepted != nil {
-			before = r.Accepted.terms(max(span.From, r.Accepted.months[0]))
-		} else if before == nil && listed {
-			before = t
+		c.span = span
+		c.after = v.terms(span.From)
+		if r.Accepted == nil {
+			c.wasParty = c.wasParty || c.after.lists(r.Self.Name)
+		} else {
+			accepted := r.Accepted.terms(max(span.From, r.Accepted.months[0]))
+			c.wasParty = span.From >= r.Accepted.months[0] && accepted.lists(r.Self.Name)
+			if c.wasParty || first == nil { // nil: the party was dropped from every month
+				c.before = accepted
+			}
 		}
-		c := comparison{Review: r, offered: v, span: span, before: before, after: t}
-		for _, w := range c.run() {
-			warnings = mergeWarning(warnings, w)
-		}
+		warnings = append(warnings, c.run()...)
 	}
-	return append(warnings, r.unusedKeys(v)...), nil
+	return append(mergeWarnings(warnings), r.unusedKeys(v)...), nil
 }
 
-// mergeWarning extends the same warning about the months before, or else appends one.
-func mergeWarning(warnings []TermWarning, w TermWarning) []TermWarning {
-	for i, earlier := range warnings {
-		if earlier.Detail == w.Detail && earlier.adjoins(w.Months) {
-			warnings[i].Until = w.Until
-			return warnings
+// firstTerms returns the terms of a party's first month, or nil.
+func (v *Invitation) firstTerms(name string) terms {
+	for _, span := range v.spans() {
+		if t := v.terms(span.From); t.lists(name) {
+			return t
 		}
 	}
-	return append(warnings, w)
+	return nil
+}
+
+// mergeWarnings joins the same warnings about adjoining months.
+func mergeWarnings(warnings []TermWarning) []TermWarning {
+	merged := []TermWarning{}
+	latest := make(map[string]int) // index in merged, by detail
+	for _, w := range warnings {
+		if i, found := latest[w.Detail]; found && merged[i].adjoins(w.Months) {
+			merged[i].Until = w.Until
+			continue
+		}
+		latest[w.Detail] = len(merged)
+		merged = append(merged, w)
+	}
+	return merged
 }

@@ -1,12 +1,14 @@
 package config
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -108,7 +110,7 @@ func TestReviewOfReplacedIdentities(t *testing.T) {
 		"twice":                   {Review{Self: three}, 2, twice, ""},
 		"the same again":          {Review{Self: three}, 3, twice, ""},
 		"renewed":                 {Review{Self: renewed}, 1, []Amendment{listing(t, "2030-09", renewed)}, ""},
-		"after a missed edition":  {Review{Self: two}, 1, missed, ""},
+		"after a missed edition":  {Review{Self: two}, 1, missed, "members 2030-02..2030-02"},
 		"from next month":         {Review{Self: two}, 1, late, "own_keys ..2030-06"},
 		"never joined with it":    {Review{Self: three}, 1, twice, "refused"},
 		"vouched for":             {Review{Self: three, Former: []Public{two}}, 1, twice, "own_keys 2030-03..2030-05"},
@@ -228,6 +230,7 @@ func TestEveryParameterIsClassified(t *testing.T) {
 }
 
 func TestReviewWarnsOfWeakerParameters(t *testing.T) {
+	long.NoRace(t)
 	alice := Review{Self: testPublic(t, "alice", Member)}
 	for key, values := range weakening {
 		for i, old := range values {
@@ -238,7 +241,7 @@ func TestReviewWarnsOfWeakerParameters(t *testing.T) {
 				first := foundingFive(t, key, old)
 				got := reviewed(t, alice, 1, first,
 					Amendment{From: "2030-07", Session: templateWith(t, key, value)},
-					Amendment{From: "2030-08", Codes: fileWith(t, invitedCodes+"  DORANL2A: dora\n")},
+					Amendment{From: "2030-08", Codes: fileWith(t, invitedCodes+"# divides the span\n")},
 					Amendment{From: "2030-09", Session: first.Session})
 				want := ""
 				if j > i {
@@ -255,29 +258,30 @@ func TestReviewWarnsOfWeakerParameters(t *testing.T) {
 func TestReviewWarnsOfOtherTerms(t *testing.T) {
 	alice := Review{Self: testPublic(t, "alice", Member)}
 	members := func(names string) Amendment {
-		return Amendment{From: "2030-07", Consortium: consortiumWith(t, strings.Fields(names)...),
-			Codes: fileWith(t, "version: 1\n")}
+		return Amendment{From: "2030-07", Consortium: consortiumWith(t, strings.Fields(names)...)}
 	}
 	ca, _ := authority(t, "second")
 	three, five := founding(t), foundingFive(t, "", "")
+	dropped := members("bob charlie dora")
+	dropped.Codes = fileWith(t, "version: 1\n")
 	low := founding(t)
 	low.Session = templateWith(t, "threshold", "1")
 	for i, c := range []struct {
 		first, change Amendment
 		want          string
 	}{
-		{five, members("alice bob charlie dora"), "threshold 2030-07.."},
+		{five, members("alice bob charlie dora"), "threshold 2030-07.., members 2030-07.."},
 		{low, members("alice bob charlie dora erin"), "threshold 2030-07.., members 2030-07.."},
-		{three, members("alice bob charlie dora"), ""},
-		{three, members("alice bob charly"), "members 2030-07.."},
-		{three, members("bob charlie dora"), "members 2030-07.."},
+		{three, members("alice bob charlie dora"), "members 2030-07.."},
+		{three, members("alice bob charly"), "members 2030-07.., members 2030-07.."},
+		{three, dropped, "members 2030-07.."},
 		{three, listing(t, "2030-07", rekeyed(t, testPublic(t, "bob", Member), "other")), "keys 2030-07.."},
 		{three, listing(t, "2030-07", testPublic(t, "audrey", Auditor)), "auditor 2030-07.."},
-		{three, Amendment{From: "2030-05", Session: templateNamed(t, "again")}, "session 2030-05.."},
+		{three, Amendment{From: "2030-05", Session: templateNamed(t, "again")}, "session 2030-05..2030-05"},
 		{three, Amendment{From: "2030-06", Session: templateNamed(t, "new")}, ""},
 		{three, Amendment{From: "2030-07", Codes: fileWith(t, "version: 1\nbanks: {BOBBDEFF: charlie}\n")},
-			"codes 2030-07.."},
-		{three, Amendment{From: "2030-05", Log: "OTHER"}, "log 2030-05.."},
+			"codes 2030-07.., codes 2030-07.."},
+		{three, Amendment{From: "2030-05", Log: "OTHER"}, "log 2030-05..2030-05"},
 		{three, Amendment{From: "2030-06", Log: "RISK-YEAR"}, ""},
 		{three, Amendment{CA: "none"}, "ca .."},
 		{three, Amendment{CA: fileWith(t, ca)}, "ca .."},
@@ -335,4 +339,143 @@ func TestLoadInvitation(t *testing.T) {
 	}
 	_, err = LoadInvitation(fileWith(t, string(v.Marshal())+"-- session.yaml --\n[\n"), digest)
 	wantError(t, err, "fingerprint") // and not the syntax
+}
+
+// The operator adds four members of its own in two editions. They can then decrypt without any of
+// the four banks, so both joins must warn.
+func TestReviewWarnsOfMembersAddedInSteps(t *testing.T) {
+	with := func(added ...string) *Consortium {
+		return consortiumWith(t, append(added, "alice", "bob", "charlie", "dora")...)
+	}
+	first := founding(t)
+	first.Consortium = with()
+	first.Session = fileWith(t, invitedTemplate+"start_by: 10d after MONTH\n")
+	editions := []Amendment{first,
+		{From: "2030-07", Consortium: with("p1", "p2")}, {From: "2030-07", Consortium: with("p1", "p2", "p3", "p4")}}
+	alice := Review{Self: testPublic(t, "alice", Member)}
+	for accepted := 1; accepted < len(editions); accepted++ {
+		if got := reviewed(t, alice, accepted, editions[:accepted+1]...); got != "members 2030-07.." {
+			t.Errorf("step %d: %q", accepted, got)
+		}
+	}
+}
+
+// A bank code passes to another member by way of an edition that lacks it.
+func TestReviewWarnsOfACodeMovedInSteps(t *testing.T) {
+	codes := func(with string) Amendment {
+		return Amendment{From: "2030-07", Codes: fileWith(t, strings.Replace(invitedCodes, "BOBBDEFF: bob", with, 1))}
+	}
+	editions := []Amendment{founding(t), codes("BOBBDEF2: bob"), codes("BOBBDEF2: bob\n  BOBBDEFF: charlie")}
+	alice := Review{Self: testPublic(t, "alice", Member)}
+	for accepted, want := range map[int]string{1: "codes 2030-07.., codes 2030-07..", 2: "codes 2030-07.."} {
+		if got := reviewed(t, alice, accepted, editions[:accepted+1]...); got != want {
+			t.Errorf("step %d: %q", accepted, got)
+		}
+	}
+}
+
+func TestCodeChanges(t *testing.T) {
+	before := map[string]string{"BOBBNL2A, BOBBBEBB": "bob"}
+	after := map[string]string{"BOBBNL2A": "bob", "BOBBBEBB": "bob"}
+	if got := codeChanges(SplitCodes(before), after); got != nil {
+		t.Errorf("the same codes on two lines: %q", got)
+	}
+	for i := range 5000 {
+		after[fmt.Sprint(10000+i)] = "alice"
+	}
+	got := codeChanges(SplitCodes(before), after)
+	if len(got) != 1 || len(got[0]) > 200 || !strings.Contains(got[0], "4995") {
+		t.Errorf("%.300q", got)
+	}
+}
+
+// A fixed start_by equals the old one in the edition's first month, and has passed in all later ones.
+func TestReviewWarnsOfAFixedStartBy(t *testing.T) {
+	first := founding(t)
+	first.Consortium = consortiumWith(t, "alice", "bob", "charlie", "dora")
+	first.Session = fileWith(t, invitedTemplate+"start_by: 10d after MONTH\n")
+	change := Amendment{From: "2030-07", Session: fileWith(t, invitedTemplate+"start_by: 10d after 2030-07\n")}
+	if got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, first, change); got != "start_by 2030-08.." {
+		t.Errorf("%q", got)
+	}
+}
+
+// A fixed deadline equals the old one in the current month, and reopens all earlier months. The
+// timer's call then runs each one that has an export.
+func TestReviewWarnsOfReopenedMonths(t *testing.T) {
+	accepted := amended(t, founding(t))
+	fixed := strings.Replace(invitedTemplate, "after MONTH", "after 2030-06", 1)
+	offered, err := ParseInvitation("f", fmt.Appendf(accepted.Marshal(),
+		"-- from the start --\n-- session.yaml --\n%s-- from 2030-07 --\n-- session.yaml --\n%s",
+		fixed, invitedTemplate))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := Review{Self: testPublic(t, "alice", Member), Accepted: accepted, Now: reviewTime}.Check(offered)
+	reopened, later := Months{"", "2030-04"}, Months{"2030-05", "2030-05"}
+	if err != nil || len(got) != 2 || got[0].Months != reopened || got[1].Months != later {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
+
+func TestReviewOfTermsThatDependOnTheMonth(t *testing.T) {
+	for _, c := range []struct{ key, old, next, want string }{
+		{"deadline", "20d after 2500-03", "20d after MONTH", "deadline 2500-04.."},
+		{"leave_out", "[fee-MONTH]", "[fee]", "leave_out 2030-07.."},
+		{"leave_out", "[fee-2026-11]", "[fee-MONTH]", "leave_out 2030-07.."},
+		{"leave_out", "", "[fee-MONTH, fee-2031-01]", "session 2031-01..2031-01"},
+	} {
+		got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, foundingFive(t, c.key, c.old),
+			Amendment{From: "2030-07", Session: templateWith(t, c.key, c.next)})
+		if got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+// The new deadline is later only in a month of 28 days, and so at neither end of its span.
+func TestReviewLooksInsideASpan(t *testing.T) {
+	first := foundingFive(t, "deadline", "0d after MONTH")
+	got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, first,
+		Amendment{From: "2030-07", Session: templateWith(t, "deadline", "MONTH-28T23:00:00-02:00")},
+		Amendment{From: "2033-05", Session: first.Session})
+	if got != "deadline 2031-02..2031-02, deadline 2033-02..2033-02" {
+		t.Error(got)
+	}
+}
+
+// The terms get weaker while alice is no party, and the next edition brings her back.
+func TestReviewOfAReturningParty(t *testing.T) {
+	first := foundingFive(t, "min_sources", "3")
+	first.Codes = ""
+	got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 2, first,
+		Amendment{From: "2030-07", Consortium: consortiumWith(t, "bob", "charlie", "dora"),
+			Session: templateWith(t, "", "")},
+		Amendment{From: "2030-07", Consortium: first.Consortium})
+	if got != "members 2030-07.., min_sources 2030-07.." {
+		t.Error(got)
+	}
+}
+
+// BenchmarkReview joins the most editions, each with a repeat, and with the most bank codes.
+func BenchmarkReview(b *testing.B) {
+	accepted := amended(b, founding(b))
+	text := append(accepted.Marshal(), "-- from the start --\n-- codes.yaml --\nversion: 1\nbanks:\n"...)
+	for i := range maxPairs {
+		text = fmt.Appendf(text, "  C%07d: bob\n", i)
+	}
+	month := "2000-01"
+	for range maxEditions - 2 {
+		month = monthAfter(month)
+		text = fmt.Appendf(text, "-- from %s --\n-- session.yaml --\n%s", month,
+			strings.Replace(invitedTemplate, "run-MONTH", "run-MONTH-2", 1))
+	}
+	offered, err := ParseInvitation("f", text)
+	review := Review{Self: testPublic(b, "alice", Member), Accepted: accepted, Now: reviewTime}
+	for err == nil && b.Loop() {
+		_, err = review.Check(offered)
+	}
+	if err != nil {
+		b.Fatal(err)
+	}
 }

@@ -46,9 +46,8 @@ func (s *Session) ScaleWarnings(l *ledger.Ledger) []string {
 }
 
 // scale warns if the common scale ends.
-func (c *comparison) scale() {
-	before, after := c.firstSession(c.before), c.firstSession(c.after)
-	if before.MeanScore > 0 && after.MeanScore == 0 && after.propagate.Neighbourhood {
+func (c *monthComparison) scale() {
+	if c.old.MeanScore > 0 && c.next.MeanScore == 0 && c.next.propagate.Neighbourhood {
 		c.warn("mean_score", "mean_score is removed: one member's high scores can spoil the others' rankings, "+
 			"and under reports: visible every old report is sent as a score of 1")
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 
 	"riskprop/party/dates"
 	"riskprop/party/human"
@@ -42,7 +43,7 @@ func safeguards(a, b schema.PropagateManifest) map[string]safeguard {
 		"method":    {b.Neighbourhood && !a.Neighbourhood, "the scores of payees leave the bank too"},
 		"grace":     {b.Grace < a.Grace, "the others go on sooner without a slow bank"},
 
-		// These have their own checks, in the methods repetition, parties and ceilings.
+		// These have their own checks, in the methods repetition, deadline, members and ceilings.
 		"session": {}, "deadline": {}, "roster": {}, "max_accounts": {},
 		// checkTemplate allows one value.
 		"version": {}, "covers": {},
@@ -61,50 +62,69 @@ func without(list, other []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(item string) bool { return slices.Contains(other, item) })
 }
 
-// comparison finds what gets weaker in some months.
+// comparison finds what gets weaker in a span of months that have the same sections.
 type comparison struct {
 	Review
 	offered       *Invitation
 	span          Months
-	before, after terms
+	before, after terms // unless wasParty is set, before may be from another span
+	wasParty      bool  // in the accepted terms of the span; on a first join, in any month so far
 	warnings      []TermWarning
+
+	codeChanges map[[2]int][]string // a cache, by the editions of both lists
 }
+
+// isNew reports whether the party has accepted no terms for the span.
+func (c *comparison) isNew() bool { return c.Accepted == nil || !c.wasParty }
 
 func (c *comparison) warn(term, format string, args ...any) {
 	c.warnings = append(c.warnings, TermWarning{c.span, term, fmt.Sprintf(format, args...)})
 }
 
 func (c *comparison) run() []TermWarning {
-	_, was := c.before.find(c.Self.Name)
-	_, is := c.after.find(c.Self.Name)
-	if !is {
-		if was {
+	c.warnings = nil
+	if !c.after.lists(c.Self.Name) {
+		if c.wasParty {
 			c.warn("members", "%s is no longer a party", c.Self.Name)
 		}
 		return c.warnings
 	}
-	a, b := c.before.manifest(), c.after.manifest()
+	if !c.wasParty {
+		c.warn("members", "%s becomes a party, so that further months can run with it: read all their terms",
+			c.Self.Name)
+	}
 	c.ownKeys()
-	c.parameters(a, b)
-	c.ceilings()
-	c.absence()
-	c.scale()
-	c.weakKey(a, b, c.Accepted == nil || !was)
-	c.repetition(a, b)
-	c.repeated()
-	c.parties(int(b.Threshold))
-	c.codes()
-	c.authorities()
+	if c.isNew() || !maps.EqualFunc(c.before, c.after, func(a, b section) bool { return a.edition == b.edition }) {
+		c.eachMonth()
+		c.repeated()
+		c.parties()
+		c.members()
+		c.codes()
+		c.authorities()
+	}
 	c.servers()
 	return c.warnings
 }
 
-func (c *comparison) parameters(a, b schema.PropagateManifest) {
+func (c *monthComparison) run() {
+	a, b := c.before.manifestOf(c.old), c.after.manifestOf(c.next)
+	c.parameters(a, b)
+	c.ceilings()
+	c.absence()
+	c.scale()
+	c.weakKey(a, b, c.isNew())
+	c.deadline()
+	c.repetition()
+	c.forgotten()
+}
+
+func (c *monthComparison) parameters(a, b schema.PropagateManifest) {
 	changes := safeguards(a, b)
 	old := a.Fields() // in the same order, since all templates have one version
 	for i, f := range b.Fields() {
 		if change := changes[f.Name]; change.weaker {
-			c.warn(f.Name, "%s changes from %s to %s: %s", f.Name, old[i].Value, valueText(f), change.effect)
+			values := strings.ReplaceAll(old[i].Value+" to "+valueText(f), c.month, monthly)
+			c.warn(f.Name, "%s changes from %s: %s", f.Name, values, change.effect)
 		}
 	}
 }
@@ -118,7 +138,7 @@ func valueText(f schema.Field) string {
 }
 
 // weakKey warns of a key or a threshold below the default, if that is new to the party.
-func (c *comparison) weakKey(a, b schema.PropagateManifest, first bool) {
+func (c *monthComparison) weakKey(a, b schema.PropagateManifest, first bool) {
 	if b.KeyBits < SecureKeyBits && (first || b.KeyBits != a.KeyBits) {
 		c.warn("key_bits", "key_bits is %d, which is only for tests: real data need at least %d",
 			b.KeyBits, SecureKeyBits)
@@ -131,30 +151,55 @@ func (c *comparison) weakKey(a, b schema.PropagateManifest, first bool) {
 	}
 }
 
-// repetition warns of what lets a month run later, or again.
-func (c *comparison) repetition(a, b schema.PropagateManifest) {
-	if raised(c.firstSession(c.before).propagate.Deadline, c.firstSession(c.after).propagate.Deadline) {
+func (r Review) expired(s *Session) bool { return !s.Deadline.IsZero() && r.Now.After(s.Deadline) }
+
+// deadline warns of a month that can run later. Even a first deadline can open one, since monthly
+// takes an old export without one for history.
+func (c *monthComparison) deadline() {
+	due := c.month < dates.LastMonth(c.Now) && c.next.Deadline.After(c.Now)
+	switch {
+	case !c.isNew() && c.expired(c.old) && !c.expired(c.next):
+		c.warn("deadline", "the deadline had passed, and the month reopens: unless it has run, monthly can send "+
+			"scores for it")
+	case due && (c.isNew() || c.old.Deadline.IsZero()):
+		c.warn("deadline", "the deadline is still to come: unless the month has run, monthly sends scores for it, "+
+			"even if its export was meant as history")
+	case raised(c.old.propagate.Deadline, c.next.propagate.Deadline):
 		c.warn("deadline", "the deadline is later, or removed: a month's session stays open for longer")
-	}
-	if c.Accepted != nil && a.Session != b.Session && c.span.From < dates.Month(c.Now) {
-		c.warn("session", "the session has another name: a month that has run can run again and disclose more, "+
-			"or go back to an earlier result")
-	}
-	old, log := c.before.logName(), c.after.logName()
-	if c.Accepted != nil && old != log && (c.span.From < dates.Month(c.Now) || c.after[logSection].log == "") {
-		c.warn("log", "the log changes from %s to %s: max_runs counts the runs on the old one only by each bank's "+
-			"own files, and under riskprop 0.3.0 not at all", old, log)
 	}
 }
 
-// repeated warns of a month that is repeated, or no longer is.
-func (c *comparison) repeated() {
-	if c.span.From != c.span.Until {
+// repetition warns of what lets a month run again.
+func (c *monthComparison) repetition() {
+	if c.isNew() {
 		return
 	}
+	past := c.month < dates.Month(c.Now)
+	if past && c.old.ID != c.next.ID {
+		c.warn("session", "the session has another name: a month that has run can run again and disclose more, "+
+			"or go back to an earlier result")
+	}
+	if c.before.log(c.month) != c.after.log(c.month) && (past || c.after[logSection].log == "") {
+		c.warn("log", "the log changes from %s to %s: max_runs counts the runs on the old one only by each bank's "+
+			"own files, and under riskprop 0.3.0 not at all", c.before.logName(), c.after.logName())
+	}
+}
+
+// forgotten warns of a run that the invitation opens, and for which the bank has deleted its data.
+func (c *monthComparison) forgotten() {
+	opened := c.isNew() || c.expired(c.old) || c.old.ID != c.next.ID
+	if opened && !c.expired(c.next) && c.Forgotten.Has(c.month) && c.after.has(c.Self.Name) {
+		c.warn("forgotten", "%s has deleted its data with riskprop forget, and cannot take part: if the month is "+
+			"to run, ask the operator to repeat it without %[1]s", c.Self.Name)
+	}
+}
+
+// repeated warns of a month that is repeated, or no longer is. A repeat always begins a span.
+func (c *comparison) repeated() {
 	month := c.span.From
 	switch before, after := c.Accepted.repeatedAs(month), c.offered.repeatedAs(month); {
 	case after == before:
+		return
 	case after == "":
 		c.warn("repeat_undone", "the repeat %s is undone: if it is still needed, the operator runs "+
 			"riskprop invite --repeat %s again", before, month)
@@ -162,20 +207,11 @@ func (c *comparison) repeated() {
 		c.warn("repeat", "the month is repeated as %s: a further run can open other accounts, lets banks average "+
 			"out noise, and shows them the effect of every change in the data or the members", after)
 	}
+	c.warnings[len(c.warnings)-1].Until = month
 }
 
-// firstSession returns that of the span's first month, or of the current month if there is no first.
-func (c *comparison) firstSession(t terms) *Session {
-	s, err := t.session(cmp.Or(c.span.From, dates.Month(c.Now)))
-	if err != nil { // out of range
-		return new(Session)
-	}
-	return s
-}
-
-// parties warns of new holders of the key, and of new readers of the log. A bank that only joins is
-// no reason, unless enough join to decrypt on their own.
-func (c *comparison) parties(threshold int) {
+// parties warns of other keys under a known name, and of new readers of the log.
+func (c *comparison) parties() {
 	before, after := c.before.consortium(), c.after.consortium()
 	for _, p := range after.parties() {
 		old, found := before.Find(p.Name)
@@ -189,32 +225,76 @@ func (c *comparison) parties(threshold int) {
 				"its identity", p.Name, p.Name)
 		}
 	}
-	added := without(after.roster.Names(), append(before.roster.Names(), c.Self.Name))
-	gone := without(before.roster.Names(), after.roster.Names())
-	if len(added) > threshold {
-		c.warn("members", "the new members %s can decrypt without any other", human.List(added))
-	} else if len(added) > 0 && len(gone) > 0 {
-		c.warn("members", "the members include %s in place of %s", human.List(added), human.List(gone))
+}
+
+// members warns of every new or removed member, since small steps can add up to a coalition.
+func (c *comparison) members() {
+	before, after := c.before.consortium().roster.Names(), c.after.consortium().roster.Names()
+	if added := without(after, append(before, c.Self.Name)); len(added) > 0 {
+		c.warn("members", "the members gain %s, and any %d members can decrypt together: confirm the full digest "+
+			"with each new bank, not through the operator", human.List(added), c.after.manifest().Threshold+1)
+	}
+	if gone := without(before, after); len(gone) > 0 {
+		c.warn("members", "the members lose %s: confirm that with each bank that leaves", human.List(gone))
 	}
 }
 
-// codes warns of another currency, and of bank codes that pass from one member to another.
+// codes warns of another currency, and of every bank code that is added, removed or moved.
 func (c *comparison) codes() {
 	was, is := c.before[codesSection].codes, c.after[codesSection].codes
 	if was.currency != "" && is.currency != was.currency {
 		c.warn("currency", "the currency changes from %s to %s, and with it what min_amount is worth",
 			was.currency, cmp.Or(is.currency, "any"))
 	}
-	before, after := SplitCodes(was.banks), SplitCodes(is.banks)
-	moved := make(map[string]bool)
-	for code, name := range after {
-		if old, found := before[code]; found && old != name {
-			moved[old+" to "+name] = true
+	editions := [2]int{c.before[codesSection].edition, c.after[codesSection].edition}
+	if _, cached := c.codeChanges[editions]; !cached {
+		c.codeChanges[editions] = codeChanges(SplitCodes(was.banks), SplitCodes(is.banks))
+	}
+	for _, change := range c.codeChanges[editions] {
+		c.warn("codes", "%s", change)
+	}
+}
+
+// codeChanges has a sentence for each pair of a former and a new holder of some codes.
+func codeChanges(before, after map[string]string) (changes []string) {
+	const gains = ", which can then get the scores that go with their payments"
+	all := maps.Clone(before)
+	maps.Copy(all, after)
+	byChange := make(map[string][]string)
+	for code := range all {
+		var change string
+		switch old, name := before[code], after[code]; {
+		case old == name:
+			continue
+		case old != "" && name != "":
+			change = "pass from " + old + " to " + name + gains
+		case len(SplitCodes(map[string]string{code: name})) > 1: // a list, whose codes count singly
+			continue
+		case old == "":
+			change = "are added for " + name + gains
+		default:
+			change = "are removed from " + old + ", so their payments may no longer be recognised"
 		}
+		byChange[change] = append(byChange[change], code)
 	}
-	for _, move := range slices.Sorted(maps.Keys(moved)) {
-		c.warn("codes", "bank codes pass from %s, which can then get the scores that go with their payments", move)
+	for _, change := range slices.Sorted(maps.Keys(byChange)) {
+		changes = append(changes, "bank codes "+change+": "+someCodes(byChange[change]))
 	}
+	return changes
+}
+
+// someCodes names the first few codes, and counts the rest.
+func someCodes(codes []string) string {
+	const most = 5
+	var names []string
+	slices.Sort(codes)
+	for _, code := range codes[:min(len(codes), most)] {
+		names = append(names, fmt.Sprintf("%.40q", code))
+	}
+	if len(codes) > most {
+		names = append(names, fmt.Sprintf("%d more", len(codes)-most))
+	}
+	return human.List(names)
 }
 
 // authorities warns if further CAs can vouch for a server.

@@ -125,6 +125,9 @@ func (j *joining) review(ctx context.Context) error {
 	}
 	v := j.invitation
 	review := config.Review{Self: id.Public(), Former: j.former, Accepted: j.party.Invitation, Now: time.Now()}
+	if review.Forgotten, err = j.party.Forgotten(); err != nil {
+		j.Warn("the forgotten months are not checked: %v", err)
+	}
 	warnings, err := review.Check(v)
 	if err != nil {
 		return err

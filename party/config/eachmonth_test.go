@@ -1,0 +1,242 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/party/dates"
+	"riskprop/party/partytest/long"
+)
+
+// chain makes random editions.
+type chain struct {
+	*testing.T
+	*rand.Rand
+}
+
+func (c chain) oneOf(values ...string) string { return values[c.IntN(len(values))] }
+
+func (c chain) month() string { return dates.AddMonths("2030-02", c.IntN(7)) }
+
+func (c chain) template() string {
+	text := "version: 3\nkind: propagate\ncovers: MONTH\nmethod: neighbourhood\n"
+	times := []string{"", "10d after MONTH", "70d after MONTH", "MONTH-28T00:00:00Z", "10d after " + c.month(),
+		c.month() + "-28T00:00:00Z", "10d after 2001-05", "10d after 2300-05"}
+	for _, setting := range [][2]string{
+		{"session", c.oneOf("run-MONTH", "run-MONTH", "rMONTH_MONTH", "rMONTH_2026-11", "rMONTH_"+c.month())},
+		{"deadline", c.oneOf(times...)}, {"start_by", c.oneOf(times...)},
+		{"leave_out", c.oneOf("", "[k-MONTH]", "[k-2026-11]", "[k-"+c.month()+"]")},
+		{"alert_share", c.oneOf("0.1", "0.2")}, {"max_runs", c.oneOf("", "2")},
+		{"max_accounts", c.oneOf("10", "20")}, {"mean_score", c.oneOf("", "0.01")},
+	} {
+		if setting[1] != "" {
+			text += setting[0] + ": " + setting[1] + "\n"
+		}
+	}
+	return text
+}
+
+var chainCodes = []string{"CODE1", "CODE2"}
+
+// next returns an invitation with one more change, by Amend or written by hand.
+func (c chain) next(v *Invitation) (*Invitation, error) {
+	a := Amendment{From: c.oneOf("", c.month(), c.month())}
+	text := fmt.Appendf(v.Marshal(), "-- from %s --\n", cmp.Or(a.From, anyMonth))
+	whole := v.text == nil || a.From < v.months[0]
+	if whole || c.IntN(2) == 0 {
+		names := "bob charlie dora" + c.oneOf("", " alice", " alice") + c.oneOf("", "", " erin", " erin fred")
+		a.Consortium = consortiumWith(c, strings.Fields(names)...)
+		text = fmt.Appendf(text, "-- consortium.yaml --\n%s", a.Consortium.Marshal())
+	}
+	if whole || c.IntN(3) > 0 {
+		template := c.template()
+		a.Session = fileWith(c, template)
+		text = fmt.Appendf(text, "-- session.yaml --\n%s", template)
+	}
+	if c.IntN(2) == 0 {
+		codes := fmt.Sprintf("version: 1\nbanks: {%s: %s}\n", c.oneOf(chainCodes...), c.oneOf("bob", "dora"))
+		a.Codes = fileWith(c, codes)
+		text = fmt.Appendf(text, "-- codes.yaml --\n%s", codes)
+	}
+	if a.From != "" && v.text != nil && c.IntN(2) == 0 {
+		a.Log = c.oneOf("L-MONTH", "L-YEAR", "L-2030", "L-"+a.From)
+		text = fmt.Appendf(text, "-- log.yaml --\nversion: 1\nlog: %s\n", a.Log)
+	}
+	switch {
+	case v.text == nil:
+		a.Servers = []string{invitedServer}
+	case c.IntN(6) == 0:
+		return v.repeat(Amendment{Repeat: c.month()}, reviewTime)
+	case a.From == "" || c.IntN(2) == 0:
+		return ParseInvitation("f", text)
+	}
+	return v.Amend(a)
+}
+
+// chainMonths are on both sides of every month that a chain names.
+var chainMonths = strings.Fields("1980-01 2001-02 2001-03 2001-04 2001-05 2001-06 2026-11 2029-11 2029-12 2030-01 " +
+	"2030-02 2030-03 2030-04 2030-05 2030-06 2030-07 2030-08 2030-09 2030-10 2031-01 " +
+	"2300-02 2300-03 2300-04 2300-05 2300-06 9000-01")
+
+// applied is what monthly gets from an invitation for a month.
+type applied struct {
+	Terms
+	members  []string
+	codes    map[string]string
+	template []byte
+}
+
+func (a applied) hasAlice() bool { return slices.Contains(a.members, "alice") }
+
+func (c chain) apply(v *Invitation) (all []applied) {
+	for _, month := range chainMonths {
+		a := applied{Terms: termsOf(c.T, v, month), template: v.terms(month)[sessionSection].data}
+		mapping := Map{Time: Time{Layout: "YYYY-MM-DD"}}
+		if a.Consortium != nil && v.Complete(&mapping, "bob", month) == nil {
+			a.members = a.Consortium.Roster().Names()
+			a.codes = mapping.Banks
+		}
+		all = append(all, a)
+	}
+	return all
+}
+
+// baseline returns the terms with which docs/invitations.md has month i compared.
+func (c chain) baseline(known []applied, i int, firstJoin bool) (old applied, wasParty bool) {
+	at := slices.IndexFunc(known, applied.hasAlice)
+	wasParty = known[i].hasAlice() || firstJoin && 0 <= at && at <= i
+	for j := range i + 1 {
+		if !firstJoin && known[j].hasAlice() {
+			at = j
+		}
+	}
+	if at < 0 {
+		at = max(i, slices.IndexFunc(known, func(a applied) bool { return a.members != nil }))
+	}
+	old = known[at]
+	if at != i {
+		old.Session, _ = parseMonthly("f", old.template, chainMonths[i])
+	}
+	return old, wasParty
+}
+
+// facts says which warnings are due in a month. A key has the term, and words of the detail.
+func facts(r Review, old, next applied, wasParty bool) map[string]bool {
+	if !next.hasAlice() {
+		return map[string]bool{"members/no longer": wasParty}
+	}
+	a, b, month := old.Session, next.Session, next.Month
+	end := func(s *Session) time.Time { return cmp.Or(s.Deadline, time.Unix(1<<40, 0)) }
+	start, _ := time.Parse(dates.MonthLayout, month)
+	known, open, past := wasParty && r.Accepted != nil, end(b).After(r.Now), month < "2030-06"
+	reopens := known && open && end(a).Before(r.Now)
+	due := open && !b.Deadline.IsZero() && month < "2030-05" && (!known || a.Deadline.IsZero())
+	premature := next.Spare() > 0 && b.StartBy.Before(start.AddDate(0, 1, 0))
+	all := map[string]bool{
+		"members/becomes":   !wasParty,
+		"deadline/reopens":  reopens,
+		"deadline/to come":  due,
+		"deadline/is later": end(b).After(end(a)) && !reopens && !due,
+		"start_by/rises":    next.Spare() > old.Spare(),
+		"start_by/earlier":  min(old.Spare(), next.Spare()) > 0 && b.StartBy.Before(a.StartBy),
+		"start_by/passes":   premature && (!known || old.Spare() == 0),
+		"session/name":      known && past && a.ID != b.ID,
+		"log/":              known && past && old.Excerpt().Log != next.Excerpt().Log,
+		"forgotten/":        r.Forgotten.Has(month) && open && (!known || reopens || a.ID != b.ID),
+		"threshold/":        next.Threshold() < old.Threshold(),
+		"max_runs/":         next.MaxRuns > old.MaxRuns,
+		"alert_share/":      b.propagate.AlertShare > a.propagate.AlertShare,
+		"max_accounts/":     b.propagate.MaxAccounts > a.propagate.MaxAccounts,
+		"mean_score/":       b.MeanScore < a.MeanScore,
+		"leave_out/":        a.propagate.LeaveOut != nil && !slices.Equal(a.propagate.LeaveOut, b.propagate.LeaveOut),
+	}
+	for _, name := range []string{"erin", "fred"} {
+		was, is := slices.Contains(old.members, name), slices.Contains(next.members, name)
+		all["members/gain/"+name] = is && !was
+		all["members/lose/"+name] = was && !is
+	}
+	for _, code := range chainCodes {
+		was, is := old.codes[code], next.codes[code]
+		all["codes/added/"+code] = was == "" && is != ""
+		all["codes/removed/"+code] = was != "" && is == ""
+		all["codes/pass/"+code] = was != "" && is != "" && was != is
+	}
+	return all
+}
+
+// match fails unless the warnings about a month state exactly its facts.
+func (c chain) match(month string, facts map[string]bool, warnings []TermWarning) {
+	told := make(map[string]bool)
+	for _, w := range warnings {
+		if !w.Contains(month) || strings.HasPrefix(w.Term, "repeat") { // see TestRepeatTouchesNoOtherMonth
+			continue
+		}
+		lacks := func(word string) bool { return !strings.Contains(w.Detail, word) }
+		known := false
+		for fact := range facts {
+			if words := strings.Split(fact, "/"); words[0] == w.Term && !slices.ContainsFunc(words[1:], lacks) {
+				told[fact] = true
+				known = true
+			}
+		}
+		if !known {
+			c.Errorf("%s: a false warning: %+v", month, w)
+		}
+	}
+	for fact, holds := range facts {
+		if told[fact] != holds {
+			c.Errorf("%s: %s is %t, and the warnings say otherwise", month, fact, holds)
+		}
+	}
+}
+
+func TestWarningsMatchEachMonthsTerms(t *testing.T) {
+	long.NoRace(t)
+	const seeds = 14
+	occurs := make(map[string]bool)
+	for seed := range uint64(seeds) {
+		c := chain{t, rand.New(rand.NewPCG(seed, 1))}
+		r := Review{Self: testPublic(t, "alice", Member), Now: reviewTime,
+			Forgotten: Forgotten{Before: "2030-05", Except: []string{c.month()}}}
+		var accepted []applied
+		v := new(Invitation)
+		for range 8 {
+			next, err := c.next(v)
+			if err != nil { // such as a repeat of a future month
+				continue
+			}
+			v = next
+			if v.latest("alice") != r.Self || c.IntN(4) == 0 { // she misses this edition
+				continue
+			}
+			warnings, err := r.Check(v)
+			offered := c.apply(v)
+			if r.Accepted == nil {
+				accepted = offered
+			}
+			for i, month := range chainMonths {
+				old, wasParty := c.baseline(accepted, i, r.Accepted == nil)
+				all := facts(r, old, offered[i], wasParty)
+				c.match(month, all, warnings)
+				for fact, holds := range all {
+					occurs[fact] = occurs[fact] || holds
+				}
+			}
+			if err != nil || t.Failed() {
+				t.Fatalf("seed %d, after edition %d: %v\n%+v\n%s", seed, accepted[0].Edition, err, warnings, v.text)
+			}
+			r.Accepted = v
+			accepted = offered
+		}
+	}
+	for fact, holds := range occurs {
+		if !holds {
+			t.Errorf("no chain has %s", fact)
+		}
+	}
+}
