@@ -55,6 +55,9 @@ func (f *Fold) advise(v *View, now int64) {
 			b.Action = "has not begun yet" + ifEnded
 		case allReady && (b.Standing == Ready || b.Standing == Noted):
 			b.Action = "has not confirmed the start" + ifEnded
+		case b.Standing == Behind && !f.terms.Owns(f.Last(b.Name).Session): // joining writes no event
+			b.Action = fmt.Sprintf("has not announced this run: it must call riskprop monthly with edition %d of "+
+				"the invitation, or tell the operator if it has forgotten the month", v.Edition)
 		default:
 			b.Action = action(*b, v.Edition)
 		}
@@ -98,7 +101,8 @@ func (f *Fold) provenEdition(v View) uint32 {
 }
 
 func mustJoin(edition uint32) string {
-	return fmt.Sprintf("must join edition %d of the invitation, and call riskprop monthly", edition)
+	return fmt.Sprintf("must join edition %d of the invitation, unless it has by now, and call riskprop monthly",
+		edition)
 }
 
 // action returns what a bank must do before an attempt can begin, or "".

@@ -43,7 +43,10 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 		if !touched && !bounded && !(awaited && started) {
 			continue
 		}
-		all, _ := m.Config.Invitation.Terms(string(name)) // the name is a month
+		all, err := m.Config.Invitation.Terms(string(name))
+		if err != nil { // the template is invalid in this month, as join has said
+			continue
+		}
 		terms := client.MonthTerms(all)
 		// Run reports the errors of an open month.
 		record, _ := store.ReadRecord(m.files().DataDir(name))
@@ -73,8 +76,8 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 }
 
 func (m *Month) isMemberIn(name store.Month) bool {
-	terms, _ := m.Config.Invitation.Terms(string(name)) // the name is a month
-	return slices.Contains(client.MonthTerms(terms).Members, m.Config.Name)
+	terms, err := m.Config.Invitation.Terms(string(name))
+	return err == nil && slices.Contains(client.MonthTerms(terms).Members, m.Config.Name)
 }
 
 func (m *Month) hasResults(terms month.Terms) bool {

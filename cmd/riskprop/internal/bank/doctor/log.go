@@ -88,6 +88,7 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 	if c.Failed == failed && c.id.Role == config.Member {
 		c.checkLastMonth(ctx, log.Log)
 		c.checkSessions(ctx, log.reader)
+		c.checkForgotten(ctx, log.reader)
 	}
 	if log.reader.Unreplicated() {
 		c.warn("log", "ask the operator to run riskprop log create, which makes copies on the other servers",

@@ -6,8 +6,10 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/party/audit"
+	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/month"
 )
 
 const createLog = "ask the operator to run riskprop log create, and to keep riskprop log watch running"
@@ -87,6 +89,43 @@ func (c *checker) checkLastMonth(ctx context.Context, handle *jet.Log) {
 	default:
 		c.ok("log", "the log %s, on which %s runs, answers", name, last)
 	}
+}
+
+// checkForgotten warns of the repeats that wait for the bank, although it has forgotten their months.
+func (c *checker) checkForgotten(ctx context.Context, handle *jet.Log) {
+	if c.party.Invitation == nil {
+		return
+	}
+	forgotten, _ := c.party.Forgotten() // checkSessions reports the error
+	for _, name := range c.party.Invitation.Repeated() {
+		terms, err := c.party.Invitation.Terms(name)
+		if err != nil || !forgotten.Has(name) {
+			continue
+		}
+		if awaited, err := c.isAwaited(ctx, handle.Sibling(c.party.LogOf(name)), terms); err != nil {
+			c.unknown("sessions", "the repeat of %s cannot be read: %v", name, err)
+		} else if awaited {
+			c.warn("sessions", "ask the operator to repeat the month without this bank",
+				"the repeat of %s waits for %s, which has deleted that month with riskprop forget", name, c.id.Name)
+		}
+	}
+}
+
+// isAwaited reports whether a month waits for the bank. None does on a retired log.
+func (c *checker) isAwaited(ctx context.Context, log *jet.Log, terms config.Terms) (bool, error) {
+	fold := client.NewMonthReader(terms)
+	awaited := func() bool {
+		return slices.ContainsFunc(fold.View(c.now().Unix()).Banks,
+			func(b month.Bank) bool { return b.Name == c.id.Name && b.Awaited })
+	}
+	if !awaited() { // the deadline has passed, or the bank is no member
+		return false, nil
+	}
+	if answers, err := log.Answers(ctx, []string{c.id.Name}); !answers {
+		return false, err
+	}
+	err := fold.Read(ctx, client.Reader(log))
+	return awaited(), err
 }
 
 // checkSessions compares the bank's records of its sessions with the logs. A loss is no failure,

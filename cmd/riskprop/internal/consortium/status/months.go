@@ -70,6 +70,12 @@ func (r *run) showBoards(ctx context.Context, boards *monitor.Boards) error {
 	if err != nil {
 		return err
 	}
+	for i, m := range all.Months {
+		log := client.Reader(boards.Log(r.party.LogOf(m.Month)))
+		if all.Months[i].View, err = r.withForgotten(ctx, log, m.View); err != nil {
+			return err
+		}
+	}
 	switch {
 	case r.JSON:
 		err = r.screen.UI.JSON(all)
@@ -108,7 +114,10 @@ func (r *run) showMonth(ctx context.Context, terms config.Terms) error {
 		if err := fold.Read(ctx, r.log); err != nil {
 			return err
 		}
-		v := fold.View(r.screen.Now().Unix())
+		v, err := r.withForgotten(ctx, r.log, fold.View(r.screen.Now().Unix()))
+		if err != nil {
+			return err
+		}
 		r.month = &v
 		pending := func(b month.Bank) bool {
 			return b.Standing != month.Absent && fold.Seat(v.Session, b.Name).Heads == 0

@@ -1,0 +1,69 @@
+package participate_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/cmd/riskprop/internal/engine/monitor"
+	"riskprop/party/partytest/long"
+)
+
+func TestRepeatOfAForgottenMonth(t *testing.T) {
+	long.NoRace(t)
+	t.Parallel()
+	name := monthsAgo(2)
+	log := "RISK-" + name
+	l := newLeague(t, "--from", name, "--log", "RISK-MONTH")
+	defer l.serve()()
+	output := func(party string, args ...string) string {
+		return l.ask(party, append(args, "--json")...).Stdout
+	}
+	wantAdvice := func(reader string, want ...string) {
+		t.Helper()
+		listed := decoded[monitor.Overview](t, output(reader, "status")).Months[0]
+		named := decoded[monitor.Month](t, output(reader, "status", "--month", name))
+		for i, words := range want {
+			if got := named.Banks[i]; got != listed.Banks[i] || !got.Awaited || !strings.HasPrefix(got.Action, words) {
+				t.Errorf("%s sees %+v and %+v, want %q", reader, got, listed.Banks[i], words)
+			}
+		}
+	}
+	l.export(name, 28, founders()...)
+	l.together(name, founders()...)
+	l.forget("alice", cli.StatusOK, log+" released", "--before", monthsAgo(1), "--yes")
+	l.forgeConsents("bob", log)
+
+	fingerprint := l.invite("--repeat", name)
+	for bank, want := range map[string]bool{"alice": true, "bob": false} {
+		joined := output(bank, "join", l.path("operator/invitation.txt"), "--fingerprint", fingerprint)
+		if strings.Contains(joined, `"from":"`+name+`","until":"`+name+`","term":"forgotten"`) != want {
+			t.Errorf("%s joins with %s", bank, joined)
+		}
+		if checked := output(bank, "doctor"); strings.Contains(checked, name+" waits for") != want {
+			t.Errorf("%s's doctor says %s", bank, checked)
+		}
+	}
+	wantAdvice("alice", "has forgotten", "has not announced")
+	wantAdvice("operator", "has released", "has not announced")
+
+	// Alice has the month again, as after a restore.
+	clitest.Check(t, os.Remove(l.config("alice").ForgottenFile()))
+	l.start("alice", name, "--dry-run").ends(cli.StatusOK, "ready")
+	wantAdvice("bob", "has only made a dry run")
+}
+
+// A kind of payment appears twice in one month, so that month has no terms.
+func TestOpenBeforeSkipsAnInvalidMonth(t *testing.T) {
+	long.NoRace(t)
+	t.Parallel()
+	name := monthsAgo(60)
+	l := newLeague(t, "--from", name)
+	l.join(l.amend(name, "covers:", "leave_out: [k-MONTH, k-"+name+"]\ncovers:"), "alice")
+	l.export(name, 1, "alice")
+	if open := l.month("alice", "last").OpenBefore(); open != nil {
+		t.Error(open)
+	}
+}

@@ -1,0 +1,57 @@
+package status
+
+import (
+	"context"
+	"slices"
+
+	"riskprop/bus"
+	"riskprop/party/month"
+	"riskprop/schema"
+)
+
+// withForgotten replaces the advice for awaited banks that no longer run a month. The reader knows
+// its own forgotten months. Of the other banks, it knows only who has released the log.
+func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (month.View, error) {
+	if v.Phase != month.PhaseWaiting {
+		return v, nil
+	}
+	released, err := r.released(ctx, log, v.Month)
+	forgotten, _ := r.party.Forgotten() // monthly and doctor report the error
+	remedy := "the operator must run riskprop invite --repeat " + v.Month + " without it"
+	v.Banks = slices.Clone(v.Banks)
+	for i, bank := range v.Banks {
+		switch {
+		case !bank.Awaited:
+		case bank.Name == r.party.Name && forgotten.Has(v.Month):
+			v.Banks[i].Action = "has forgotten the month: " + remedy
+		case released[bank.Name]:
+			v.Banks[i].Action = "has released the log: if it has forgotten the month, " + remedy
+		}
+	}
+	return v, err
+}
+
+// released returns the banks that have consented to the deletion of a month's log, and have
+// announced nothing about the month since.
+func (r *run) released(ctx context.Context, log bus.Log, name string) (map[string]bool, error) {
+	var rosters []*schema.Roster
+	for _, c := range r.known.All() {
+		rosters = append(rosters, c.Roster())
+	}
+	consent := schema.Note{Topic: schema.NoteRetire, Name: r.party.LogOf(name)}
+	released := make(map[string]bool)
+	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(head bus.Record) error {
+		slot, _ := schema.ParseSubject(head.Subject) // OpenAny checks both
+		claimed, _ := schema.DecodeHead(head.Data)
+		consents := claimed.Note != nil && *claimed.Note == consent
+		resumes := released[slot.From] && claimed.Month != nil && claimed.Month.Month == name
+		if !consents && !resumes {
+			return nil
+		}
+		if _, err := schema.OpenAny(head.Subject, head.Data, rosters); err == nil {
+			released[slot.From] = consents
+		}
+		return nil
+	})
+	return released, err
+}
