@@ -69,7 +69,7 @@ func (c *Chain) add(r bus.Record) error {
 
 // next returns the position that a majority has signed after a round.
 func (c *Chain) next(at position) (position, bool) {
-	next := position{at.round + 1, c.after(at, 0)}
+	next := position{at.round + 1, at.after(c.digestsAt(at), 0)}
 	if c.isMajority(sendersOf(c.headsAt(next))) {
 		return next, true
 	}
@@ -85,11 +85,14 @@ func (c *Chain) next(at position) (position, bool) {
 // headsAt returns the heads that continue a transcript, and have all their pages.
 func (c *Chain) headsAt(at position) []schema.Event {
 	return slices.DeleteFunc(slices.Clone(c.rounds[at.round]), func(e schema.Event) bool {
+		if e.Head.Transcript != at.transcript {
+			return true
+		}
 		found := true
 		for page := e.Head.Before; found && page != [32]byte{}; {
 			page, found = c.pages[page]
 		}
-		return !found || e.Head.Transcript != at.transcript
+		return !found
 	})
 }
 
@@ -98,12 +101,21 @@ func (c *Chain) votesAt(at position) []schema.Event {
 	return slices.DeleteFunc(slices.Clone(c.votes), other)
 }
 
-// after returns the transcript after a round that has gone on without some members.
-func (c *Chain) after(at position, absent schema.Members) [32]byte {
+// digestsAt returns the digests of the heads that continue a transcript, by member.
+func (c *Chain) digestsAt(at position) [][32]byte {
 	digests := make([][32]byte, c.Roster.Len())
 	for _, e := range c.headsAt(at) {
-		if !absent.Has(e.Sender) {
-			digests[e.Sender] = sha256.Sum256(e.Raw)
+		digests[e.Sender] = sha256.Sum256(e.Raw)
+	}
+	return digests
+}
+
+// after returns the transcript after a round that has gone on without some members.
+func (at position) after(digests [][32]byte, absent schema.Members) [32]byte {
+	digests = slices.Clone(digests)
+	for member := range digests {
+		if absent.Has(member) {
+			digests[member] = [32]byte{}
 		}
 	}
 	return schema.NextTranscript(at.transcript, at.round, digests)
@@ -116,10 +128,11 @@ func (c *Chain) endings(at position, suspects schema.Members) (list [][32]byte) 
 	for _, vote := range c.votesAt(at) {
 		choices[c.setOf(vote.Head.Absent)] = true
 	}
+	digests := c.digestsAt(at)
 	for absent := range choices {
-		list = append(list, c.after(at, absent), c.after(at, absent|suspects))
+		list = append(list, at.after(digests, absent), at.after(digests, absent|suspects))
 		for member := range c.Roster.Len() {
-			list = append(list, c.after(at, absent|1<<member))
+			list = append(list, at.after(digests, absent|1<<member))
 		}
 	}
 	return list
