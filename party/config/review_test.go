@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -230,7 +229,6 @@ func TestEveryParameterIsClassified(t *testing.T) {
 }
 
 func TestReviewWarnsOfWeakerParameters(t *testing.T) {
-	long.NoRace(t)
 	alice := Review{Self: testPublic(t, "alice", Member)}
 	for key, values := range weakening {
 		for i, old := range values {
