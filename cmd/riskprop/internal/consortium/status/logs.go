@@ -12,7 +12,6 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
-	"riskprop/schema"
 )
 
 func (r *run) several() bool { return logspec.Several(r.party, r.screen.Now()) }
@@ -54,7 +53,7 @@ func (r *run) useSession(ctx context.Context, id string, file *config.Session) e
 	if !r.several() {
 		return nil
 	}
-	month := config.Month(schema.PropagateManifest{Session: id})
+	month := r.party.Invitation.MonthOf(id)
 	if file != nil {
 		manifest, _ := file.PropagateManifest(r.known, [32]byte{}) // a key generation has no month
 		month = config.Month(manifest)

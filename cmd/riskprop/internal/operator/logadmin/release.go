@@ -139,7 +139,7 @@ func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, ban
 		found.released = slices.DeleteFunc(found.released, func(bank string) bool { return bank == slot.From })
 		found.hasKey = found.hasKey || slot.Proto == schema.Keygen
 		month, err := coveredMonth(ctx, log, slot, rosters)
-		month = cmp.Or(month, dates.Month(r.Time))
+		month = cmp.Or(month, s.party.Invitation.MonthOf(slot.Session), dates.Month(r.Time))
 		if !months.Has(month) {
 			found.kept = month
 		}
@@ -148,7 +148,7 @@ func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, ban
 	return found, err
 }
 
-// coveredMonth returns the month of the session that a member begins in a slot, or "".
+// coveredMonth returns the month in the manifest that a member has sent in a slot, or "".
 func coveredMonth(ctx context.Context, log bus.Log, slot schema.Slot, rosters []*schema.Roster) (string, error) {
 	for _, roster := range rosters {
 		named := party.Session{Proto: slot.Proto, ID: slot.Session, Roster: roster.WithFormer()}
@@ -160,5 +160,5 @@ func coveredMonth(ctx context.Context, log bus.Log, slot schema.Slot, rosters []
 			return "", err
 		}
 	}
-	return config.Month(schema.PropagateManifest{Session: slot.Session}), nil
+	return "", nil
 }
