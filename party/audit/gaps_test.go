@@ -12,12 +12,12 @@ import (
 	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/internal/heads"
 	"riskprop/party/internal/register"
 	"riskprop/party/node"
 	"riskprop/party/partytest/long"
-	"riskprop/party/partytest/testbed"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -49,9 +49,7 @@ func TestOneFalseHeadIsNoLastingDeviation(t *testing.T) {
 			c := newRegisterClub(t, "abc")
 			c.play("abc", "abc", 1, 3)
 			c.signAs('c', c.attempt().HeadSlot(lie.round, "c"), lie.head)
-			if c.register(2).Err() == nil && lie.head.Abort == nil {
-				t.Error("no deviation, although nobody has ended the attempt")
-			}
+			noError(t, c.register(2).Err()) // the others may never come back to abort it
 			c.resume("ab")
 			archive := filepath.Dir(c.export())
 			if c.offline(archive).Err() == nil {
@@ -127,41 +125,56 @@ func (c *club) repeat() {
 }
 
 func TestRepeatWithoutItsEarlierRun(t *testing.T) {
-	nothing := func(*club) {}
-	const distant = "2099-01-01T00:00:00Z"
 	for name, k := range map[string]struct {
-		deadline string
-		first    func(*club)
-		runs     string
-		deviates bool
+		first func(*club)
+		runs  string
 	}{
-		"which is there":     {distant, (*club).run, "2 of 2", false},
-		"without a trace":    {distant, nothing, "1+? of 2", true},
-		"or but a liar's":    {distant, func(c *club) { c.sign("c", "") }, "1+? of 2", true},
-		"after some waited":  {distant, func(c *club) { c.sign("ab", "") }, "1+? of 2", false},
-		"after an abort":     {distant, func(c *club) { c.begin("abc", 1) }, "1+? of 2", false},
-		"after its deadline": {testbed.Epoch().Format(time.RFC3339), nothing, "1+? of 2", false},
-		"of a repeat": {distant, func(c *club) {
+		"which is there":    {(*club).run, "2 of 2"},
+		"without a trace":   {func(*club) {}, "1+? of 2"},
+		"after some waited": {func(c *club) { c.sign("ab", "") }, "1+? of 2"},
+		"after an abort":    {func(c *club) { c.begin("abc", 1) }, "1+? of 2"},
+		"of a repeat": {func(c *club) {
 			c.run()
 			c.repeat()
-		}, "2+? of 3", false},
+		}, "2+? of 3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newRegisterClub(t, "abc")
-			c.change("20d after MONTH", k.deadline)
-			c.follow()
 			k.first(c)
 			c.repeat()
 			c.run()
 			for range 2 {
 				r := c.register(2)
-				if r.Months[0].runs() != k.runs || r.Total.Incomplete != (k.runs != "2 of 2") ||
-					(r.Err() != nil) != k.deviates {
+				if r.Months[0].runs() != k.runs || r.Total.Incomplete != (k.runs != "2 of 2") || r.Err() != nil {
 					t.Error(r.Text(true))
 				}
-				c.change("20d after MONTH", k.deadline) // which undoes the repeat
+				c.change() // which undoes the repeat
 			}
 		})
+	}
+}
+
+// Only the log itself, or its final heads, show that a second allowed run did not take place.
+func TestUnusedRunsAreUnknown(t *testing.T) {
+	long.NoRace(t)
+	c, saved := newRegisterClub(t, "abc"), t.TempDir()
+	c.change(withLine("max_runs: 2\n")...)
+	c.follow()
+	c.play("abc", "abc", 1, toTheEnd)
+	c.save(saved)
+	var runs []string
+	for _, r := range []*Register{c.register(2, saved), c.offline(saved), c.offline(filepath.Dir(c.export()))} {
+		runs = append(runs, r.Months[0].runs())
+	}
+	expectTexts(t, runs, "1 of 2", "1+? of 2", "1+? of 2")
+}
+
+// An announcement above the ceiling is a deviation even if it is refused, but it releases nothing.
+func TestRefusedAnnouncement(t *testing.T) {
+	c := newClub(t, "abcd", lowCeiling)
+	c.begin("abcd", 1)
+	if r := c.register(2); r.Err() == nil || r.Total.Incomplete {
+		t.Error(r.Text(true))
 	}
 }
 
@@ -213,6 +226,6 @@ func TestFirstEditionThatNeverRan(t *testing.T) {
 			months = append(months, m.Month)
 		}
 		expectTexts(t, append(r.Deviations, fmt.Sprint(months)), want)
-		expectTexts(t, r.Notes, "NEVER")
+		expectTexts(t, append(r.Notes, r.UncheckedUntil), "NEVER", dates.AddMonths(from, -1))
 	}
 }

@@ -28,6 +28,8 @@ type Register struct {
 	Months     []*row    `json:"months"`
 	Total      total     `json:"total"`
 	Outside    []*entry  `json:"outside"` // the sessions of no month that has a row
+
+	UncheckedUntil string `json:"unchecked_until,omitempty"` // the last month of a first log that is missing
 }
 
 // Err returns an error that wraps [ErrRefuted] if there is a deviation.
@@ -42,6 +44,7 @@ func (r *Register) Err() error {
 func (r *Register) complete(built *register.Result) {
 	r.From, r.Until = built.From, built.Until
 	r.Omitted = built.Omitted
+	r.UncheckedUntil = built.UncheckedUntil
 	r.Deviations = append(r.Deviations, built.Deviations...)
 	r.Notes = append(r.Notes, built.Notes...)
 	r.Months = publishRows(built.Months)

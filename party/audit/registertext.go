@@ -95,6 +95,12 @@ func (r *Register) headline() string {
 	if r.From != "" {
 		text = periodText(r.From, r.Until) + ", " + text
 	}
+	if r.Total.Incomplete {
+		text += ". Some runs may be missing"
+	}
+	if r.UncheckedUntil != "" {
+		text += ". Not checked: any months up to " + r.UncheckedUntil
+	}
 	if r.Omitted != nil {
 		text += ". Not checked, because of --since: " + prose.Shorten(r.Omitted)
 	}

@@ -53,25 +53,29 @@ func (c *club) expectTerms(want string, registers ...*Register) {
 func TestRegisterGoesBySignedTerms(t *testing.T) {
 	checked := inState(schema.MonthChecked)
 	steps := map[string]func(*club){
-		"share":      func(c *club) { c.change("0.5", "0.9") },
-		"undo":       func(c *club) { c.change() },
-		"ceiling":    func(c *club) { c.change(withLine(lowCeiling)...) },
-		"mean":       func(c *club) { c.change(withLine("mean_score: 0.01\n")...) },
-		"start_by":   func(c *club) { c.change(withLine(startBy)...) },
-		"postpone":   func(c *club) { c.change(withLine("start_by: 15d after MONTH\n")...) },
-		"join":       (*club).follow,
-		"depart":     func(c *club) { c.depart("0.5", "0.9") },
-		"check":      func(c *club) { c.sign("abcd", "", checked) },
-		"know3":      func(c *club) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Edition = 3 }) },
-		"february":   func(c *club) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Month = "2026-02" }) },
-		"sign":       func(c *club) { c.sign("abcd", "") },
-		"sign-d":     func(c *club) { c.sign("d", "") },
-		"sign-other": func(c *club) { c.sign("abcd", "", func(e *schema.MonthEvent) { e.Terms[0]++ }) },
-		"lie-d":      func(c *club) { c.sign("d", "", func(e *schema.MonthEvent) { e.Terms[0]++ }) },
-		"sign-abc":   func(c *club) { c.sign("abc", "d") },
-		"begin":      func(c *club) { c.begin("abcd", 1) },
-		"begin-abc":  func(c *club) { c.begin("abc", 1) },
-		"sent":       func(c *club) { c.sign("abcd", "", inState(schema.MonthSent)) },
+		"share":       func(c *club) { c.change("0.5", "0.9") },
+		"undo":        func(c *club) { c.change() },
+		"ceiling":     func(c *club) { c.change(withLine(lowCeiling)...) },
+		"mean":        func(c *club) { c.change(withLine("mean_score: 0.01\n")...) },
+		"start_by":    func(c *club) { c.change(withLine(startBy)...) },
+		"postpone":    func(c *club) { c.change(withLine("start_by: 15d after MONTH\n")...) },
+		"join":        (*club).follow,
+		"depart":      func(c *club) { c.depart("0.5", "0.9") },
+		"check":       func(c *club) { c.sign("abcd", "", checked) },
+		"know3":       func(c *club) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Edition = 3 }) },
+		"february":    func(c *club) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Month = "2026-02" }) },
+		"sign":        func(c *club) { c.sign("abcd", "") },
+		"sign-d":      func(c *club) { c.sign("d", "") },
+		"sign-other":  func(c *club) { c.sign("abcd", "", func(e *schema.MonthEvent) { e.Terms[0]++ }) },
+		"lie-d":       func(c *club) { c.sign("d", "", func(e *schema.MonthEvent) { e.Terms[0]++ }) },
+		"sign-ab":     func(c *club) { c.sign("ab", "") },
+		"check-other": func(c *club) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Terms[0]++ }) },
+		"split":       func(c *club) { c.sign("cd", "", func(e *schema.MonthEvent) { e.Terms[1]++ }) },
+		"rename":      func(c *club) { c.change("run-MONTH", "other-MONTH") },
+		"sign-abc":    func(c *club) { c.sign("abc", "d") },
+		"begin":       func(c *club) { c.begin("abcd", 1) },
+		"begin-abc":   func(c *club) { c.begin("abc", 1) },
+		"sent":        func(c *club) { c.sign("abcd", "", inState(schema.MonthSent)) },
 		"key": func(c *club) {
 			c.ids['b'], _ = config.NewIdentity("b", config.Member, rand.NewChaCha8([32]byte{2}))
 			c.invite(config.Amendment{From: "2026-01", Consortium: c.consortium("abcd", 0)})
@@ -80,7 +84,7 @@ func TestRegisterGoesBySignedTerms(t *testing.T) {
 	for want, stories := range map[string][]string{
 		register.TermsAgreed: {
 			"begin", "sign lie-d begin", "share join sign lie-d begin", "sign share join sign begin",
-			"sign begin share undo", "start_by join sign-abc begin-abc",
+			"sign begin share undo", "check begin", "rename undo begin", "start_by join sign-abc begin-abc",
 		},
 		register.TermsEarlier: {
 			"sign begin share", "sign begin mean join sign", "sign ceiling begin", "sign begin key",
@@ -89,11 +93,13 @@ func TestRegisterGoesBySignedTerms(t *testing.T) {
 		register.TermsUnsigned: {
 			"share join begin", "share join sign-d begin", "sign-d share join begin", "depart begin share undo",
 			"begin ceiling", "check share join begin february", "february share join begin",
+			"check share join begin", "check depart begin share", "check-other begin", "sign-other split begin",
+			"sign-ab ceiling join check begin undo",
 		},
 		register.TermsOther: {
 			"ceiling join check begin", "ceiling join sign begin", "ceiling join sign begin undo",
 			"start_by join postpone know3 sign-abc begin-abc", "postpone join sign-abc begin-abc start_by",
-			"check depart begin share", "sign depart begin share join sign", "sign depart begin share undo",
+			"depart begin check share", "sign depart begin share join sign", "sign depart begin share undo",
 			"depart begin february share join check", "sign-other begin", "sign begin sent key",
 		},
 	} {
@@ -144,5 +150,17 @@ func TestTermsApplyUnderAnyAcceptedName(t *testing.T) {
 			c = play(startBy, "abc", "d")
 			c.expectTerms(register.TermsAgreed, c.registers()...)
 		}
+	}
+}
+
+// The members have signed a limit of one run, whatever edition the auditor gets afterwards.
+func TestLaterEditionExcusesNoSecondRun(t *testing.T) {
+	for _, excuse := range []func(*club){(*club).repeat, func(c *club) { c.change(withLine("max_runs: 2\n")...) }} {
+		c := newRegisterClub(t, "abc")
+		c.run()
+		c.terms.Session = c.terms.Session.Renamed(attemptID + "-try2")
+		c.run()
+		excuse(c)
+		expectTexts(t, c.register(2).Deviations, "2 times")
 	}
 }

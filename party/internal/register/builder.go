@@ -56,13 +56,14 @@ type Copy struct {
 
 // Result is the content of a register.
 type Result struct {
-	From, Until string
-	Omitted     []string // the months between them that Options.Since leaves out
-	Months      []*Row
-	Outside     []*Entry // the sessions of no month that has a row
-	Others      []string // ids of the recent sessions that no known roster can read
-	Deviations  texts
-	Notes       texts
+	From, Until    string
+	Omitted        []string // the months between them that Options.Since leaves out
+	UncheckedUntil string   // the last month of a first log that is missing, and may never have existed
+	Months         []*Row
+	Outside        []*Entry // the sessions of no month that has a row
+	Others         []string // ids of the recent sessions that no known roster can read
+	Deviations     texts
+	Notes          texts
 }
 
 // builder turns a survey into a result.
@@ -187,12 +188,16 @@ func (b *builder) reportUnverified(ctx context.Context, copies []*Entry) error {
 		}
 	}
 	for _, e := range copies {
-		if spoiled[e.Name] != e.Transcript || !e.isSpoiled() {
+		noRun := spoiled[e.Name] == e.Transcript && e.isSpoiled()
+		if noRun {
+			e.Released = map[string]int{} // as opposed to unknown
+		}
+		if !noRun || e.breached {
 			e.Deviations.addf("%s (%s)", e.Outcome, e.Source)
 			continue
 		}
 		e.Notes.addf("it %s", e.Outcome)
-		e.Status, e.Outcome = heads.StatusFailed, "no result: it was aborted before it became a run"
+		e.Status, e.Outcome = heads.StatusFailed, "no result: it broke off before it became a run"
 	}
 	return nil
 }

@@ -47,20 +47,20 @@ func (v *Survey) compareTerms(e *Entry) {
 	}
 	e.maxRuns = followed.MaxRuns
 	e.Absent = e.absentFrom(followed)
+	known := (e.isSigned() || v.isOriginal(e, followed, latest)) && !v.isDisputed(e, followed)
 	switch {
 	case e.breached: // the replay has reported the deviation
-	case followed.Digest == latest.Digest && (e.isSigned() || len(history) == 1 && v.existed(followed, 1)):
-		// Terms that date from the first edition need no events, since there never were others.
+	case known && followed.Digest == latest.Digest:
 		e.Terms = TermsAgreed
-	case e.isSigned():
+	case known:
 		e.Terms = TermsEarlier
 		e.Notes.addf("it follows edition %d of the invitation, and nothing shows that the members had a later one "+
 			"by then. It differs from edition %d in that %s",
 			followed.Edition, latest.Edition, strings.Join(e.differences(followed, latest), "; "))
 	default:
 		e.Terms = TermsUnsigned
-		note := fmt.Sprintf("it fits edition %d of the invitation, but %s has no signed events that show which "+
-			"edition its members had", followed.Edition, e.Source)
+		note := fmt.Sprintf("it fits edition %d of the invitation, but no events in %s show that its members began "+
+			"it on those terms", followed.Edition, e.Source)
 		if list := e.departures(latest); list != nil {
 			note += fmt.Sprintf(". It differs from edition %d in that %s", latest.Edition, strings.Join(list, "; "))
 		}
@@ -71,6 +71,26 @@ func (v *Survey) compareTerms(e *Entry) {
 func (e *Entry) isAttemptOf(t config.Terms) bool { return client.MonthTerms(t).Owns(e.Session) }
 
 func (e *Entry) isSigned() bool { return e.signed != [32]byte{} }
+
+// isOriginal reports whether some terms date from the first edition, still apply, and are the only
+// ones that a session of this name ever had. They need no events to be identified.
+func (v *Survey) isOriginal(e *Entry, t, latest config.Terms) bool {
+	isRival := func(other config.Terms) bool { return other.Digest != t.Digest && e.isAttemptOf(other) }
+	return t.Digest == latest.Digest && !slices.ContainsFunc(v.History(e.month), isRival) && v.existed(t, 1)
+}
+
+// isDisputed reports whether more members than the threshold had other terms in their last event
+// before they began a session.
+func (v *Survey) isDisputed(e *Entry, t config.Terms) bool {
+	last := make(map[string]statement)
+	for _, s := range v.bySession[e.Session] {
+		if s.Edition > 0 && s.stored.Before(e.starts[s.from]) && !s.stored.Before(last[s.from].stored) {
+			last[s.from] = s
+		}
+	}
+	maps.DeleteFunc(last, func(_ string, s statement) bool { return s.Terms == t.Digest })
+	return len(last) > t.Threshold()
+}
 
 // credibleTerms returns the only digest that more members than the threshold have signed, or zero.
 func credibleTerms(signers map[[32]byte]schema.Members, threshold int) [32]byte {
@@ -105,7 +125,7 @@ func (v *Survey) followedTerms(e *Entry, history []config.Terms) (config.Terms, 
 		}
 	}
 	if deviations == nil {
-		deviations.addf("it fits only an edition after edition %d, the last that its members' events show", joined)
+		deviations.addf("it fits only a later edition than %d, which its members still had after it began", joined)
 	}
 	return config.Terms{}, deviations
 }
@@ -117,31 +137,26 @@ func (v *Survey) existed(t config.Terms, edition int) bool {
 }
 
 // joinedEdition returns an edition beyond which an honest member had not come when a session began,
-// or 0 if too few have events. A member's first later event tells that, or else its events so far,
-// if any of them concerns the month.
+// or 0 if too few have written an event since. Each member's highest edition up to that event counts.
 func (v *Survey) joinedEdition(e *Entry, t config.Terms) int {
 	statements := slices.SortedStableFunc(slices.Values(v.statements), func(a, b statement) int {
 		return a.stored.Compare(b.stored)
 	})
 	var editions []int
 	for _, name := range e.Members {
-		edition, tells := 0, false
+		edition := 0
 		for _, s := range statements {
 			if s.from != name || s.Edition == 0 {
 				continue
 			}
 			edition = max(edition, int(s.Edition))
-			later := s.stored.After(e.joined)
-			tells = tells || later || s.Month == e.month
-			if later {
+			if s.stored.After(e.joined) {
+				editions = append(editions, edition)
 				break
 			}
 		}
-		if tells {
-			editions = append(editions, edition)
-		}
 	}
-	if len(editions) <= t.Threshold() {
+	if len(editions) <= t.Threshold() || e.joined.IsZero() {
 		return 0
 	}
 	slices.Sort(editions)

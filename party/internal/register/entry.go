@@ -33,11 +33,12 @@ type Entry struct {
 	Notes       texts
 
 	month     string
-	signed    [32]byte  // digest of the terms in its members' starting events, or zero
-	breached  bool      // its verification has failed because it breaks those terms
-	maxRuns   int       // of the terms that the session followed
-	joined    time.Time // when the last member sent its first head
-	source    *Source   // nil if the session is lost
+	signed    [32]byte             // digest of the terms in its members' starting events, or zero
+	breached  bool                 // its verification has failed because it breaks those terms
+	starts    map[string]time.Time // by member: when it sent its first head
+	maxRuns   int                  // of the terms that the session followed
+	joined    time.Time            // when the last member sent its first head
+	source    *Source              // nil if the session is lost
 	named     party.Session
 	described *session.Description // nil without a valid manifest
 	chain     *heads.Chain
@@ -49,7 +50,7 @@ type texts []string
 func (t *texts) addf(format string, args ...any) { *t = append(*t, fmt.Sprintf(format, args...)) }
 
 func (v *Survey) newEntry(proto, id, log string) *Entry {
-	e := &Entry{Log: log}
+	e := &Entry{Log: log, starts: make(map[string]time.Time)}
 	e.Name = evidence.Name{Protocol: proto, Session: id}
 	if proto == schema.Propagate {
 		e.month = v.known.Invitation.MonthOf(id)
@@ -58,7 +59,9 @@ func (v *Survey) newEntry(proto, id, log string) *Entry {
 }
 
 func (e *Entry) noteFirstHead(r bus.Record) error {
+	slot, _ := schema.ParseSubject(r.Subject) // an invalid one names no member
 	e.joined = r.Time.UTC()
+	e.starts[slot.From] = e.joined
 	e.Began = cmp.Or(e.Began, e.joined)
 	return nil
 }
@@ -108,12 +111,11 @@ func (e *Entry) setReplay(r evidence.Replay) {
 	}
 }
 
-// isSpoiled reports whether a copy that fails verification is only an attempt that was aborted before
+// isSpoiled reports whether a copy that fails verification is only an attempt that broke off before
 // it became a run, as after one member's false head.
 func (e *Entry) isSpoiled() bool {
-	failed := e.Replay
-	failed.Status = heads.StatusFailed
-	return !e.Run && !e.breached && e.chain.StopsAt(e.Transcript) && e.chain.Contradiction(failed, e.described) == ""
+	prefix := evidence.Replay{Status: heads.StatusUnfinished, Transcript: e.Transcript}
+	return !e.Run && e.chain.StopsAt(e.Transcript) && e.chain.Contradiction(prefix, e.described) == ""
 }
 
 // merge returns one entry for all copies of a session: the longest copy, and of those the first

@@ -5,14 +5,13 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/internal/heads"
-	"riskprop/schema"
 )
 
 // checkEarlierRuns marks a row as incomplete if a repeat follows a session of which no source has a
-// run. That session may never have run, or a restore may have lost it. It is a deviation if nothing
-// explains the repeat: there is no trace of the first session, and its deadline had not passed.
+// run. That session may never have run, or a restore may have lost it. An honest consortium repeats
+// a month that it has missed, so this is no deviation.
 func (b *builder) checkEarlierRuns(r *Row) {
-	for i, t := range b.repeatedTerms(r) {
+	for _, t := range b.repeatedTerms(r) {
 		accounts := func(e *Entry) bool { // under version 1, a session has only one attempt
 			return e.isAttemptOf(t) && (e.Run || e.Status == heads.StatusLost || t.Version == 1 && e.hasEnded())
 		}
@@ -25,13 +24,8 @@ func (b *builder) checkEarlierRuns(r *Row) {
 				"export any run of %s with --session.", r.Month, t.Session.ID)
 			continue
 		}
-		const text = "%s was repeated, and no log shows a run of %s: either it never ran, or it is lost. " +
-			"The banks' own registers tell the two apart"
-		if i == 0 && b.isUnexplained(r, t) {
-			r.Deviations.addf(text, r.Month, t.Session.ID)
-		} else {
-			b.result.Notes.addf(text+".", r.Month, t.Session.ID)
-		}
+		b.result.Notes.addf("%s was repeated, and no log shows a run of %s: either it never ran, or it is lost. "+
+			"A bank that has records of that run lists it as lost in its own register.", r.Month, t.Session.ID)
 	}
 }
 
@@ -52,19 +46,6 @@ func (b *builder) repeatedTerms(r *Row) (list []config.Terms) {
 		}
 	}
 	return list
-}
-
-// isUnexplained reports whether a repeat ran before the deadline of a first session that the members
-// have neither begun nor mentioned.
-func (b *builder) isUnexplained(r *Row, first config.Terms) bool {
-	_, mentioned := b.survey.stated(r.Month, b.survey.bySession[first.Session.ID], func(s statement) bool {
-		return s.State != schema.MonthChecked
-	})
-	begun := slices.ContainsFunc(r.Sessions, func(e *Entry) bool { return e.isAttemptOf(first) && e.isJoint() })
-	deadline := first.Session.Deadline
-	return !mentioned && !begun && slices.ContainsFunc(r.Sessions, func(e *Entry) bool {
-		return e.Run && (deadline.IsZero() || e.Began.Before(deadline))
-	})
 }
 
 // mayBeStale reports whether a month's log is known only from heads that may have been saved while

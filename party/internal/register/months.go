@@ -156,7 +156,8 @@ func (b *builder) newRow(t config.Terms, entries []*Entry) *Row {
 	}
 	r.Basis = b.basisOf(r)
 	b.setState(r, t)
-	r.Incomplete = r.State == StateUnknown
+	runsLeft := r.MaxRuns == 0 || r.Runs < r.MaxRuns
+	r.Incomplete = r.State == StateUnknown || runsLeft && (r.Basis == BasisExports || b.mayBeStale(r))
 	if r.Basis != BasisNone {
 		b.checkEarlierRuns(r)
 	}

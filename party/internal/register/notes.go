@@ -111,6 +111,7 @@ func (b *builder) addNotes() {
 		case log.Replaced && b.Party != nil:
 			replaced = append(replaced, log.Name)
 		case b.isUnattested(log) && !log.Replaced && b.wants(log.Until):
+			b.result.UncheckedUntil = log.Until
 			notes.addf("The invitation names no first month, and its log %s for the months up to %s is not at hand. "+
 				"If it ever existed, name its saved heads under --evidence to check them.", log.Name, log.Until)
 		}

@@ -118,12 +118,22 @@ func (e *Entry) retiredKeys(t config.Terms) (names []string) {
 // countRuns returns the runs among the entries of a month, their limit or 0, and any deviation.
 func countRuns(t config.Terms, entries []*Entry) (runs []string, limit int, deviations texts) {
 	limit = t.MaxRuns
+	var own []int // the limits of the terms that the runs followed
 	for _, e := range entries {
 		if e.Run {
 			runs = append(runs, e.Session)
 		}
 		if e.Run && limit > 0 {
 			limit = max(limit, e.maxRuns)
+		}
+		if e.Run && e.maxRuns > 0 {
+			own = append(own, e.maxRuns)
+		}
+	}
+	slices.Sort(own)
+	for earlier, allowed := range own {
+		if earlier >= allowed { // no later edition can permit a run in retrospect
+			limit = allowed
 		}
 	}
 	if limit > 0 && len(runs) > limit {
