@@ -1,5 +1,7 @@
 package month
 
+import "riskprop/schema"
+
 // ClockTolerance is the skew, in seconds, from which a clock is wrong. Two clocks with less differ
 // by less than a lease, so neither bank takes the other's new event for lapsed. Heartbeats and the
 // grace need no tolerance, since each bank measures them by its own clock.
@@ -16,4 +18,11 @@ func (f *Fold) WrongClock(bank string, skew int64) bool {
 		}
 	}
 	return !agrees(0) && 2*agreeing <= len(f.terms.Members)
+}
+
+// failedOnLogClock reports whether a bank's call may have failed on the log's wrong clock, before a
+// majority had shown that the bank's is right. Its next call would succeed.
+func (f *Fold) failedOnLogClock(bank string) bool {
+	skew := f.skews[bank]
+	return f.Last(bank).State == schema.MonthFailed && max(skew, -skew) >= ClockTolerance && !f.WrongClock(bank, skew)
 }

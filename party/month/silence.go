@@ -58,7 +58,7 @@ func (f *Fold) applyHeartbeat(bank string, time int64) {
 }
 
 // Unheard returns the banks that have given no sign of life for a whole grace, as an observer's own
-// heartbeats measure it on the log. No other bank's clock or word enters into it.
+// heartbeats measure it on the log. No other bank's clock or word can shorten it.
 func (f *Fold) Unheard(observer string) (unheard schema.Members) {
 	beats := f.presence[observer].beats
 	for i, bank := range f.terms.Members {
@@ -68,7 +68,7 @@ func (f *Fold) Unheard(observer string) (unheard schema.Members) {
 			continue
 		}
 		grace := beatsPerGrace * f.interval(bank)
-		if f.Last(bank).State == schema.MonthPaused {
+		if f.Last(bank).State == schema.MonthPaused || f.failedOnLogClock(bank) {
 			grace = max(grace, pausedGrace)
 		}
 		if beats[len(beats)-1].listened-beats[since].listened >= grace {

@@ -135,6 +135,17 @@ func TestClocks(t *testing.T) {
 			w.serve(hour)
 			wantResults(t, w, p, 5)
 		})
+		run("and the first caller returns a day later", func(t *testing.T, w *world, p *period, b *bank) {
+			w.logSkew = skew
+			w.tick(day)
+			w.start(b, p, step.Run, 0)
+			w.settle()
+			b.dead = true
+			w.serve(day)
+			b.dead = false
+			w.serve(hour)
+			wantResults(t, w, p, 5)
+		})
 	}
 	w, p := clockWorld()
 	w.banks[0].skew = month.ClockTolerance - 1
