@@ -257,10 +257,11 @@ func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 func (v *Invitation) continues(earlier *Invitation) error {
 	earlier = cmp.Or(earlier, &Invitation{text: txtar.Parse(v.text).Comment})
 	rest, continues := bytes.CutPrefix(v.text, earlier.text)
+	beginsEdition := bytes.HasPrefix(rest, []byte("-- "+fromPrefix)) && len(txtar.Parse(rest).Comment) == 0
 	switch {
 	case !continues && bytes.HasPrefix(earlier.text, v.text):
 		return errors.New("this invitation is older than the accepted one: ask the operator for the latest")
-	case !continues || len(rest) > 0 && !bytes.HasPrefix(rest, []byte("-- "+fromPrefix)):
+	case !continues || len(rest) > 0 && !beginsEdition:
 		return errors.New("this invitation does not continue the accepted one: the operator must join with " +
 			"a copy of the accepted one, and run riskprop invite again")
 	}

@@ -477,3 +477,18 @@ func BenchmarkReview(b *testing.B) {
 		b.Fatal(err)
 	}
 }
+
+func TestReviewWarnsOfAFirstCurrency(t *testing.T) {
+	change := Amendment{From: "2030-07", Codes: fileWith(t, invitedCodes+"currency: IDR\n")}
+	got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, founding(t), change)
+	if got != "currency 2030-07.." {
+		t.Error(got)
+	}
+}
+
+// A line that only begins like an edition would extend the last accepted section.
+func TestContinuationBeginsWithAnEdition(t *testing.T) {
+	accepted := amended(t, founding(t))
+	offered := &Invitation{text: append(accepted.Marshal(), "-- from here\n-- from 2030-07 --\n"...)}
+	wantError(t, offered.continues(accepted), "does not continue")
+}

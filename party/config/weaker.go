@@ -242,9 +242,9 @@ func (c *comparison) members() {
 // codes warns of another currency, and of every bank code that is added, removed or moved.
 func (c *comparison) codes() {
 	was, is := c.before[codesSection].codes, c.after[codesSection].codes
-	if was.currency != "" && is.currency != was.currency {
+	if is.currency != was.currency {
 		c.warn("currency", "the currency changes from %s to %s, and with it what min_amount is worth",
-			was.currency, cmp.Or(is.currency, "any"))
+			cmp.Or(was.currency, "any"), cmp.Or(is.currency, "any"))
 	}
 	editions := [2]int{c.before[codesSection].edition, c.after[codesSection].edition}
 	if _, cached := c.codeChanges[editions]; !cached {
