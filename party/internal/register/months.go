@@ -227,7 +227,7 @@ func (b *builder) reportMissingLog(r *Row, subject string, overdue bool) {
 	case r.Basis == BasisHeads && r.State == StateUnknown:
 		const text = "%s has no result in the saved heads of %s, which may have been saved while it was open: " +
 			"name the operator's copy under --evidence"
-		if b.Party != nil || overdue {
+		if slices.Contains(b.Readable, r.Log) || b.Party == nil && overdue { // a former member cannot read on
 			r.Deviations.addf(text, subject, r.Log)
 		} else {
 			b.result.Notes.addf(text+".", subject, r.Log)

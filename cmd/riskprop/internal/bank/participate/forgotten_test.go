@@ -53,6 +53,13 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 	clitest.Check(t, os.Remove(l.config("alice").ForgottenFile()))
 	l.start("alice", name, "--dry-run").ends(cli.StatusOK, "ready")
 	wantAdvice("bob", "has only made a dry run")
+
+	// Once the repeat goes on without her, alice has only her saved heads, which is nobody's fault.
+	clitest.MustRun(t, "init", "dora", "--dir", l.path("dora"))
+	l.join(l.invite(append(l.roster("bob", "charlie", "dora"), "--repeat", name)...), "alice")
+	if got := l.ask("alice", "audit", "sessions", "--strict", "--until", name); got.Status != cli.StatusOK {
+		t.Errorf("%+v", got)
+	}
 }
 
 // A kind of payment appears twice in one month, so that month has no terms.
