@@ -41,6 +41,9 @@ func TestLeavers(t *testing.T) {
 		if len(got) != 1 || got[0].Public != c.want || !got[0].Until.Equal(c.until) {
 			t.Errorf("%s: %v, want %v until %v", name, got, c.want, c.until)
 		}
+		if _, err := (Review{Self: c.want, Accepted: v, Now: c.until}).Check(v); err != nil {
+			t.Errorf("%s: the leaver cannot join: %v", name, err)
+		}
 		if late := v.Leavers(c.until.Add(time.Second)); late != nil {
 			t.Errorf("%s: afterwards %v", name, late)
 		}

@@ -20,6 +20,10 @@ func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 	if !IsMonth(from) {
 		return nil, errors.New("--from is a month, such as 2026-12")
 	}
+	if p != v.latest(p.Name) && slices.Contains(v.listed(), p) {
+		return nil, fmt.Errorf("this public file of %s was replaced, and may have leaked: name the new one. "+
+			"To go back to it all the same, give the public files of all parties", p.Name)
+	}
 	var editions []txtar.File
 	var previous *Consortium
 	listed := false
@@ -52,4 +56,20 @@ func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 			"an earlier month with --from, or give the public files of all parties to add one", p.Role, p.Name, from)
 	}
 	return ParseInvitation("the invitation", txtar.Format(&txtar.Archive{Comment: v.Marshal(), Files: editions}))
+}
+
+// withLatestKeys returns a month's consortium with the newest identity of each member, or nil if no
+// member has replaced its keys.
+func (v *Invitation) withLatestKeys(month string) (*Consortium, error) {
+	c := v.terms(month).consortium()
+	parties := c.parties()
+	for i, p := range parties {
+		if latest := v.latest(p.Name); latest.Role == p.Role && !latest.sameKeys(p) {
+			parties[i] = latest
+		}
+	}
+	if slices.Equal(parties, c.parties()) {
+		return nil, nil
+	}
+	return NewConsortium(parties, c.Threshold)
 }

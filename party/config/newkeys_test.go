@@ -80,3 +80,23 @@ func TestWithKeysRefuses(t *testing.T) {
 	_, err := v.WithKeys(bob, "March")
 	wantError(t, err, "--from")
 }
+
+func TestReplacedKeysStayOut(t *testing.T) {
+	old := testPublic(t, "bob", Member)
+	bob, last := rekeyed(t, old, "new"), dates.LastMonth(time.Now())
+	v, err := amended(t, founding(t)).WithKeys(bob, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := v.WithKeys(old, ""); err == nil {
+		t.Error("the old public file is accepted")
+	}
+	if v, err = v.Amend(Amendment{Repeat: last}); err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []Public{bob, old} { // the repeat, and the first run
+		if got, _ := v.History(last)[i].Consortium.Find("bob"); got != want {
+			t.Errorf("terms %d have %v", i, got)
+		}
+	}
+}

@@ -166,7 +166,12 @@ func (p Public) sameKeys(other Public) bool { return p.Sign == other.Sign && p.S
 
 // latest returns the newest entry for a name, or the zero value.
 func (v *Invitation) latest(name string) Public {
-	for _, c := range v.Consortium().All() { // a bank that is leaving is only in a former one
+	if !v.terms(lastMonth).lists(name) {
+		if leaver := v.newestEntry(name); leaver != (Public{}) {
+			return leaver
+		}
+	}
+	for _, c := range v.Consortium().All() { // the present parties, or those from before the invitation
 		if p, found := c.Find(name); found {
 			return p
 		}

@@ -33,6 +33,11 @@ func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 	if err != nil {
 		return nil, err
 	}
+	if a.Consortium == nil { // replaced keys may be in other hands
+		if a.Consortium, err = v.withLatestKeys(month); err != nil {
+			return nil, err
+		}
+	}
 	changed, err := a.sections(section{})
 	if err != nil {
 		return nil, err

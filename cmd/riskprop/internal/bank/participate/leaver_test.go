@@ -47,7 +47,8 @@ func TestLeaverFinishesWithABankThatHasNewKeys(t *testing.T) {
 
 	expel := []string{"server-config", "--accounts=conf", "--out", l.path("nats")}
 	clitest.MustRun(t, append(expel, l.publics("alice", "bob", "dora")...)...)
+	l.invite("--accounts", l.path("nats"))
 	if strings.Contains(l.read("nats/accounts.conf"), login("charlie")) {
-		t.Error("charlie cannot be removed")
+		t.Error("charlie cannot be removed for good")
 	}
 }

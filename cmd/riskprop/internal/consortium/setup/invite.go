@@ -1,14 +1,20 @@
 package setup
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
 
 	"riskprop/bus/disk"
+	"riskprop/bus/serverconf"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/config"
 )
@@ -72,7 +78,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	o.sayIfExpired(u, v)
 	var accounts string
 	if o.Accounts != "" {
-		if accounts, err = renderAccounts(v, o.Accounts); err != nil {
+		if accounts, err = renderAccounts(u, v, o.Accounts); err != nil {
 			return err
 		}
 	}
@@ -93,7 +99,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("Wrote %s, which has no secret. Send it to every party, and tell each the full digest or this "+
 		"fingerprint another way, such as by telephone:", j.report.Invitation)
 	u.Answer("%s", v.Fingerprint())
-	changed := p.Invitation != nil &&
+	changed := p.Invitation != nil && p.Invitation.Digest() != v.Digest() &&
 		(len(o.Files) == 1 || p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint())
 	if changed {
 		admit := "give the servers the accounts.conf that --accounts writes, send them SIGHUP,"
@@ -116,8 +122,8 @@ func (o InviteOptions) amend(accepted *config.Invitation, a config.Amendment) (v
 	case len(o.Files) > 1 || accepted == nil:
 		a.Consortium, err = combine(o.Files, 0)
 	case o.Repeat != "":
-		err = errors.New("new keys apply to later months too: invite with the public file and --from first, " +
-			"and then with --repeat")
+		err = errors.New("first invite with the public file alone, and then with --repeat, " +
+			"which takes each member's newest keys")
 	default:
 		var public config.Public
 		if public, err = config.Load(o.Files[0], config.ParsePublic); err == nil {
@@ -130,13 +136,27 @@ func (o InviteOptions) amend(accepted *config.Invitation, a config.Amendment) (v
 	return v.Amend(a)
 }
 
-// renderAccounts returns the text of the accountsFile in a folder.
-func renderAccounts(v *config.Invitation, dir string) (string, error) {
+// renderAccounts returns the text of the accountsFile in a folder. A leaver that the present file
+// lacks stays out, since it may have been expelled.
+func renderAccounts(u *ui.UI, v *config.Invitation, dir string) (string, error) {
 	consortium := v.Consortium()
 	consortium.Invitation = v
 	users, err := usersOf(consortium, dir)
 	if err != nil {
 		return "", err
+	}
+	present, err := os.ReadFile(filepath.Join(dir, accountsFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+	for _, leaver := range v.Leavers(time.Now()) {
+		user := userOf(leaver.Public)
+		if present == nil || bytes.Contains(present, []byte(strconv.Quote(serverconf.AccountOf(user)))) {
+			continue
+		}
+		users.Members = slices.DeleteFunc(users.Members, func(other serverconf.User) bool { return other == user })
+		u.Warn("%s is not in %s, and stays out: to admit it, run riskprop server-config --accounts conf "+
+			"with the invitation under --consortium", leaver.Name, accountsFile)
 	}
 	return users.RenderAccounts()
 }

@@ -393,8 +393,8 @@ func usersOf(consortium *config.Consortium, dir string) (serverconf.Config, erro
 // warnOfLeavers says how long the banks that leave need their logins. The invitation may be nil.
 func warnOfLeavers(u *ui.UI, v *config.Invitation) {
 	for _, leaver := range v.Leavers(time.Now()) {
-		u.Warn("%s leaves, but is a member of a month that is open until %s, so --accounts admits it until then: "+
-			"remove its login afterwards, or see \"Expelling a bank\" in docs/operations.md",
+		u.Warn("%s leaves, but is a member of a month that is open until %s, so --accounts keeps any login that "+
+			"it has: remove that afterwards, or see \"Expelling a bank\" in docs/operations.md",
 			leaver.Name, leaver.Until.UTC().Format(human.Time))
 	}
 }
