@@ -187,11 +187,12 @@ func (v *Survey) checkSuperseded(e *Entry, followed, latest config.Terms) texts 
 func (e *Entry) differences(followed, latest config.Terms) texts {
 	list := e.departures(latest)
 	a, b := followed.Excerpt(), latest.Excerpt()
+	otherRoster := followed.Consortium.Roster().Digest() != latest.Consortium.Roster().Digest()
 	changed := map[string]bool{
 		"start_by": a.StartBy != b.StartBy, "mean_score": a.MeanScore != b.MeanScore,
 		"the ceilings": !maps.Equal(a.Ceilings, b.Ceilings), "the invitation's version": a.Version != b.Version,
 		"the file of bank codes": followed.Codes != latest.Codes,
-		"the roster":             followed.Consortium.Roster().Digest() != latest.Consortium.Roster().Digest() && list == nil,
+		"the roster":             otherRoster && list == nil, // otherwise the departures say how
 		"the log":                a.Log != b.Log && e.Log == "",
 	}
 	maps.DeleteFunc(changed, func(_ string, differs bool) bool { return !differs })

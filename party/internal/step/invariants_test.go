@@ -73,7 +73,8 @@ func (w *world) checkStatus(p *period) {
 		}
 		calls := slices.DeleteFunc(slices.Clone(w.calls), func(c *call) bool { return c.own != own })
 		doesItsPart := len(calls) == 1 && b.edition == len(w.editions) && !own.disks[1].record.Exists()
-		audible := doesItsPart && (calls[0].beating || !calls[0].pulse.Due(calls[0].clock())) // it beats at the next tick
+		// A new call beats at the next tick.
+		audible := doesItsPart && (calls[0].beating || !calls[0].pulse.Due(calls[0].clock()))
 		if audible && !calls[0].busy() && shown.Awaited {
 			violate("blame", "%s waits for %s with the latest invitation, and is shown as %+v", b.name, p.name, shown)
 		}
