@@ -55,7 +55,8 @@ func (c *comparison) eachMonth() {
 
 // bisect returns the months after a and up to b in which the warnings may change, in order.
 func (c *comparison) bisect(a, b *monthComparison) []*monthComparison {
-	from, until, now := monthNumber(a.month), monthNumber(b.month), monthNumber(dates.Month(c.Now))
+	from, until := monthNumber(a.month), monthNumber(b.month)
+	now := monthNumber(dates.Month(c.Now))
 	same := func(v, w TermWarning) bool { // a kind of payment can have another name in every month
 		return v == w || v.Term == "leave_out" && w.Term == v.Term
 	}
