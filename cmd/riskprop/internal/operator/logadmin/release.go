@@ -138,8 +138,8 @@ func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, ban
 		}
 		found.released = slices.DeleteFunc(found.released, func(bank string) bool { return bank == slot.From })
 		found.hasKey = found.hasKey || slot.Proto == schema.Keygen
-		month, err := coveredMonth(ctx, log, slot, rosters)
-		month = cmp.Or(month, s.party.Invitation.MonthOf(slot.Session), dates.Month(r.Time))
+		month, err := s.coveredMonth(ctx, log, slot, rosters)
+		month = cmp.Or(month, dates.Month(r.Time))
 		if !months.Has(month) {
 			found.kept = month
 		}
@@ -148,8 +148,10 @@ func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, ban
 	return found, err
 }
 
-// coveredMonth returns the month in the manifest that a member has sent in a slot, or "".
-func coveredMonth(ctx context.Context, log bus.Log, slot schema.Slot, rosters []*schema.Roster) (string, error) {
+// coveredMonth returns the month of the session that a member begins in a slot, or "".
+func (s *site) coveredMonth(
+	ctx context.Context, log bus.Log, slot schema.Slot, rosters []*schema.Roster,
+) (string, error) {
 	for _, roster := range rosters {
 		named := party.Session{Proto: slot.Proto, ID: slot.Session, Roster: roster.WithFormer()}
 		signed, err := session.SignedBy(ctx, log, named, slot.From)
@@ -160,5 +162,5 @@ func coveredMonth(ctx context.Context, log bus.Log, slot schema.Slot, rosters []
 			return "", err
 		}
 	}
-	return "", nil
+	return s.party.Invitation.MonthOf(slot.Session), nil
 }
