@@ -1,20 +1,14 @@
 package setup
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
-	"time"
 
 	"riskprop/bus/disk"
-	"riskprop/bus/serverconf"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/config"
 )
@@ -134,31 +128,6 @@ func (o InviteOptions) amend(accepted *config.Invitation, a config.Amendment) (v
 		return nil, err
 	}
 	return v.Amend(a)
-}
-
-// renderAccounts returns the text of the accountsFile in a folder. A leaver that the present file
-// lacks stays out, since it may have been expelled.
-func renderAccounts(u *ui.UI, v *config.Invitation, dir string) (string, error) {
-	consortium := v.Consortium()
-	consortium.Invitation = v
-	users, err := usersOf(consortium, dir)
-	if err != nil {
-		return "", err
-	}
-	present, err := os.ReadFile(filepath.Join(dir, accountsFile))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", err
-	}
-	for _, leaver := range v.Leavers(time.Now()) {
-		user := userOf(leaver.Public)
-		if present == nil || bytes.Contains(present, []byte(strconv.Quote(serverconf.AccountOf(user)))) {
-			continue
-		}
-		users.Members = slices.DeleteFunc(users.Members, func(other serverconf.User) bool { return other == user })
-		u.Warn("%s is not in %s, and stays out: to admit it, run riskprop server-config --accounts conf "+
-			"with the invitation under --consortium", leaver.Name, accountsFile)
-	}
-	return users.RenderAccounts()
 }
 
 // replace writes a file that has no secret. One that exists keeps its mode, and any link to it.

@@ -372,34 +372,3 @@ func (c *ServerOptions) server(i int, host string, earlier int, home string) ser
 
 // routeFile returns the name of the file with which a server knows the others.
 func routeFile(server int) string { return serverconf.ServerName(server) + "-routes.pem" }
-
-// usersOf returns a servers' configuration that has only users: those of a consortium, the leavers
-// of its invitation, and the viewer of the folder for the accounts.
-func usersOf(consortium *config.Consortium, dir string) (serverconf.Config, error) {
-	viewer, err := readViewer(dir)
-	users := serverconf.Config{Operator: userOf(consortium.Operator), Viewer: viewer}
-	for _, m := range consortium.Members {
-		users.Members = append(users.Members, userOf(m))
-	}
-	for _, leaver := range consortium.Invitation.Leavers(time.Now()) {
-		users.Members = append(users.Members, userOf(leaver.Public))
-	}
-	if consortium.Auditor != nil {
-		users.Auditor = new(userOf(*consortium.Auditor))
-	}
-	return users, err
-}
-
-// warnOfLeavers says how long the banks that leave need their logins. The invitation may be nil.
-func warnOfLeavers(u *ui.UI, v *config.Invitation) {
-	for _, leaver := range v.Leavers(time.Now()) {
-		u.Warn("%s leaves, but is a member of a month that is open until %s, so --accounts keeps any login that "+
-			"it has: remove that afterwards, or see \"Expelling a bank\" in docs/operations.md",
-			leaver.Name, leaver.Until.UTC().Format(human.Time))
-	}
-}
-
-// userOf returns the entry of a member, the auditor or the operator in a server's configuration.
-func userOf(p config.Public) serverconf.User {
-	return serverconf.User{Name: p.Name, NKey: p.NKey}
-}

@@ -1,0 +1,73 @@
+package setup
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"riskprop/bus/serverconf"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/config"
+	"riskprop/party/human"
+)
+
+// usersOf returns a servers' configuration that has only users: those of a consortium, the leavers
+// of its invitation, and the viewer of the folder for the accounts.
+func usersOf(consortium *config.Consortium, dir string) (serverconf.Config, error) {
+	viewer, err := readViewer(dir)
+	users := serverconf.Config{Operator: userOf(consortium.Operator), Viewer: viewer}
+	for _, m := range consortium.Members {
+		users.Members = append(users.Members, userOf(m))
+	}
+	for _, leaver := range consortium.Invitation.Leavers(time.Now()) {
+		users.Members = append(users.Members, userOf(leaver.Public))
+	}
+	if consortium.Auditor != nil {
+		users.Auditor = new(userOf(*consortium.Auditor))
+	}
+	return users, err
+}
+
+// warnOfLeavers says how long the banks that leave need their logins. The invitation may be nil.
+func warnOfLeavers(u *ui.UI, v *config.Invitation) {
+	for _, leaver := range v.Leavers(time.Now()) {
+		u.Warn("%s leaves, but is a member of a month that is open until %s, so --accounts keeps any login that "+
+			"it has: remove that afterwards, or see \"Expelling a bank\" in docs/operations.md",
+			leaver.Name, leaver.Until.UTC().Format(human.Time))
+	}
+}
+
+// userOf returns the entry of a member, the auditor or the operator in a server's configuration.
+func userOf(p config.Public) serverconf.User {
+	return serverconf.User{Name: p.Name, NKey: p.NKey}
+}
+
+// renderAccounts returns the text of the accountsFile in a folder. A leaver that the present file
+// lacks stays out, since it may have been expelled.
+func renderAccounts(u *ui.UI, v *config.Invitation, dir string) (string, error) {
+	consortium := v.Consortium()
+	consortium.Invitation = v
+	users, err := usersOf(consortium, dir)
+	if err != nil {
+		return "", err
+	}
+	present, err := os.ReadFile(filepath.Join(dir, accountsFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+	for _, leaver := range v.Leavers(time.Now()) {
+		user := userOf(leaver.Public)
+		if present == nil || bytes.Contains(present, []byte(strconv.Quote(serverconf.AccountOf(user)))) {
+			continue
+		}
+		users.Members = slices.DeleteFunc(users.Members, func(other serverconf.User) bool { return other == user })
+		u.Warn("%s is not in %s, and stays out: to admit it, run riskprop server-config --accounts conf "+
+			"with the invitation under --consortium", leaver.Name, accountsFile)
+	}
+	return users.RenderAccounts()
+}
