@@ -12,10 +12,11 @@ import (
 
 // TermsOf returns the terms of all editions under which a session is an attempt, the newest first.
 func TermsOf(c *config.Consortium, id string) []config.Terms {
-	if c.Invited(id) == nil {
+	month := c.Invitation.MonthOf(id)
+	if c.Invited(month) == nil {
 		return nil
 	}
-	history := c.Invitation.History(c.Invitation.MonthOf(id))
+	history := c.Invitation.History(month)
 	return slices.DeleteFunc(history, func(t config.Terms) bool { return !MonthTerms(t).Owns(id) })
 }
 

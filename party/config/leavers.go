@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"riskprop/party/dates"
 )
 
 // Leaver is a member of an open month that is no party in the latest months.
@@ -22,7 +24,7 @@ func (v *Invitation) Leavers(now time.Time) (leavers []Leaver) {
 	}
 	until := make(map[string]time.Time)
 	for _, span := range v.spans() {
-		last, err := time.Parse("2006-01", span.Until)
+		last, err := time.Parse(dates.MonthLayout, span.Until)
 		if err != nil { // the latest months have no end
 			continue
 		}

@@ -236,8 +236,8 @@ func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
 // a log that does not answer.
 func (b *builder) checkKept(e *Entry) {
 	name := e.Log
-	history := b.survey.History(e.month)
 	if name == "" && e.Terms != "" && e.Terms != TermsOther {
+		history := b.survey.History(e.month)
 		name = history[0].Excerpt().Log
 		if slices.ContainsFunc(history, func(t config.Terms) bool { return !b.survey.hasLog(t.Excerpt().Log) }) {
 			return // an export need not name its log

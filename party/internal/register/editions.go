@@ -84,7 +84,7 @@ func (v *Survey) isOriginal(e *Entry, t, latest config.Terms) bool {
 func (v *Survey) isDisputed(e *Entry, t config.Terms) bool {
 	last := make(map[string]statement)
 	for _, s := range v.bySession[e.Session] {
-		if s.Edition > 0 && s.stored.Before(e.starts[s.from]) && !s.stored.Before(last[s.from].stored) {
+		if s.stored.Before(e.starts[s.from]) && !s.stored.Before(last[s.from].stored) {
 			last[s.from] = s
 		}
 	}

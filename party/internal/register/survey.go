@@ -133,7 +133,7 @@ func (v *Survey) addStatements(ctx context.Context, s *Source) error {
 			v.consents[event.Head.Note.Name] = append(v.consents[event.Head.Note.Name], slot.From)
 		case event.Head.Note.Topic == schema.NoteReady:
 			id := event.Head.Note.Name
-			ready := schema.MonthEvent{Month: v.known.Invitation.MonthOf(id), Session: id, State: schema.MonthReady}
+			ready := schema.MonthEvent{Month: v.known.Invitation.MonthOf(id), State: schema.MonthReady}
 			v.addStatement(statement{ready, slot.From, r.Time, s})
 		}
 		return nil

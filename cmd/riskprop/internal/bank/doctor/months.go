@@ -118,7 +118,7 @@ func (c *checker) isAwaited(ctx context.Context, log *jet.Log, terms config.Term
 		return slices.ContainsFunc(fold.View(c.now().Unix()).Banks,
 			func(b month.Bank) bool { return b.Name == c.id.Name && b.Awaited })
 	}
-	if !awaited() { // the deadline has passed, or the bank is no member
+	if !awaited() { // the deadline has passed, or the bank is not a member
 		return false, nil
 	}
 	if answers, err := log.Answers(ctx, []string{c.id.Name}); !answers {
