@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
@@ -19,8 +20,10 @@ func TestStatusOverAServer(t *testing.T) {
 	for name := range c.IDs {
 		c.Configure(name)
 	}
-	c.Write("run.yaml", "version: 1\nkind: propagate\nsession: run-2026\n"+
-		"key_session: keys-2026\nperiods: 2\niterations: 2\ndelta: 0.5\ndeadline: 2026-12-31T18:00:00Z\nrules: reference\n")
+	const terms = "version: 1\nkind: propagate\nsession: run-2026\n" +
+		"key_session: keys-2026\nperiods: 2\niterations: 2\ndelta: 0.5\nrules: reference\n"
+	// The command reads the real clock, so a deadline that has not passed must be relative to it.
+	c.Write("run.yaml", terms+"deadline: "+time.Now().Add(24*time.Hour).Format(time.RFC3339)+"\n")
 	const silent = "\nNobody has sent anything.\nThe key generation keys-2026 is not on the log.\n"
 	if got := clitest.Run(t, "status", "--config=alice.yaml", "--session=run.yaml"); got.Status != cli.StatusOK || !strings.HasSuffix(got.Stdout, silent) {
 		t.Errorf("%+v", got)
@@ -31,6 +34,7 @@ func TestStatusOverAServer(t *testing.T) {
 	sessions.BeginRun()
 	sessions.Play(map[string]int{"bob": 2})
 	c.Publish(sessions)
+	c.Write("run.yaml", terms+"deadline: "+sessions.Run().Deadline.Format(time.RFC3339)+"\n") // as signed
 	const waiting = "\nWaiting for bob in round 2 (scores.0.1).\nThe round began "
 	for _, name := range []string{"alice", "audrey", "oscar"} {
 		got := clitest.Run(t, "status", "--config="+name+".yaml", "--session=run.yaml")
