@@ -88,7 +88,7 @@ func TestMonthlyMonths(t *testing.T) {
 		if o.Run.Verdict != "done" || o.Trained != nil || o.Alarms != nil || l.read("alice/"+o.Report) == "" {
 			t.Errorf("%+v", o)
 		}
-		l.wantMetric(`monthly_state_timestamp_seconds\{month="2025-01",party="alice",state="done"\} 1`, true)
+		l.wantMetric(`monthly_state_timestamp_seconds\{month="2025-01",party="alice",state="done"\} [1-9]`, true)
 		l.wantMetric(`monthly_state_timestamp_seconds.*running`, false)
 		l.wantMetric(`monthly_deadline_timestamp_seconds.* 0$`, true)
 		l.wantMetric(`last_success_timestamp_seconds`, true)

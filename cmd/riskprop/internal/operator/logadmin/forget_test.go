@@ -149,6 +149,13 @@ func TestForgetKeepsRecentBackupsOfAReplacedLog(t *testing.T) {
 func TestForgetRefusesAnUntouchedOpenMonth(t *testing.T) {
 	t.Parallel()
 	p := newPeriods(t)
+	// The first month is relative to the clock, since one that is ten years old counts as none.
+	p.write(p.path("template.yaml"), "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"+
+		"method: neighbourhood\nalert_share: 0.5\ndeadline: 900d after MONTH\n")
+	p.invitation = new(config.Invitation)
+	p.amend(config.Amendment{From: dates.AddMonths(p.month, -12), Consortium: p.sessions.Consortium,
+		Servers: []string{"nats://127.0.0.1:1"}, Session: p.path("template.yaml")})
+	p.amend(config.Amendment{From: p.month, Log: "RISK-MONTH"})
 	for bank, setting := range map[string]string{
 		"alice": "monthly:",
 		"bob":   "monthly: {exports: exports, mapping: mapping.yaml, labels: labels.csv}",
