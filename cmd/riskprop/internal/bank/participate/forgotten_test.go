@@ -66,7 +66,8 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 func TestOpenBeforeSkipsAnInvalidMonth(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
-	name := monthsAgo(60)
+	// Always a June: invite checks the template for a November and a February, and could refuse it.
+	name := monthsAgo(60)[:len("2006")] + "-06"
 	l := newLeague(t, "--from", name)
 	l.join(l.amend(name, "covers:", "leave_out: [k-MONTH, k-"+name+"]\ncovers:"), "alice")
 	l.export(name, 1, "alice")
