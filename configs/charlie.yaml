@@ -9,4 +9,5 @@ ca: nats/ca.pem
 monitor: [http://127.0.0.1:8222]     # for riskprop doctor, where it can be reached
 data: data/charlie                    # accounts.csv and transactions.csv
 scores: scores/charlie                # results go to scores/charlie/<session>/scores.csv
+hub_limit: 100                      # the method neighbourhood lowers the scores of accounts with more counterparties
 keys: keys/charlie                    # only for sessions of version 2: imported backups of key shares

@@ -109,6 +109,9 @@ type Message struct {
 	// Fresh is set for a message of a party to itself with new random data, which another copy of
 	// the party would choose differently. What the log holds counts: [Secrets.Restored] returns it.
 	Fresh bool
+	// Pinned is like Fresh for the first part alone, which has a setting that a restart could change.
+	// The other parts do not depend on it, and so are written concurrently.
+	Pinned bool
 	// Whole keeps a message from the round's [Collector]: it is verified, and is in the [Inbox].
 	// Set it for a party's own message in round 0, or the later randomness does not depend on it.
 	Whole bool

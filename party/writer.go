@@ -40,22 +40,28 @@ func (m *Machine) newWriter(yield func(Effect, error) bool) *writer {
 	return &writer{machine: m, yield: yield, pending: make([]pendingMessage, m.session.Roster.Len()+1)}
 }
 
+// firstWins reports whether a part of the message counts as the log holds it.
+func (m Message) firstWins(part int) bool { return m.Fresh || m.Pinned && part == 0 }
+
 // lookup yields the slots of the party's own sealed parts, and returns false if the caller stops.
 // The caller answers each effect by a call of Restore before it asks for the next one, so
 // m.restored grows while lookup runs. A message ends at the first slot for which it does not.
 // Broadcasts are computed again: they are not sealed, so anybody could have written them. With
-// fresh, it looks for messages with fresh data only.
+// fresh, it looks only for the parts that it cannot compute.
 func (w *writer) lookup(fresh bool) bool {
 	m := w.machine
 	for _, message := range m.plan.Messages {
-		if message.From != m.self || message.To == Everybody || fresh && !message.Fresh {
+		if message.From != m.self || message.To == Everybody {
 			continue
 		}
 		to := recipient(m.session.Roster, message.To)
 		for part := range schema.Parts(message.Max, message.Width) {
+			if fresh && !message.firstWins(part) {
+				break
+			}
 			before := len(m.restored[message.To])
 			slot := m.slot(m.self, to, schema.Part(part))
-			if !w.yield(Effect{Op: Lookup, Slot: slot, FirstWins: message.Fresh}, nil) {
+			if !w.yield(Effect{Op: Lookup, Slot: slot, FirstWins: message.firstWins(part)}, nil) {
 				return false
 			}
 			if len(m.restored[message.To]) == before {
@@ -195,7 +201,7 @@ func (w *writer) flush() bool {
 	w.batch = nil
 	w.refs = append(w.refs, refs...)
 	for i, p := range batch {
-		effect := Effect{Op: Append, Slot: p.slot, Data: records[i], FirstWins: p.message.Fresh}
+		effect := Effect{Op: Append, Slot: p.slot, Data: records[i], FirstWins: p.message.firstWins(int(p.slot.Part))}
 		if (!p.message.Withheld || m.closed) && !w.yield(effect, nil) {
 			return false
 		}

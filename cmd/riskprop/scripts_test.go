@@ -103,6 +103,9 @@ func makeBanks(ts *testscript.TestScript, _ bool, _ []string) {
 		ts.Check(err)
 		text = bytes.ReplaceAll(text, []byte(":4222"), []byte(":"+port))
 		text = bytes.ReplaceAll(text, []byte("monitor:"), []byte("# monitor:")) // the port is not the test's
+
+		// The releases that TestCompat runs on these files refuse this key.
+		text = bytes.ReplaceAll(text, []byte("hub_limit:"), []byte("# hub_limit:"))
 		ts.Check(os.WriteFile(ts.MkAbs(name+".yaml"), text, 0o600))
 	}
 	ts.Check(ts.Exec("riskprop", puts...))

@@ -9,6 +9,7 @@ servers: [tls://nats-1.example.com:4222, tls://nats-2.example.com:4222, tls://na
 ca: /etc/riskprop/ca.pem             # not needed for a public authority
 data: /var/lib/riskprop/data/MONTH/alice # the bank's own jobs make a folder for each month, such as data/2026-11/alice
 scores: /var/lib/riskprop/scores
+hub_limit: 100
 keys: /var/lib/riskprop/keys
 state: /var/lib/riskprop/state
 metrics: 127.0.0.1:9101

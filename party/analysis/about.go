@@ -114,6 +114,11 @@ func (r *Result) settings() []row {
 	if !run.Rules.MinAmount.IsZero() {
 		list = append(list, row{"Minimum amount of an edge", run.Rules.MinAmount.String()})
 	}
+	if p := r.previous; p != nil && p.Run.Rules.HubLimit != run.Rules.HubLimit {
+		list = append(list, row{"Hub limit", run.hubLimit() + "; the previous run had " + p.Run.hubLimit()})
+	} else if run.Rules.HubLimit > 0 {
+		list = append(list, row{"Hub limit", run.hubLimit()})
+	}
 	if run.Withheld > 0 || run.AlertShare > 0 && run.minSources() > 0 {
 		list = append(list, row{"Minimum of foreign sources",
 			run.Parameters["min_sources"] + ", on edges whose amounts agree"})

@@ -122,6 +122,7 @@ func (r Run) settings() map[string]string {
 		"min_sources":         cmp.Or(r.Parameters["min_sources"], "0"),
 		"method":              cmp.Or(r.Method, schema.Flow),
 		"min_amount":          r.Rules.MinAmount.String(),
+		"hub_limit":           r.hubLimit(),
 		"noise":               fmt.Sprint(r.Noise),
 		"open_share":          fmt.Sprint(cmp.Or(r.OpenShare, 1)),
 		"alert_share":         cmp.Or(r.Parameters["alert_share"], "none"),
@@ -133,7 +134,7 @@ func (r Run) settings() map[string]string {
 }
 
 // counting is what decides which payments count.
-func (r Run) counting() string { return fmt.Sprint(r.Banks, r.Rules) }
+func (r Run) counting() string { return fmt.Sprint(r.Banks, ledger.Rules(r.Rules).WithHubLimit(0)) }
 
 // contents describes the data of a run.
 func (r Run) contents() map[string]string {

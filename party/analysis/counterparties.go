@@ -41,7 +41,8 @@ func (r *Result) Counterparties(id string, most int) []Counterparty {
 		c := &list[i]
 		c.Share = c.Weight / n.degree[self]
 		if at, known := r.ledger.Index(c.Name); known && c.Bank == r.Run.Bank {
-			c.Contribution = new(c.Weight * n.baselines.Sends[at] / math.Sqrt(n.degree[self]*n.degree[at]))
+			added := c.Weight * n.baselines.Sends[at] / math.Sqrt(n.degree[self]*n.degree[at])
+			c.Contribution = new(n.hubs.Damp(self, added))
 		}
 	}
 	shown := prose.Listed(len(list), most)

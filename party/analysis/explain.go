@@ -50,6 +50,11 @@ func (r *Result) explainScore(a Account) string {
 	if a.neighbourhood {
 		text += fmt.Sprintf("Its initial score q = %.4f and the risk of its neighbourhood g = %.4f "+
 			"give the priority %s, which score and rank follow.\n", a.Initial, a.G, priority(a))
+		if r.hubReason(a) != "" {
+			factor := r.network.hubs.Factor(int(a.number))
+			text += fmt.Sprintf("Without the hub limit, g would be %.4f. All parts of g include the factor %.4g.\n",
+				a.G/factor, factor)
+		}
 		self, own = "from its initial score, at g = 0", "from accounts of "
 	}
 	t, parts := &human.Table{Left: []int{1, 2}}, apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks)

@@ -41,6 +41,7 @@ func TestPartsInRange(t *testing.T) {
 	for name, p := range map[string]config.Parameters{
 		"noisy flow":    {Noise: 0.5},
 		"neighbourhood": {Method: schema.Neighbourhood},
+		"hubs":          {Method: schema.Neighbourhood, OpenShare: 0.25, HubLimit: 2},
 		"noisy":         {Method: schema.Neighbourhood, Noise: 0.5},
 		"a quarter":     {Method: schema.Neighbourhood, OpenShare: 0.25},
 	} {

@@ -19,6 +19,7 @@ type network struct {
 	end         int   // of the edges in the periods of the run
 	unconfirmed []int // see [Run]
 
+	hubs      ledger.Hubs
 	baselines plain.Baselines
 	degree    []float64 // by own account, with the neighbourhood method: the sum of its weights
 }
@@ -29,6 +30,7 @@ func newNetwork(l *ledger.Ledger, run Run) *network {
 	parallel.Do(
 		func() { n.baselines = plain.BaselinesOf(l, plain.Options{Delta: run.Delta, Periods: run.Periods}) },
 		func() { n.edges = parallel.Group(l.Len(), uint32(len(l.Accounts)), n.receivers) },
+		func() { n.hubs = l.Hubs() },
 		func() { n.degree = degrees(l) })
 	return n
 }

@@ -89,6 +89,7 @@ type Rules struct {
 	Itemize       bool         `json:"-"`
 	Compact       bool         `json:"-"`
 	Absent        []string     `json:"-"`
+	HubLimit      uint32       `json:"hub_limit,omitempty"`
 }
 
 // outside says what payments from banks that do not take part do.

@@ -67,7 +67,9 @@ func (a Account) Priority() float64 { return ledger.Priority(a.Initial, a.G) }
 // come last.
 func table(n *network, scores []ledger.Score, run Run) []Account {
 	places, ranked := placesOf(n.Ledger, scores)
-	final := func(values []float64, at int) float64 { return n.Rules.Score(n.Accounts[at], values[at]).Final }
+	final := func(values []float64, at int) float64 {
+		return n.Rules.Score(n.Accounts[at], n.hubs.Damp(at, values[at])).Final
+	}
 	aloneScores := make([]float64, len(scores))
 	parallel.Each(len(scores), stride, func(i int) { aloneScores[i] = final(n.baselines.Alone, places[i].account) })
 	single, payments := newRanking(aloneScores), n.Itemized()

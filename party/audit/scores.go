@@ -46,7 +46,8 @@ func (b *bank) describeScores(result *Bank, described *session.Description, done
 	b.warnSkipped(file)
 	result.Scores.Difference = scoresDifference(file, done.Scores)
 	if result.Scores.Difference == "" {
-		l, err := b.read(described, propagate.Rules(described.Propagate).Itemized())
+		rules := propagate.Rules(described.Propagate).WithHubLimit(done.Report.HubLimit)
+		l, err := b.read(described, rules.Itemized())
 		if err != nil {
 			return err
 		}

@@ -57,7 +57,7 @@ func (r Reader) ledgerEntry(f ledger.Files, t terms) entry {
 	if !t.rules.Compact || !t.rules.Reconcile {
 		r.Dir = ""
 	}
-	text := fmt.Sprintf("%q %q %q %v", t.bank, t.banks, t.rules.LeaveOut, t.rules.Itemized())
+	text := fmt.Sprintf("%q %q %q %v", t.bank, t.banks, t.rules.LeaveOut, t.rules.Itemized().WithHubLimit(0))
 	return r.entry("ledger", text, f.Accounts, f.Transactions, f.Margin)
 }
 

@@ -96,6 +96,9 @@ func setNoise(p *schema.PropagateManifest, sigma float64) error {
 func (p Parameters) setMethod(m *schema.PropagateManifest) error {
 	switch p.Method {
 	case "", schema.Flow:
+		if p.HubLimit > 0 {
+			return errors.New("the method flow has no hub limit: leave it out, or choose the method neighbourhood")
+		}
 	case schema.Neighbourhood:
 		if len(p.Delta) > 0 || p.ReferenceRules || p.IgnoreOutside {
 			return errors.New("the method neighbourhood has no delta, iterations, rules or outside: leave them out")

@@ -37,6 +37,9 @@ type Parameters struct {
 	// AlertShare is the share of each bank's accounts that can become alerts; no other score is opened.
 	// It excludes Noise and OpenShare, and selects protocol 6. 0: no such limit.
 	AlertShare float64
+
+	// HubLimit is the [Party.HubLimit] of every bank. It needs the neighbourhood method. 0: none.
+	HubLimit uint32
 }
 
 func defaultKeygen() schema.KeygenManifest {
@@ -63,7 +66,7 @@ func (p Parameters) Rules() ledger.Rules {
 	kinds := slices.Compact(slices.Sorted(slices.Values(p.LeaveOut)))
 	flow := p.Method != schema.Neighbourhood
 	return ledger.Rules{OwnFunds: flow && !p.ReferenceRules, LeaveOut: kinds, Outside: flow && !p.IgnoreOutside,
-		Reconcile: true, Neighbourhood: !flow, MinAmount: p.MinAmount}
+		Reconcile: true, Neighbourhood: !flow, MinAmount: p.MinAmount}.WithHubLimit(p.HubLimit)
 }
 
 // Keygen returns the manifest of a key generation among a number of banks, without the roster.

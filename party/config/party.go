@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"net/url"
@@ -50,6 +51,10 @@ type Party struct {
 	Invitation *Invitation // nil unless the party has joined with one
 	Monthly    *Monthly    // nil: the bank prepares its data itself
 
+	// HubLimit lowers the scores of the bank's accounts that have more counterparties, in the sessions
+	// of the neighbourhood method that it begins from now on. 0: none.
+	HubLimit uint32
+
 	literalMonths int // how often MONTH is in the part of Data that is the file's own folder
 }
 
@@ -82,7 +87,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	m := parse(file, data, "name", "identity", "passphrase_file", "passphrase_command", "consortium", "servers",
 		"ca", "monitor", "data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
 		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca", "workers", "invitation", "monthly",
-		"session", "shared_account", "allow_non_tls", "user", "password_file", "token_file", "nkey_file")
+		"session", "shared_account", "allow_non_tls", "user", "password_file", "token_file", "nkey_file", "hub_limit")
 	p := &Party{
 		File: file, Name: m.name("name"), Identity: m.path("identity"), Passphrase: m.passphrase(),
 		Log: DefaultLog, CA: m.pathOr("ca"), Session: m.pathOr("session"),
@@ -109,6 +114,9 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	}
 	if p.Data != "" && !filepath.IsAbs(m.text("data")) {
 		p.literalMonths = strings.Count(p.Data, monthly) - strings.Count(filepath.Clean(m.text("data")), monthly)
+	}
+	if m.has("hub_limit") {
+		p.HubLimit = uint32(m.count("hub_limit", math.MaxUint32))
 	}
 	if m.has("monitor") {
 		p.Monitor = m.texts("monitor", maxServers, checkMonitor)

@@ -19,6 +19,7 @@ func Priority(q, g float64) float64 {
 // AlertScale says how an account's alert value, by which alert_share compares accounts, follows from
 // the value that a propagation computes: it is base + slope·value. That is the score itself or, with
 // Neighbourhood, the root of the priority. Both are 0 for an account that the bank has reported.
+// The value of a hub is that of [Hubs.Damp], here and in [Rules.Score].
 func (r Rules) AlertScale(a Account) (base, slope float64) {
 	switch {
 	case a.Score == 1:

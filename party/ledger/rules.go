@@ -34,6 +34,10 @@ type Rules struct {
 	// Absent names the members that a month leaves out. They are outside banks, but their names are
 	// never taken for typing errors. It changes no score.
 	Absent []string
+
+	// HubLimit lowers the g of the bank's accounts that have more counterparties; see [Hubs]. Each
+	// member chooses its own, and it has no effect on reading. 0: none.
+	HubLimit uint32
 }
 
 // Itemized returns the rules with Itemize set.
@@ -45,6 +49,15 @@ func (r Rules) Itemized() Rules {
 // Compacted returns the rules with Compact set.
 func (r Rules) Compacted() Rules {
 	r.Compact = true
+	return r
+}
+
+// WithHubLimit returns the rules with a HubLimit. The method flow has none.
+func (r Rules) WithHubLimit(limit uint32) Rules {
+	r.HubLimit = 0
+	if r.Neighbourhood {
+		r.HubLimit = limit
+	}
 	return r
 }
 

@@ -8,6 +8,7 @@ import (
 
 // Baselines are the values that a bank computes by itself, by account; see [ledger.Rules.Score].
 // What leaves the bank and comes back is only in Alone, and only with the neighbourhood method.
+// They are the values before [ledger.Hubs.Damp].
 type Baselines struct {
 	Self          []float64 // without any other account
 	Inside, Alone []float64 // of the networks of these names

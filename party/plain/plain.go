@@ -79,17 +79,20 @@ func (n *Network) Run(o Options) []Result {
 	for i, l := range n.ledgers {
 		r := Result{Bank: l.Bank, Dropped: n.dropped[i], Matching: n.matched[i]}
 		r.Scores = slices.Grow(r.Scores, len(l.Accounts))
+		matched := l.Without(r.Dropped)
 		if n.banks != nil { // the network of a bank by itself begins with the whole scores
-			for j, private := range Private(l.Without(r.Dropped), o) {
+			for j, private := range Private(matched, o) {
 				values[j] += private
 			}
 		}
+		hubs := matched.Hubs()
 		for j, a := range l.Accounts {
+			values[j] = hubs.Damp(j, values[j])
 			r.Scores = append(r.Scores, l.Rules.Score(a, values[j]))
 		}
 		if o.OpenShare > 0 {
 			count := schema.PropagateManifest{OpenShare: fixed.Millionths(o.OpenShare)}.Opened(len(l.Accounts))
-			opened, closed := Select(l.Without(r.Dropped), count)
+			opened, closed := Select(matched, count)
 			for _, j := range opened {
 				closed[j] = r.Scores[j]
 			}

@@ -1,7 +1,6 @@
 package propagate
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -15,7 +14,7 @@ import (
 // agree is the round in which every member broadcasts its manifest, the number of its
 // accounts, and a commitment to its input; PROTOCOL.md, section 3.1. Before protocol 6 it includes
 // the round match. A party sends the digest of its input and its own tags to itself. If it is
-// restarted with other input, it refuses to go on.
+// restarted with other input, it refuses to go on. With another hub limit, it keeps the first.
 type agree struct{ *setup }
 
 const maxAnnouncement = 16 << 10 // bytes
@@ -37,7 +36,7 @@ func (r *agree) Plan() party.Plan {
 		plan.Messages = append(plan.Messages,
 			party.Message{From: from, To: party.Everybody, Width: 1, Min: 1, Max: maxAnnouncement, Whole: true},
 			party.Message{From: from, To: from, Width: tagWidth, Min: 1, Max: 1 + r.n*int(r.Manifest.MaxEdges),
-				Whole: true})
+				Whole: true, Pinned: r.Manifest.Neighbourhood})
 	}
 	if !r.Manifest.OwnKey() {
 		tags, collect := r.tagMessages()
@@ -67,9 +66,13 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		if !yield(party.Chunk{To: party.Everybody, Data: schema.Encode(announcement)}, nil) {
 			return
 		}
+		limit, resumed := readHeader(s.Restored(r.self), digest)
+		if !resumed && r.Manifest.Neighbourhood {
+			limit = r.Ledger.Rules.HubLimit
+		}
 		all := r.sharedEntries()
 		message := make([]byte, (1+len(all.entries))*tagWidth)
-		own := tags(message[copy(message, digest[:]):])
+		own := tags(message[copy(message, newHeader(digest, limit)):])
 		r.putTags(own, s, all)
 		for peer := range r.n {
 			if peer == r.self && !yield(party.Chunk{To: peer, Data: message}, nil) {
@@ -114,11 +117,13 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 	}
 	next := &match{setup: r.setup, announced: announced}
 	if in.Self >= 0 {
-		own, digest := in.Private[in.Self], r.Ledger.Digest()
-		if !bytes.Equal(own[:tagWidth], digest[:]) {
+		own := in.Private[in.Self]
+		limit, sameData := readHeader(own, r.Ledger.Digest())
+		if !sameData {
 			return nil, fmt.Errorf("%w: the data of %s %w: use the files that it began with, or begin a new session",
 				party.ErrInput, r.Ledger.Bank, ErrOtherData)
 		}
+		next.setup = r.withRules(r.Ledger.Rules.WithHubLimit(limit))
 		next.own = own[tagWidth:]
 	}
 	if err := r.checkCeilings(announced); err != nil {

@@ -44,6 +44,7 @@ func (a *agreed) scaleOf(account int) scale {
 		return scale{}
 	}
 	base, slope := a.Ledger.Rules.AlertScale(a.Ledger.Accounts[account])
+	slope = a.selection.hubs.Damp(account, slope)
 	base = min(base+float64(slope*a.selection.privateOf(account)), 1<<limitBits)
 	factor := a.unscaled(account, big.NewInt(int64(math.Ldexp(slope, factorBits))))
 	if factor.BitLen() > limitBits+factorBits {

@@ -99,6 +99,7 @@ func (s *setup) match(next *agreed, c *comparison, own tags) error {
 	}
 	m := s.Ledger.Summarize(c.status, slices.Clone(c.rests), int(s.Manifest.Periods))
 	next.report.Matching = m
+	next.report.HubLimit = s.Ledger.Rules.HubLimit
 	next.report.Dropped = s.Ledger.Income(m, ledger.Ignored)
 	for _, p := range m.Peers {
 		peer, _ := s.Roster.Index(p.Peer)

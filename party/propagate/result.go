@@ -35,7 +35,8 @@ func (a *agreed) newDone(in party.Inbox) *Done {
 
 // score returns the result of an own account, given its joint value.
 func (a *agreed) score(account int, joint float64) ledger.Score {
-	return a.Ledger.Rules.Score(a.Ledger.Accounts[account], joint+a.selection.privateOf(account))
+	value := a.selection.hubs.Damp(account, joint+a.selection.privateOf(account))
+	return a.Ledger.Rules.Score(a.Ledger.Accounts[account], value)
 }
 
 // Report is what a party should know about its run besides the scores.
@@ -48,6 +49,7 @@ type Report struct {
 	Left         []error      // why some of these have left; see party.Inbox
 	Matching     ledger.Matching
 	Alerts       []AlertCount // with alert_share, of every bank
+	HubLimit     uint32       // with which the party began the session, whatever its ledger has now
 }
 
 // scoresOf unpacks the scores. If one is out of range, it returns an error that names the rows of

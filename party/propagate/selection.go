@@ -13,6 +13,7 @@ type selection struct {
 	opened  []int          // accounts, ascending; with alert_share all, by position
 	closed  []ledger.Score // by account: its result if it is not among them, or no alert
 	private []float64      // by account: what the private parts of scores add to its value; nil if nothing
+	hubs    ledger.Hubs
 }
 
 // selectAccounts computes what the party needs of its values alone. Dropped are the edges that other banks leave out.
@@ -21,6 +22,7 @@ func (s *setup) selectAccounts(dropped []int) (chosen selection) {
 	for _, d := range s.Manifest.Delta {
 		options.Delta = append(options.Delta, math.Ldexp(float64(d), -int(s.Manifest.WeightBits)))
 	}
+	chosen.hubs = l.Hubs()
 	chosen.private = plain.Private(l, options)
 	switch {
 	case s.Manifest.OpenShare > 0:

@@ -27,7 +27,7 @@ const unrankedFile = "scores-unranked.csv"
 // data again, the labels and the previous run. If that fails it returns an error too, and only the
 // files that do not depend on what is missing.
 func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *propagate.Done) ([]disk.File, error) {
-	l, err := r.reloadLedger(propagate.Rules(manifest).Itemized(), digest)
+	l, err := r.reloadLedger(propagate.Rules(manifest).WithHubLimit(done.Report.HubLimit).Itemized(), digest)
 	if err != nil {
 		unranked := disk.File{Path: filepath.Join(r.session.ID, unrankedFile), Data: ledger.FormatScores(done.Scores)}
 		return []disk.File{unranked}, fmt.Errorf("no ranks and no report were written: %w. Restore the data", err)
@@ -163,6 +163,10 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 			r.Notify(Warning, "closed accounts that score as high as the last one opened: %d. "+
 				"Chance decided between them; a larger alert_share would open more", count.Tied)
 		}
+	}
+	if began := done.Report.HubLimit; m.Neighbourhood && began != r.Config.HubLimit {
+		r.Notify(Info, "This run keeps hub_limit %d, with which it began. The next one will have %d.",
+			began, r.Config.HubLimit)
 	}
 	r.reportPayments(m, done.Report.Peers)
 	r.reportMembers(done.Report)

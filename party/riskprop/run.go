@@ -163,7 +163,7 @@ func (r *run) prepare() error {
 	if err := r.session.CheckCeilings(r.Consortium); err != nil {
 		return err
 	}
-	l, err := r.readLedger(propagate.Rules(manifest))
+	l, err := r.readLedger(propagate.Rules(manifest).WithHubLimit(r.Config.HubLimit))
 	if err != nil {
 		return err
 	}

@@ -136,7 +136,11 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	}
 	manifest, _ := terms.Session.Propagation() // a month's session is always a propagation
 	banks := terms.Consortium.Roster().Names()
-	own, err := w.readLedger(data, propagate.Rules(manifest).Itemized().Compacted(), banks)
+	limit := w.Config.HubLimit
+	if before := store.ReadRun(dir); before.Err == nil && before.Method == manifest.Method() {
+		limit = before.Rules.HubLimit // so that a new outcome does not change the scores
+	}
+	own, err := w.readLedger(data, propagate.Rules(manifest).WithHubLimit(limit).Itemized().Compacted(), banks)
 	if err == nil {
 		err = own.CheckPeriods()
 	}

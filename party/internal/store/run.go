@@ -36,8 +36,11 @@ type Run struct {
 	Transcript   string
 	SupersededBy string    `json:"superseded_by"`
 	Local        *struct{} // nil unless this is a local report
-	Rules        struct{ Reconcile bool }
-	Data         struct{ Digest string }
+	Rules        struct {
+		Reconcile bool
+		HubLimit  uint32 `json:"hub_limit"`
+	}
+	Data struct{ Digest string }
 }
 
 // Runs reads every entry of a folder, which may be missing.

@@ -120,6 +120,7 @@ type terms struct {
 	fromFile bool           // otherwise the data say how many periods there are
 	session  config.Session // zero without a file
 	banks    int            // that take part
+	hubLimit uint32         // of the configuration, if there is one
 }
 
 // keyBits returns the size of the key. Only a session of version 3 states it.
@@ -191,6 +192,7 @@ func (o Options) configured(members []string, t *terms) ([]bank, []string, error
 	if party.Data == "" {
 		return nil, nil, fmt.Errorf("%s names no folder with data: add it under data", o.Config)
 	}
+	t.hubLimit = party.HubLimit
 	consortium, err := config.Load(party.Consortium, config.ParseConsortium)
 	if party.Invitation != nil {
 		_, ofMonth, _ := party.Invitation.Month(t.Covers) // nil unless the session covers one of its months
@@ -232,7 +234,7 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 	members = slices.Compact(members)
 	t.banks = len(members)
 	// All that can count is read, so that it can be said how much of it does.
-	all := propagate.Rules(t.PropagateManifest)
+	all := propagate.Rules(t.PropagateManifest).WithHubLimit(t.hubLimit)
 	all.OwnFunds, all.Outside = true, true
 	l, err := cache.Reader{Progress: u.ShowReading}.Ledger(input, all.Compacted(), b.name, members)
 	if err != nil {

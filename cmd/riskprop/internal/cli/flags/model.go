@@ -14,6 +14,7 @@ import (
 type Model struct {
 	Method     string         `enum:"flow,neighbourhood" default:"flow" help:"How risk spreads: with the money, or to payers and payees alike, in one period (${enum})."`
 	MinAmount  fixed.Amount   `default:"0" placeholder:"AMOUNT" help:"Leave out pairs of accounts whose payments in a period add up to less."`
+	HubLimit   *uint32        `placeholder:"N" help:"Lower the scores of accounts with more counterparties than this, such as 100; 0 is no limit. For the method neighbourhood."`
 	Iterations uint32         `default:"3" help:"Iterations per period."`
 	Delta      fixed.Schedule `default:"0.8" help:"How much of a score comes from the sources of income, 0 to below 1: one number for all iterations, a list with one for each (0.5,0.4,0.3), or {a,b} for a/i^b in iteration i = 1, 2, …"`
 	Rules      string         `enum:"own_funds,reference" default:"own_funds" help:"What counts as income; with own_funds also the column own_funds of the accounts, and an account without income keeps its score (${enum})."`
@@ -32,6 +33,9 @@ func (m Model) Parameters() (config.Parameters, error) {
 	}
 	p := config.Parameters{Method: m.Method, MinAmount: m.MinAmount, LeaveOut: m.LeaveOut,
 		ReferenceRules: m.Rules == "reference", IgnoreOutside: m.Outside == "ignore"}
+	if m.HubLimit != nil {
+		p.HubLimit = *m.HubLimit
+	}
 	if m.Method != schema.Neighbourhood {
 		p.Delta = delta
 	} else if p.ReferenceRules || p.IgnoreOutside || !slices.Equal(delta, config.Parameters{}.Deltas()) {

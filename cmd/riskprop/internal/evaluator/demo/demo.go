@@ -32,7 +32,7 @@ type DemoOptions struct {
 	Out      flags.Folder `xor:"out" placeholder:"DIR" help:"New folder for the results (default: scores, where they replace those before)."`
 	Evidence string       `xor:"evidence" placeholder:"FILE" help:"Write the log to this new file, too, for riskprop audit."`
 
-	Setup    flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Run nothing, but write a folder for each party into this new one, and create their log on a NATS server. --alert-share is then 0.02 by default."`
+	Setup    flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Run nothing, but write a folder for each party into this new one, and create their log on a NATS server. --alert-share is then 0.02 by default, and --hub-limit 100."`
 	Teardown flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Delete the log of the trial in this folder from its server."`
 	trial.Servers
 
@@ -65,8 +65,11 @@ func (o DemoOptions) Validate() error {
 	return nil
 }
 
-// trialAlertShare is that of the templates for a consortium.
-const trialAlertShare = 0.02
+// A trial has the defaults of the templates for a consortium and for a new bank.
+const (
+	trialAlertShare        = 0.02
+	trialHubLimit   uint32 = 100
+)
 
 // setUp sets up a trial with the parameters of the flags.
 func (o DemoOptions) setUp(ctx context.Context, u *ui.UI) error {
@@ -82,6 +85,7 @@ func (o DemoOptions) setUp(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	t := trial.Trial{Dir: string(o.Setup), Data: string(o.Data), Parameters: job.Parameters, Servers: o.Servers}
+	t.HubLimit = *cmp.Or(o.HubLimit, new(trialHubLimit))
 	return t.Setup(ctx, u)
 }
 

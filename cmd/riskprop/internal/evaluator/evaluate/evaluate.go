@@ -42,6 +42,7 @@ type Options struct {
 	Noise        float64      `default:"0.05" placeholder:"SIGMA" help:"Noise in the rows with noise."`
 	OpenShare    float64      `default:"0.25" placeholder:"SHARE" help:"Share of the accounts that is opened in those rows."`
 	MinAmount    fixed.Amount `default:"10" placeholder:"AMOUNT" help:"Minimum amount of an edge in the rows with alerts or noise."`
+	HubLimit     uint32       `placeholder:"N" help:"With the method neighbourhood, lower the scores of accounts with more counterparties than this, such as 100."`
 	Session      string       `placeholder:"FILE" help:"Take alert_share and min_amount from this session file instead; with months, also mean_score."`
 	Sweep        bool         `help:"Also vary each limit by itself, and infer scores with chains of accounts and from twelve runs. With months: also try unscaled scores, visible reports, and a bank without a model."`
 	Grid         *bool        `negatable:"" help:"Also compare the rules and settings of the method flow, in all scenarios and without reports. Slow; --json implies it unless --no-grid is given."`
@@ -255,6 +256,7 @@ func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 // have no model if there is a reason against it.
 func (o Options) try(ctx context.Context, d, earlier *data, seed uint64, noModel error) (result, error) {
 	t := newTrial(d, seed)
+	t.hubLimit = o.HubLimit
 	own, err := d.train(ctx, seed)
 	t.model = own.results
 	r := result{noModel: cmp.Or(noModel, err)}

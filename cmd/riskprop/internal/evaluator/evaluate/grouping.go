@@ -59,7 +59,7 @@ func (o Options) groupAll(ctx context.Context, u *ui.UI) ([]map[string]tallies, 
 	if err != nil {
 		return nil, err
 	}
-	return each(ctx, 1, func(int) (map[string]tallies, error) { return groupBoth(ctx, d, d, nil, o.Seed) })
+	return each(ctx, 1, func(int) (map[string]tallies, error) { return o.groupBoth(ctx, d, d, nil, o.Seed) })
 }
 
 // runGrouping measures the cases, and shows their table.
@@ -126,11 +126,11 @@ func (o Options) groupGenerated(ctx context.Context, size exampledata.Size) (map
 	if err != nil {
 		return nil, err
 	}
-	return groupBoth(ctx, cash, reported, n.Schemes(), size.Seed)
+	return o.groupBoth(ctx, cash, reported, n.Schemes(), size.Seed)
 }
 
 // groupBoth measures flow on initial scores, and neighbourhood on a model of the reports.
-func groupBoth(
+func (o Options) groupBoth(
 	ctx context.Context, initial, reported *data, schemes map[string]int, seed uint64,
 ) (map[string]tallies, error) {
 	model, err := reported.train(ctx, seed)
@@ -138,16 +138,15 @@ func groupBoth(
 		return nil, fmt.Errorf("the cases of %s need a local model: %w", neighbourhood, err)
 	}
 	both := make(map[string]tallies)
-	if both[flow], err = initial.group(flow, nil, schemes); err == nil {
-		both[neighbourhood], err = reported.group(neighbourhood, model.results, schemes)
+	if both[flow], err = initial.group(config.Parameters{Method: flow}, nil, schemes); err == nil {
+		p := config.Parameters{Method: neighbourhood, HubLimit: o.HubLimit}
+		both[neighbourhood], err = reported.group(p, model.results, schemes)
 	}
 	return both, err
 }
 
-// group runs a method with its defaults, and judges the cases of all banks. Model and schemes may
-// be nil.
-func (d *data) group(method string, model []*learn.Scoring, schemes map[string]int) (sum tallies, err error) {
-	p := config.Parameters{Method: method}
+// group runs a method, and judges the cases of all banks. Model and schemes may be nil.
+func (d *data) group(p config.Parameters, model []*learn.Scoring, schemes map[string]int) (sum tallies, err error) {
 	m, err := p.Propagate(1)
 	if err != nil {
 		return sum, err

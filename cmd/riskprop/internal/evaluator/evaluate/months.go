@@ -40,7 +40,7 @@ func (o Options) newMonth(ctx context.Context, name string, files map[string]led
 	m := &month{Input: folders.Input{Name: name}, launders: make(map[ledger.Endpoint]bool)}
 	m.middle = ledger.Date(start.Year()*10_000 + int(start.Month())*100 + 15)
 	m.next = start.AddDate(0, 1, 0).Format("2006-01")
-	rules := config.Parameters{Method: neighbourhood, MinAmount: o.MinAmount}.Rules()
+	rules := config.Parameters{Method: neighbourhood, MinAmount: o.MinAmount, HubLimit: o.HubLimit}.Rules()
 	rules.Compact = true
 	banks := slices.Sorted(maps.Keys(files))
 	for _, bank := range banks {

@@ -76,9 +76,11 @@ func (s *session) opened(runs int) infer.Opened {
 // bounds returns what the flags of alert_share tell the curious bank about its joint values.
 func (s *session) bounds() (bounds []infer.Bound) {
 	l, r := s.ledgers[s.curious], s.results[s.curious]
-	private := plain.Private(l.Without(r.Dropped), s.options)
+	matched := l.Without(r.Dropped)
+	private, hubs := plain.Private(matched, s.options), matched.Hubs()
 	for i, known := range r.Ranges {
 		base, slope := l.Rules.AlertScale(l.Accounts[i])
+		slope = hubs.Damp(i, slope)
 		if private != nil {
 			base += slope * private[i]
 		}

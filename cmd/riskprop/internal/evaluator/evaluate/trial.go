@@ -38,6 +38,7 @@ type trial struct {
 	model   []*learn.Scoring // nil if a bank has none
 	seed    uint64
 
+	hubLimit    uint32
 	undisclosed bool // no bank is curious
 }
 
@@ -81,7 +82,7 @@ func (t *trial) prepared(r Row) []*ledger.Ledger {
 	ledgers := make([]*ledger.Ledger, len(t.ledgers))
 	for bank, l := range t.ledgers {
 		l = l.AtLeast(r.MinAmount)
-		l.Rules = config.Parameters{Method: r.Method, MinAmount: r.MinAmount}.Rules()
+		l.Rules = config.Parameters{Method: r.Method, MinAmount: r.MinAmount, HubLimit: t.hubLimit}.Rules()
 		if r.Scores == modelScores {
 			sent := t.model[bank].Scores
 			if r.Hidden {

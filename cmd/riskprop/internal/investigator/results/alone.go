@@ -72,11 +72,12 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(map[string]any{"run": result.Run, "top": top, "scores": out.Path(bank, config.ScoresFile)})
 }
 
-// parameters returns the model's parameters, and refuses a method or a minimum amount that a
-// session would refuse. It allows more iterations than a session, where the key's size limits them.
+// parameters returns the model's parameters, and refuses a method, minimum amount or hub limit
+// that a session would refuse. It allows more iterations than a session, where the key's size limits
+// them.
 func (o AloneOptions) parameters() (config.Parameters, error) {
 	p, err := o.Parameters()
-	if err == nil && (p.Rules().Neighbourhood || !p.MinAmount.IsZero()) {
+	if err == nil && (p.Rules().Neighbourhood || !p.MinAmount.IsZero() || p.HubLimit > 0) {
 		session := p
 		session.Delta = nil
 		_, err = session.Propagate(1)

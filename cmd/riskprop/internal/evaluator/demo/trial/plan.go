@@ -71,7 +71,7 @@ func (t Trial) plan(log string) (*plan, error) {
 	shared = append(shared, disk.File{Path: "consortium.yaml", Data: consortium.Marshal()})
 	for _, name := range p.parties {
 		text := render(configFile, partyFile{Name: name, Log: log, Servers: servers, CA: t.Servers.ca() != "",
-			AllowNonTLS: t.Servers.AllowNonTLS, Member: slices.Contains(data.Banks(), name)})
+			AllowNonTLS: t.Servers.AllowNonTLS, Member: slices.Contains(data.Banks(), name), HubLimit: t.HubLimit})
 		p.add(name, disk.File{Path: configFile, Data: text})
 		p.add(name, shared...)
 	}
@@ -83,6 +83,7 @@ type partyFile struct {
 	Name, Log               string
 	Servers                 []string
 	CA, AllowNonTLS, Member bool
+	HubLimit                uint32
 }
 
 // sessionFile is what differs between their sessions.

@@ -34,6 +34,7 @@ type Trial struct {
 	Dir        string // new or empty
 	Data       string // has a folder for each bank; empty: a generated month
 	Parameters config.Parameters
+	HubLimit   uint32 // for the banks' configurations, with either method
 	Servers    Servers
 }
 
