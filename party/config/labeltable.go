@@ -46,6 +46,7 @@ func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Jou
 	if len(rows) > 0 {
 		j = ledger.ReadJournal(ledger.File{Name: path, Data: rows}, f)
 	}
+	j.Layout = ledger.JournalLayout{Export: true} // not that of the child's text
 	j.Warnings = append(j.Warnings, reply.Warnings...)
 	for _, problem := range reply.Problems { // it may quote a cell, which a log must not show
 		line, cause, _ := strings.Cut(strings.TrimPrefix(problem, path), ": ")

@@ -99,6 +99,7 @@ type Journal struct {
 	Format   JournalFormat
 	Events   []Event // in the order of their lines
 	HasDates bool    // there is a date column
+	Layout   JournalLayout
 
 	BadLines Problems // these give no event
 	BadDates Problems // these do
@@ -124,6 +125,7 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 		return j
 	}
 	j.HasDates = t.Has(journalDate)
+	j.Layout = j.layoutOf(t)
 	meanings := make(map[string]string)
 	words, dates := interned{indices: make(map[string]int)}, interned{indices: make(map[string]int)}
 	lines := min(bytes.Count(f.Data, []byte{'\n'}), maxEvents) + 1
@@ -148,7 +150,7 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 	}
 	j.addDates(t, dates.texts)
 	j.Warnings = t.warnings()
-	if j.isExport(t) {
+	if j.Layout.Export {
 		for i := range j.Events {
 			j.Events[i].Unordered = true
 		}

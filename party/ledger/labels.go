@@ -37,6 +37,7 @@ type Labels struct {
 	Summary  string            // for the user: which labels were counted, and which not
 	Warnings []string          // for the user: unknown words and skipped lines
 	Notices  []string          // for the top of a report
+	Layout   JournalLayout     // for the lines that a report offers
 
 	// Words and Dates are those of the line that gives each account its label or outcome.
 	Words map[string]string
@@ -149,7 +150,7 @@ func (j *Journal) fold(l *Ledger, spell func(id string) string, keep func(string
 	labels := Labels{
 		ByID: make(map[string]string), Reports: make(map[string][]Date), Dates: make(map[string]Date),
 		Outcomes: make(map[string]string), Words: make(map[string]string),
-		History: make(map[string][]Outcome), NoDay: make(map[string]bool),
+		History: make(map[string][]Outcome), NoDay: make(map[string]bool), Layout: j.Layout,
 	}
 	covered := l.month()
 	elsewhere := func(c conflict) bool { return covered != 0 && c.clearing.month() != covered }

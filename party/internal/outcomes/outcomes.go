@@ -91,7 +91,7 @@ func newSnapshot(j *ledger.Journal, kept []ledger.Event, peak int, forgotten con
 		o.notices = append(o.notices, o.Fall.Message+". If that is right, call riskprop monthly --accept")
 	}
 	o.TrainingDigest = trainingDigest(s.reported)
-	o.Digest = store.Digest(fmt.Append(hashEvents(j.Events), o.notices, s.labels.Notices))
+	o.Digest = store.Digest(fmt.Append(hashEvents(j.Events), j.Layout, o.notices, s.labels.Notices))
 	return o
 }
 
