@@ -1,9 +1,12 @@
 package analysis
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
+	"riskprop/party/cases"
 	"riskprop/party/human"
 	"riskprop/party/internal/htmlreport"
 	"riskprop/party/internal/prose"
@@ -13,10 +16,97 @@ import (
 // How many accounts the graph of a case draws. Further accounts are added up.
 const (
 	drawnAlerts   = 20
-	drawnContacts = 12 // and fewer in a case with many alerts
+	drawnContacts = 24 // and fewer in a case with many alerts
+	drawnLargest  = 8  // payers and payees that take turns with the other groups
+	usualContacts = 12 // beyond these, it draws only those that the case is about
 )
 
-// graph chooses and labels the accounts in the graph of a case. Package htmlreport draws it.
+// Shares of a case's turnover that need no box.
+const (
+	minorRest    = 0.1 // all remaining payers, or payees
+	minorContact = 0.02
+)
+
+// drawn returns the counterparties that get a box in the graph of a case. The groups that the case
+// is about take turns, so that none crowds out another. Room that is left goes by amount.
+func (r *Result) drawn(c *Case) []Contact {
+	all, _ := contacts(&c.Money)
+	byEndpoint := make(map[ledger.Endpoint]Contact, len(all))
+	for _, p := range slices.Concat(all, c.Counterparties) { // the latter say whom to ask
+		byEndpoint[p.Endpoint] = p
+	}
+	turnover := max(c.Money.In.Amount, c.Money.Out.Amount)
+	payers := largestParties(slices.Concat(c.Money.Payers, c.Money.MinorPayers), minorRest*turnover)
+	payees := largestParties(slices.Concat(c.Money.Payees, c.Money.MinorPayees), minorRest*turnover)
+	largest := interleave(nil, 2*drawnLargest, payers, payees)
+	var reported, joining, others []ledger.Endpoint
+	for _, p := range c.Counterparties {
+		switch {
+		case p.reported():
+			reported = append(reported, p.Endpoint)
+		case p.Joins():
+			joining = append(joining, p.Endpoint)
+		case p.Own.linked(), p.Ask, !p.routine() && p.Flow().Amount >= minorContact*turnover:
+			others = append(others, p.Endpoint)
+		}
+	}
+	for _, group := range [][]ledger.Endpoint{largest, reported, joining, others} {
+		slices.SortStableFunc(group, func(a, b ledger.Endpoint) int {
+			return cmp.Compare(byEndpoint[b].Flow().Amount, byEndpoint[a].Flow().Amount)
+		})
+	}
+	groups := [][]ledger.Endpoint{largest[:min(len(largest), drawnLargest)], reported, joining}
+	for _, inquiry := range c.Ask {
+		var asked []ledger.Endpoint
+		for _, id := range htmlreport.First(inquiry.Accounts) {
+			asked = append(asked, ledger.Endpoint{Bank: inquiry.Bank, ID: id})
+		}
+		groups = append(groups, asked)
+	}
+	crowding := min(len(c.Alerts), drawnAlerts) / 3
+	chosen := interleave(nil, drawnContacts-crowding, groups...)
+	chosen = interleave(chosen, usualContacts-crowding, payers, payees)
+	chosen = interleave(chosen, usualContacts-crowding, others)
+
+	list := make([]Contact, len(chosen))
+	for i, e := range chosen {
+		list[i] = byEndpoint[e]
+		list[i].Own = r.work().own(r, e)
+	}
+	return list
+}
+
+// largestParties returns the largest payers or payees, until the sum of the rest is negligible.
+func largestParties(parties []cases.Party, negligible float64) (list []ledger.Endpoint) {
+	slices.SortStableFunc(parties, func(a, b cases.Party) int { return cmp.Compare(b.Flow.Amount, a.Flow.Amount) })
+	rest := 0.0
+	for _, p := range parties {
+		rest += p.Flow.Amount
+	}
+	for _, p := range parties {
+		if rest < negligible {
+			break
+		}
+		rest -= p.Flow.Amount
+		list = append(list, p.Endpoint)
+	}
+	return list
+}
+
+// interleave extends a list up to a length with the first account of each group, then the second of
+// each, and so on. It skips duplicates.
+func interleave(list []ledger.Endpoint, length int, groups ...[]ledger.Endpoint) []ledger.Endpoint {
+	for i := range length {
+		for _, group := range groups {
+			if i < len(group) && len(list) < length && !slices.Contains(list, group[i]) {
+				list = append(list, group[i])
+			}
+		}
+	}
+	return list
+}
+
+// graph labels the accounts in the graph of a case. Package htmlreport draws it.
 func (r *Result) graph(c caseView) htmlreport.Graph {
 	var alerts []*htmlreport.Node
 	nodes := make(map[ledger.Endpoint]*htmlreport.Node)
@@ -31,16 +121,15 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 		}
 		nodes[r.endpoint(a.ID)] = alerts[len(alerts)-1]
 	}
-	for i, p := range c.Contacts[:prose.Listed(len(c.Contacts), drawnContacts-shown/3)] {
+	for i, p := range c.Contacts[:c.drawn] {
 		class, detail := "foreign", p.Bank
 		if p.Own != nil {
 			class, detail = "own "+string(p.Own.Status), p.Own.standing()
 		}
-		routine := p.routine() && !p.Own.linked() && !p.Ask
-		if routine && p.Payer.Flow.Amount <= c.Money.In.Amount/2 && p.Payee.Flow.Amount <= c.Money.Out.Amount/2 {
-			continue // wages and rents would hide the scheme
+		if p.Ask {
+			class, detail = class+" asked", "ask "+p.Bank
 		}
-		if routine {
+		if p.routine() && !p.Own.linked() && !p.Ask {
 			class, detail = class+" common", p.Bank+" · common"
 		} else if p.Payer.Alerts+p.Payee.Alerts > 1 && p.role() != roleBoth && p.Own == nil {
 			detail = prose.Roughly(p.Flow().Amount) + " · " + detail

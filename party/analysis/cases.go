@@ -46,6 +46,8 @@ func (c Contact) Common() bool { return c.inEachRole(c.Payer.Common, c.Payee.Com
 // routine reports whether the contact has like sums with other customers.
 func (c Contact) routine() bool { return c.inEachRole(c.Payer.Routine, c.Payee.Routine) }
 
+func (c Contact) reported() bool { return c.Own != nil && c.Own.Status == StatusReported }
+
 // inEachRole reports whether a property holds in each role that the contact has.
 func (c Contact) inEachRole(asPayer, asPayee bool) bool {
 	return (asPayer || c.Payer.Alerts == 0) && (asPayee || c.Payee.Alerts == 0)

@@ -275,7 +275,7 @@ func (r *Result) foreignReason(a Account, stated []fact) []string {
 		return []string{"Its joint score is withheld, since it could reveal that of an account at another bank."}
 	case a.Local:
 		return []string{"Its joint score was not opened, so other banks added nothing."}
-	case a.Final-a.Alone() <= alertExactness*a.Final:
+	case !a.raised():
 		text := "Its joint score is no higher than its score alone"
 		if r.placeAlone(a) > a.Rank {
 			text += ", but other accounts fell below it"

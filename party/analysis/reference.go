@@ -148,16 +148,37 @@ func (r *Result) CaseOf(casesFile, id string) (string, error) {
 
 // requestCommand returns the command line that writes the requests of a case.
 func (r *Result) requestCommand(c *Case) string {
-	run := "--data " + human.ShellWord(cmp.Or(r.Folder, filepath.Join("data", r.Run.Bank))) +
-		" --scores " + human.ShellWord(cmp.Or(r.RunFolder, "."))
-	if r.Run.Consortium != "" && r.Run.month() != "" {
-		run = "--month " + r.Run.month() + configFlag(r.Config)
-	}
+	run := r.runFlags()
 	if r.ReportFolder != "" {
 		run += " --cases " + human.ShellWord(filepath.Join(r.ReportFolder, r.Run.FileName(CasesFile)))
 	}
 	return fmt.Sprintf("riskprop request %s --case %s --out request-%s", run, c.Reference, c.Reference)
 }
+
+// reportCommand returns the command that rebuilds the report.
+func (r *Result) reportCommand() string {
+	command := "riskprop report " + r.runFlags()
+	if r.Limits.Alerts != 0 {
+		command += fmt.Sprint(" --alerts ", r.Limits.Alerts)
+	}
+	if r.Limits.MinTurnover != nil {
+		command += " --min-turnover " + number(*r.Limits.MinTurnover, -1)
+	}
+	if r.ReportFolder != "" {
+		command += " --out NEW-FOLDER" // report refuses to overwrite this one
+	}
+	return command
+}
+
+// runFlags returns the flags that select the run.
+func (r *Result) runFlags() string {
+	if r.Run.Consortium != "" && r.Run.month() != "" {
+		return "--month " + r.Run.month() + configFlag(r.Config)
+	}
+	return "--data " + human.ShellWord(r.dataFolder()) + " --scores " + human.ShellWord(cmp.Or(r.RunFolder, "."))
+}
+
+func (r *Result) dataFolder() string { return cmp.Or(r.Folder, filepath.Join("data", r.Run.Bank)) }
 
 // configFlag returns the flag that names a configuration from any folder. It is empty for the one
 // that commands find by themselves in the current folder.

@@ -15,7 +15,7 @@ import (
 
 // What the page lists of a case, so that its size does not depend on the data.
 const (
-	listedContacts = 20
+	listedContacts = drawnContacts
 	listedPayments = 30
 	listedLinks    = 80 // only on a page that is shortened
 
@@ -28,6 +28,7 @@ type reportView struct {
 	*Result
 	Selection selection
 	Previous  *previous
+	Recording recording
 	Cases     []caseView
 	Leads     []*lead
 	Table     []Entry
@@ -38,13 +39,18 @@ type reportView struct {
 // caseView is a case, cut to what the page has room for.
 type caseView struct {
 	*Case
-	Contacts          []Contact    // the most telling first; see [caseView.order]
+	Contacts          []Contact    // those in the graph, then by [caseView.order]
+	MoreContacts      int          // counterparties that are not listed
+	Reported          []string     // the reported customers that the alerts deal with, the largest sum first
+	Gain              int          // the most places by which the other banks have raised an alert
 	Links             []linkView   // the largest first
 	Payments          []cases.Flow // single ones, in the order of time
 	MoreLinks, Rows   int          // links that are not listed; all rows of the case
 	From, Through, To string       // see [Case.Route]
 	Grouping          string
 	Shortfall         string
+
+	drawn int // contacts
 }
 
 // linkView is the money between an alert and a reported customer or another alert.
@@ -74,12 +80,9 @@ func (r *Result) views(shorten int) []caseView {
 }
 
 func (r *Result) view(c *Case, shorten int) caseView {
-	v := caseView{Case: c, Contacts: slices.Clone(c.Counterparties), Grouping: c.grouping(), Shortfall: c.shortfall()}
+	v := caseView{Case: c, Grouping: c.grouping(), Shortfall: c.shortfall()}
 	v.From, v.Through, v.To = c.Route()
-	slices.SortStableFunc(v.Contacts, func(a, b Contact) int {
-		return cmp.Or(v.order(a)-v.order(b), cmp.Compare(b.Flow().Amount, a.Flow().Amount))
-	})
-	v.Contacts = v.Contacts[:prose.Listed(len(v.Contacts), listedContacts/shorten)]
+	v.listContacts(r.drawn(c), listedContacts/shorten)
 
 	for _, f := range c.Money.Flows {
 		l := linkView{f, r.work().own(r, f.From), r.work().own(r, f.To)}
@@ -87,6 +90,7 @@ func (r *Result) view(c *Case, shorten int) caseView {
 			v.Links = append(v.Links, l)
 		}
 	}
+	v.Reported = reportedIn(v.Links, c.Number)
 	if shorten > 1 {
 		v.MoreLinks = max(0, len(v.Links)-listedLinks/shorten)
 		v.Links = v.Links[:len(v.Links)-v.MoreLinks]
@@ -95,6 +99,7 @@ func (r *Result) view(c *Case, shorten int) caseView {
 	var alerts []uint32
 	for _, a := range c.Alerts {
 		alerts = append(alerts, r.book().number(a.ID))
+		v.Gain = max(v.Gain, r.gain(a.Account))
 	}
 	rows := r.book().of(alerts...)
 	v.Rows = len(rows)
@@ -107,17 +112,47 @@ func (r *Result) view(c *Case, shorten int) caseView {
 	return v
 }
 
+// listContacts lists the counterparties of the graph, and further ones up to a limit.
+func (c *caseView) listContacts(drawn []Contact, limit int) {
+	c.drawn = min(len(drawn), limit)
+	drawn = drawn[:c.drawn]
+	rest := without(c.Counterparties, func(p Contact) bool {
+		return slices.ContainsFunc(drawn, func(d Contact) bool { return d.Endpoint == p.Endpoint })
+	})
+	byOrder := func(a, b Contact) int {
+		return cmp.Or(c.order(a)-c.order(b), cmp.Compare(b.Flow().Amount, a.Flow().Amount))
+	}
+	slices.SortStableFunc(drawn, byOrder)
+	slices.SortStableFunc(rest, byOrder)
+	listed := prose.Listed(len(rest), limit-len(drawn))
+	c.Contacts = slices.Concat(drawn, rest[:listed])
+	c.MoreContacts = len(rest) - listed
+}
+
+// reportedIn returns the reported customers who are linked with an alert of a case.
+func reportedIn(links []linkView, number int) (ids []string) {
+	for _, l := range links {
+		for _, ends := range [][2]*Entry{{l.Payer, l.Payee}, {l.Payee, l.Payer}} {
+			alert, other := ends[0], ends[1]
+			if alert.Case == number && other.Status == StatusReported && !slices.Contains(ids, other.ID) {
+				ids = append(ids, other.ID)
+			}
+		}
+	}
+	return ids
+}
+
 // order ranks contacts: reported customers, those that join the alerts, large ones, other alerts,
 // accounts to ask about, and the rest.
 func (c caseView) order(p Contact) int {
-	reported := p.Own != nil && p.Own.Status == StatusReported
 	large := p.Payer.Flow.Amount > c.Money.In.Amount/10 || p.Payee.Flow.Amount > c.Money.Out.Amount/10
-	return slices.Index([]bool{reported, p.Joins(), large, p.Own.linked(), p.Ask, true}, true)
+	return slices.Index([]bool{p.reported(), p.Joins(), large, p.Own.linked(), p.Ask, true}, true)
 }
 
 func (r *Result) report() reportView {
 	w := r.work()
-	p := reportView{Result: r, Selection: w.selection, Previous: r.previous, Leads: w.leads, Cases: r.views(1)}
+	p := reportView{Result: r, Selection: w.selection, Previous: r.previous, Leads: w.leads, Cases: r.views(1),
+		Recording: newRecording(r)}
 	for _, c := range r.OpenCases() {
 		p.Open++
 		p.In += c.Money.In.Amount

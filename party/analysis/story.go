@@ -22,6 +22,19 @@ func (r *Result) placeAlone(a Account) int {
 	return a.RankAlone - above
 }
 
+// raised reports whether the other banks have added to the score of an account.
+func (a Account) raised() bool {
+	return !a.Withheld && !a.Local && a.Final-a.Alone() > alertExactness*a.Final
+}
+
+// gain returns the number of places by which they have raised it in the ranking.
+func (r *Result) gain(a Account) int {
+	if !a.raised() {
+		return 0
+	}
+	return max(0, r.placeAlone(a)-a.Rank)
+}
+
 // Story says what the bank would not have seen alone, by the example of the account with the
 // greatest difference. It is empty if there is none.
 func (r *Result) Story() string {

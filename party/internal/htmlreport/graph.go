@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	drawnArrows = 40   // at most
+	drawnArrows = 40   // at most, apart from those that hold the graph together
 	frameWidth  = 1310 // five layers, which the page shows at nine tenths of their size
 )
 
@@ -35,6 +35,7 @@ type Graph struct {
 	Down          bool // it flows from top to bottom: X and Y are swapped in all points
 	Nodes         []*Node
 	Arrows        []arrow
+	Labels        []label
 }
 
 // Node is a box in a graph: an account, or a sum of several.
@@ -55,7 +56,7 @@ type link struct {
 
 // Draw lays out a network without its minor flows, and sets the positions of its nodes.
 func Draw(network Network) Graph {
-	links := network.links()
+	drawn := network.major(network.links())
 	g := Graph{Nodes: slices.Clone(network.Alerts)}
 	number := func(n *Node) int {
 		if !slices.Contains(g.Nodes, n) {
@@ -63,23 +64,14 @@ func Draw(network Network) Graph {
 		}
 		return slices.Index(g.Nodes, n)
 	}
-	var drawn []link
 	var edges []layered.Edge
-	for _, l := range links {
-		least := 0.05 * links[0].Amount
-		known := slices.Contains(g.Nodes, l.from) && slices.Contains(g.Nodes, l.to)
-		switch {
-		case l.from.sum, l.to.sum:
-			least = min(4*least, network.Turnover/10)
-		case slices.Contains(network.Alerts, l.from) && slices.Contains(network.Alerts, l.to), !known:
-			least = 0 // this flow explains why an account belongs to the case
-		}
-		if l.Amount >= least && len(drawn) < drawnArrows {
-			drawn = append(drawn, l)
-			edges = append(edges, layered.Edge{From: number(l.from), To: number(l.to)})
-		}
+	for _, l := range drawn {
+		edges = append(edges, layered.Edge{From: number(l.from), To: number(l.to)})
 	}
-	layout := layered.New(len(g.Nodes), edges)
+	layout := layered.Wide(len(g.Nodes), edges)
+	if layout.Width > frameWidth {
+		layout = layered.New(len(g.Nodes), edges)
+	}
 	g.Width, g.Height = layout.Width+4, math.Ceil(layout.Height)+4 // for the outlines
 	if down := layered.Down(len(g.Nodes), edges); layout.Width > max(frameWidth, down.Height) {
 		layout = down
@@ -90,14 +82,42 @@ func Draw(network Network) Graph {
 		g.Nodes[i].Point = layered.Point{X: p.X, Y: math.Round(p.Y)}
 	}
 	for i, l := range drawn {
-		a := newArrow(layout.Routes[i], 1+5*l.Amount/links[0].Amount)
+		a := newArrow(layout.Routes[i], bendOf(edges[i], edges), 1+5*l.Amount/drawn[0].Amount)
 		title := fmt.Sprintf("%s in %s, %s", prose.Money(l.Amount), human.Count(l.Count, "payment"), l.When)
 		a.Title = strings.TrimSuffix(title, ", ")
-		a.Label = prose.Roughly(l.Amount)
+		a.amount, a.time = prose.Roughly(l.Amount), shortSpan(l.When)
 		g.Arrows = append(g.Arrows, a)
 	}
-	placeLabels(g.Arrows, g.Down)
+	g.Labels = placeLabels(g.Arrows, g.Down)
 	return g
+}
+
+// major returns the links to draw: a maximum spanning forest of the accounts, which shows why each
+// belongs to the case, and further links that are large or join two alerts.
+func (network Network) major(links []link) (drawn []link) {
+	parents := make(map[*Node]*Node)
+	root := func(n *Node) *Node {
+		for parents[n] != nil {
+			n = parents[n]
+		}
+		return n
+	}
+	for _, l := range links {
+		least, spans := 0.05*links[0].Amount, false
+		switch {
+		case l.from.sum, l.to.sum:
+			least = min(4*least, network.Turnover/20)
+		case root(l.from) != root(l.to):
+			parents[root(l.from)] = root(l.to)
+			spans = true
+		case slices.Contains(network.Alerts, l.from) && slices.Contains(network.Alerts, l.to):
+			least = 0
+		}
+		if spans || l.Amount >= least && len(drawn) < drawnArrows {
+			drawn = append(drawn, l)
+		}
+	}
+	return drawn
 }
 
 // links adds up the flows between each pair of nodes, and returns the largest amount first.

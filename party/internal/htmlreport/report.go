@@ -1,8 +1,8 @@
 // Package htmlreport renders the report for investigators, and edits the notices in a stored one.
 //
-// report.html is the page, case.html a single case, and earned.html the section on what joining
-// earned. graph.go draws the money flow of a case. The data come from party/analysis/report.go,
-// since they consist of that package's exported types.
+// report.html is the page, case.html a single case, earned.html the section on what joining earned,
+// and decisions.html the recording of outcomes. graph.go draws the money flow of a case. The data
+// come from party/analysis/report.go, since they consist of that package's exported types.
 package htmlreport
 
 import (
@@ -29,16 +29,20 @@ var (
 	reportStyle string
 	//go:embed report.js
 	reportScript string
+	//go:embed decisions.html
+	decisionsText string
+	//go:embed decisions.js
+	decisionsScript string
 )
 
-// listedAccounts is how many accounts a case names for each bank to ask.
-const listedAccounts = 6
+// First returns the accounts that a case names of a longer list, such as those to ask a bank about.
+func First(ids []string) []string { return ids[:prose.Listed(len(ids), 6)] }
 
 // Render returns the page. queries are the template functions that need the result of the run.
 func Render(data any, queries template.FuncMap) []byte {
 	// The CDATA markers keep the page well-formed XML. The content security policy has the
 	// script's hash, so the browser runs no other script.
-	script := "/*<![CDATA[*/\n" + strings.ReplaceAll(reportScript, "\r", "") + "/*]]>*/"
+	script := "/*<![CDATA[*/\n" + strings.ReplaceAll(reportScript+decisionsScript, "\r", "") + "/*]]>*/"
 	hash := sha256.Sum256([]byte(script))
 	funcs := template.FuncMap{
 		"css":    func() template.CSS { return template.CSS(reportStyle) },
@@ -46,12 +50,12 @@ func Render(data any, queries template.FuncMap) []byte {
 		"hash":   func() string { return base64.StdEncoding.EncodeToString(hash[:]) },
 		"sum":    func(a, b int) int { return a + b },
 		"less":   func(a, b int) int { return a - b },
-		"first":  func(ids []string) []string { return ids[:prose.Listed(len(ids), listedAccounts)] },
+		"first":  First,
 
 		"superseded": supersededBanner, "whole": prose.Integer,
 		"money": prose.Money, "roughly": prose.Roughly, "percent": prose.Percent, "share": human.Percent,
 		"list": human.List, "count": prose.Count, "capitalize": human.Capitalize, "join": strings.Join,
 	}
 	maps.Copy(funcs, queries)
-	return page.Render(earnedText+reportText+caseText, funcs, data)
+	return page.Render(earnedText+decisionsText+reportText+caseText, funcs, data)
 }

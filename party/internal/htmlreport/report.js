@@ -1,9 +1,10 @@
 // @ts-check
-/* Searches, filters and sorts what is on the page. Everything can be read without it. */
+/* Searches, filters, sorts and prints what is on the page. Everything can be read without it. */
 "use strict";
 
 const byId = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const valueOf = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (byId(id)).value;
+const caseOf = (/** @type {Element} */ element) => /** @type {HTMLElement} */ (element.closest(".case"));
 const form = /** @type {HTMLFormElement} */ (byId("filters"));
 const table = /** @type {HTMLTableElement} */ (byId("table"));
 const rows = [...table.tBodies[0].rows];
@@ -14,10 +15,36 @@ const rows = [...table.tBodies[0].rows];
  */
 const fold = (text) => (text ?? "").toLowerCase().replace(/\s/g, "");
 
+/** Thousands separators do not count in a figure, and a hyphen stands for the dash of a range. */
+const foldFigures = (/** @type {string} */ text) =>
+  text.toLowerCase().replaceAll("–", "-").replace(/(\d),(?=\d{3})/g, "$1");
+
+/**
+ * Returns the text of a node, in which adjacent cells stay apart.
+ * @param {Node} node
+ */
+function textOf(node) {
+  const walker = document.createTreeWalker(node, NodeFilter.SHOW_TEXT);
+  let text = "";
+  while (walker.nextNode()) text += walker.currentNode.nodeValue + "\n";
+  return text;
+}
+
+/**
+ * Returns a pattern for a date or an amount, or null if the search has no digit. It matches whole
+ * figures: 708 finds 708.20 but not 1,708, and 2026-03 finds the days of that month.
+ * @param {string} search
+ */
+function figurePattern(search) {
+  const literal = foldFigures(search.trim()).replace(/[^\w\s]/g, "\\$&").replace(/\s+/g, " ");
+  return /\d/.test(search) ? new RegExp(`(^|[^\\w.-])${literal}(?!\\w)`) : null;
+}
+
 /** @param {HTMLElement} element a case or a row */
 const item = (element) => ({
   element,
   text: [...element.querySelectorAll("bdi")].map((name) => fold(name.textContent)).join("\n"),
+  figures: "", // filled in by the first search that needs them
   stems: (element.dataset.stems ?? "").split(" ").filter(Boolean),
   statuses: (element.dataset.status ?? "").split(" "),
   amount: Number(element.dataset.amount),
@@ -30,22 +57,40 @@ const lists = {
 /** The first group of a reference finds a case even after it has changed. */
 const stemOf = (/** @type {string} */ reference) => reference.split("-")[0].toUpperCase();
 
-function filter() {
+/**
+ * Shows what matches the form, or else a single case. The style sheet then prints nothing else.
+ * @param {HTMLElement} [single]
+ */
+function filter(single) {
+  const figure = figurePattern(valueOf("search"));
   const text = fold(valueOf("search"));
   const statuses = valueOf("status").split(" ").filter(Boolean);
   const amount = Number(valueOf("amount"));
   const active = text !== "" || statuses.length > 0 || amount > 0;
-  form.classList.toggle("active", active);
+  document.body.classList.toggle("filtered", active || single !== undefined);
+  document.body.classList.toggle("single", single !== undefined);
   for (const [name, list] of Object.entries(lists)) {
     for (const it of list) {
       const hasStatus = statuses.length === 0 || statuses.some((status) => it.statuses.includes(status));
-      const found = it.text.includes(text) || it.stems.includes(stemOf(text));
-      it.element.hidden = !(hasStatus && found && it.amount >= amount);
+      if (figure) it.figures ||= foldFigures(textOf(it.element));
+      const found = it.text.includes(text) || it.stems.includes(stemOf(text)) || figure?.test(it.figures);
+      it.element.hidden = single ? it.element !== single : !(hasStatus && found && it.amount >= amount);
     }
     const shown = list.filter((it) => !it.element.hidden).length;
     byId(name + "-shown").textContent = active ? `${shown} of ${list.length} match` : "";
+    byId(name).parentElement?.classList.toggle("matches", shown > 0);
   }
   byId("decided")?.toggleAttribute("hidden", !document.querySelector("#decided ~ .case:not([hidden])"));
+}
+
+/** Sorts the open cases and the decided ones separately. Ties keep the order of the ranks. */
+function sortCases() {
+  const key = (/** @type {HTMLElement} */ element) => Number(element.dataset[valueOf("order")] ?? 0);
+  const section = /** @type {HTMLElement} */ (byId("cases").parentElement);
+  const decided = new Set(document.querySelectorAll("#decided ~ .case"));
+  for (const element of lists.cases.map((it) => it.element).sort((a, b) => key(b) - key(a))) {
+    section.insertBefore(element, decided.has(element) ? null : byId("decided"));
+  }
 }
 
 /**
@@ -74,12 +119,26 @@ function sort(header) {
 }
 
 /**
- * Makes the target of a link visible, if it is folded.
+ * Makes the target of a link visible, if it is folded or filtered out.
  * @param {string} hash
  */
 function reveal(hash) {
   const target = document.getElementById(hash.slice(1));
+  if (target?.closest(".case[hidden]")) {
+    form.reset();
+    filter();
+  }
   for (let fold = target?.closest("details"); fold; fold = fold.parentElement?.closest("details")) fold.open = true;
+}
+
+/**
+ * @param {string} selector of buttons
+ * @param {(button: HTMLButtonElement) => void} action
+ */
+function onClick(selector, action) {
+  for (const button of /** @type {NodeListOf<HTMLButtonElement>} */ (document.querySelectorAll(selector))) {
+    button.addEventListener("click", () => action(button));
+  }
 }
 
 for (const header of /** @type {HTMLTableSectionElement} */ (table.tHead).rows[0].cells) {
@@ -92,10 +151,22 @@ document.addEventListener("click", (event) => {
   const link = /** @type {Element} */ (event.target).closest("a");
   if (link) reveal(link.getAttribute("href") ?? "");
 });
-form.addEventListener("input", filter);
-form.addEventListener("change", filter);
+// The case stays alone after print() returns, since a browser may lay out the pages later, or again.
+onClick(".print", (button) => {
+  filter(caseOf(button));
+  print();
+});
+onClick(".back", (button) => {
+  filter();
+  caseOf(button).querySelector("summary")?.focus();
+});
+byId("order").addEventListener("change", sortCases);
+form.addEventListener("input", () => filter());
+form.addEventListener("change", () => filter());
 form.addEventListener("reset", () => setTimeout(filter));
 form.addEventListener("submit", (event) => event.preventDefault());
-addEventListener("pageshow", filter);
-form.hidden = false;
+addEventListener("pageshow", () => filter());
+for (const control of document.querySelectorAll("#filters, #sorting, .actions, .record")) {
+  control.removeAttribute("hidden");
+}
 reveal(location.hash);

@@ -44,8 +44,11 @@ type vertex struct {
 // New lays out a graph. Where edges form a cycle, the last one of them points to the left.
 func New(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeWidth, NodeHeight, 120) }
 
+// Wide is like New, with more room for labels between the layers.
+func Wide(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeWidth, NodeHeight, 210) }
+
 // Down lays out a graph from top to bottom. The caller swaps x and y, and width and height.
-func Down(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeHeight, NodeWidth, 64) }
+func Down(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeHeight, NodeWidth, 84) }
 
 func lay(nodes int, edges []Edge, nodeWidth, nodeHeight, layerGap float64) Layout {
 	forward := acyclic(nodes, edges)

@@ -1,6 +1,7 @@
 package pagetest
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -129,6 +130,21 @@ func (tab Tab) Values(selector, expression string) []string {
 	tab.t.Helper()
 	const script = `[...document.querySelectorAll(%q)].filter(e => e.checkVisibility()).map(e => String(%s))`
 	return Run(tab, chromedp.Evaluate[[]string](fmt.Sprintf(script, selector, expression)))
+}
+
+// Printed prints the page to a PDF, and returns its text.
+func (tab Tab) Printed() string {
+	tab.t.Helper()
+	convert := exec.Command("pdftotext", "-raw", "-", "-")
+	if convert.Err != nil {
+		Missing(tab.t, "poppler-utils", convert.Err)
+	}
+	convert.Stdin = bytes.NewReader(Run(tab, chromedp.PrintToPDF()))
+	text, err := convert.Output()
+	if err != nil {
+		tab.t.Fatal(err)
+	}
+	return string(text)
 }
 
 // Browse opens a page in a browser of its own; see [Browser.Open]. It returns the page as the

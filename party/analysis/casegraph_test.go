@@ -1,0 +1,67 @@
+package analysis
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"riskprop/party/internal/htmlreport"
+	"riskprop/party/ledger"
+)
+
+// Thirty reported customers with petty sums crowd out neither the largest flows nor whom to ask.
+func TestGraphOfAHub(t *testing.T) {
+	accounts, payments := "hub,1,\n", "hub,here,exit,yonder,20000,1,\n"
+	outcomes := make(map[string]string)
+	for i := range 30 {
+		accounts += fmt.Sprintf("reported%d,0,\n", i)
+		outcomes[fmt.Sprint("reported", i)] = ledger.Reported
+		payments += fmt.Sprintf("reported%d,here,hub,here,%d,0,\n", i, 40-i)
+		payments += fmt.Sprintf("payer%d,there,hub,here,%d,0,\n", i, 5000-10*i)
+	}
+	r := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.1})
+	r.Labels.Outcomes = outcomes
+	c := r.views(1)[0]
+	g := r.graph(c)
+	for _, name := range []string{"hub", "exit", "payer0", "payer6", "reported0", "reported6", "other payers"} {
+		if !slices.ContainsFunc(g.Nodes, func(n *htmlreport.Node) bool { return n.Name == name }) {
+			t.Errorf("%s is not drawn", name)
+		}
+	}
+	if len(g.Nodes) != drawnContacts+2 || len(g.Labels) != 2*len(g.Arrows) || g.Labels[1].Text != "period 0" {
+		t.Errorf("%d boxes, %d arrows, labels %v", len(g.Nodes), len(g.Arrows), g.Labels)
+	}
+	if len(c.Reported) != 30 || c.Reported[0] != "reported0" {
+		t.Errorf("Why has the reported customers %v", c.Reported)
+	}
+}
+
+func TestGraphsHaveWhomToAsk(t *testing.T) {
+	r, asked := randomResult(t, bothMethods[1], 400), 0
+	r.Limits.Alerts = 10
+	for _, c := range r.views(1) {
+		nodes := r.graph(c).Nodes
+		for _, inquiry := range c.Ask {
+			for _, id := range htmlreport.First(inquiry.Accounts) {
+				asked++
+				isBox := func(n *htmlreport.Node) bool { return n.Name == id && n.Class == "foreign asked" }
+				if !slices.ContainsFunc(nodes, isBox) {
+					t.Errorf("case %d does not draw %s at %s", c.Number, id, inquiry.Bank)
+				}
+			}
+		}
+	}
+	if asked < 20 {
+		t.Errorf("only %d accounts are asked about", asked)
+	}
+}
+
+// The payment that joins a small alert to a large one is drawn, however minor it is.
+func TestGraphIsConnected(t *testing.T) {
+	l := read(t, ledger.DefaultRules().Itemized(), "large,1,\nsmall,1,\n",
+		"large,here,exit,there,90000,0,\nsmall,here,exit,there,100,0,\n")
+	r := Alone(l, banks, []float64{0.5})
+	if g := r.graph(r.views(1)[0]); len(g.Nodes) != 3 || len(g.Arrows) != 2 {
+		t.Errorf("%d boxes and %d arrows", len(g.Nodes), len(g.Arrows))
+	}
+}

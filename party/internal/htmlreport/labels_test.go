@@ -1,0 +1,29 @@
+package htmlreport
+
+import (
+	"testing"
+
+	"riskprop/party/cases"
+	"riskprop/party/ledger"
+)
+
+func TestShortSpan(t *testing.T) {
+	payments := &ledger.Payments{Endpoints: make([]ledger.Endpoint, 1), Kinds: []string{""}}
+	for want, rows := range map[string][]ledger.Payment{
+		"":                  nil,
+		"days 3–97":         {{Day: 3}, {Day: 97}},
+		"8 Mar":             {{Date: 20260308}},
+		"8–9 Mar":           {{Date: 20260308}, {Date: 20260309}},
+		"30 Dec–2 Jan":      {{Date: 20251230}, {Date: 20260102}},
+		"Mar 2025–Mar 2026": {{Date: 20250331}, {Date: 20260301}},
+	} {
+		var sum cases.Flow
+		for _, row := range rows {
+			row.Count = 1
+			sum.Add(cases.Single(payments, row, false))
+		}
+		if got := shortSpan(sum.When); got != want {
+			t.Errorf("%v is %q, want %q", sum.When, got, want)
+		}
+	}
+}
