@@ -46,7 +46,8 @@ func TestHubLimitScalesGAndItsParts(t *testing.T) {
 		was, _ := before.Find(a.ID)
 		list := before.Counterparties(a.ID, all)
 		factor := math.Sqrt(limit / float64(max(len(list), limit)))
-		if !(math.Abs(a.G-factor*was.G) <= 1e-11) || (r.hubReason(a) != "") != (a.Final < was.Final) ||
+		said := slices.Contains(r.Reasons(a), r.hubReason(a))
+		if !(math.Abs(a.G-factor*was.G) <= 1e-11) || said != (a.Final < was.Final) ||
 			(a.Final > a.Alone()+exactness) != (was.Final > was.Alone()+exactness) {
 			t.Errorf("with %d counterparties: %+v, and before %+v", len(list), a, was)
 		}

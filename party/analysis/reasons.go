@@ -105,6 +105,9 @@ func (r *Result) reasons(a Account, facts []fact) (list []string) {
 		}
 		list = append(list, fmt.Sprintf("The bank's data gave it an initial score of %.2f, %s.", a.Initial, origin))
 	}
+	if lowered := r.hubReason(a); lowered != "" {
+		list = append(list, lowered)
+	}
 	return append(list, r.foreignReason(a, facts)...)
 }
 
@@ -227,7 +230,7 @@ func (r *Result) dealings(a Account, others endpoints, who string) fact {
 // neighbour returns the own account that has added most to a score, or the zero value.
 func (r *Result) neighbour(a Account, account uint32) ledger.Endpoint {
 	s := r.sources(account).own
-	if s.strength <= significant*max(0, cmp.Or(a.G, a.working())) ||
+	if r.network.hubs.Damp(int(account), s.strength) <= significant*max(0, cmp.Or(a.G, a.working())) ||
 		r.ledger.Entry(s.entry).Amount.Float() < petty*a.Turnover() {
 		return ledger.Endpoint{}
 	}
