@@ -3,6 +3,7 @@ package analysis
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"riskprop/party/internal/htmlreport"
@@ -31,8 +32,8 @@ func TestGraphOfAHub(t *testing.T) {
 	if len(g.Nodes) != drawnContacts+2 || len(g.Labels) != 2*len(g.Arrows) || g.Labels[1].Text != "period 0" {
 		t.Errorf("%d boxes, %d arrows, labels %v", len(g.Nodes), len(g.Arrows), g.Labels)
 	}
-	if len(c.Reported) != 30 || c.Reported[0] != "reported0" {
-		t.Errorf("Why has the reported customers %v", c.Reported)
+	if len(c.Reported) != 30 || c.Reported[0] != "reported0" || c.ReportedSum != 765 {
+		t.Errorf("Why has the reported customers %v, with %v", c.Reported, c.ReportedSum)
 	}
 }
 
@@ -63,5 +64,29 @@ func TestGraphIsConnected(t *testing.T) {
 	r := Alone(l, banks, []float64{0.5})
 	if g := r.graph(r.views(1)[0]); len(g.Nodes) != 3 || len(g.Arrows) != 2 {
 		t.Errorf("%d boxes and %d arrows", len(g.Nodes), len(g.Arrows))
+	}
+}
+
+// However many arrows there are, no alert seems to keep the money that it passed on.
+func TestDenseGraphShowsWhereTheMoneyWent(t *testing.T) {
+	const mules = 18
+	var accounts, payments string
+	for i := range mules {
+		accounts += fmt.Sprintf("mule%d,1,\n", i)
+		payments += fmt.Sprintf("mule%d,here,boss,there,4900,0,\n", i)
+		for payer := range 3 {
+			payments += fmt.Sprintf("payer%d,there,mule%d,here,5000,0,\n", payer, i)
+		}
+	}
+	r := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5})
+	r.Limits.Alerts = mules
+	g, toBoss := r.graph(r.views(1)[0]), 0
+	for _, a := range g.Arrows {
+		if strings.HasPrefix(a.Title, "4,900") {
+			toBoss++
+		}
+	}
+	if toBoss != mules || g.Omitted == 0 || g.Omitted != 5000*float64(4*mules-len(g.Arrows)) {
+		t.Errorf("%d of %d arrows lead to the boss, and %v is omitted", toBoss, len(g.Arrows), g.Omitted)
 	}
 }

@@ -119,6 +119,7 @@ func TestCaseworkInBrowser(t *testing.T) {
 		v.Expect("body", "e.dataset.printed", "true")
 		v.prints("acc1 acc11 acc12")
 		v.lists("acc1")
+		v.Expect("#reported-earlier", "e.id")
 		v.Click(first + ".back")
 		v.lists(all)
 		v.Click(second + "button.reported")
@@ -128,7 +129,7 @@ func TestCaseworkInBrowser(t *testing.T) {
 		v := open(t)
 		for text, want := range map[string]string{
 			"16,531": "acc1", "16531.20": "acc1", "708": "acc1", "531": "", "2026-11-19": "acc2", "9 nov": "acc1",
-			"2026-11": all, "(1[": "",
+			"2026-11": all, "(1[": "", "16531.2": "acc1", "2026-11-2": "acc2",
 		} {
 			v.search(text)
 			v.lists(want)
@@ -171,5 +172,9 @@ func TestCaseworkInBrowser(t *testing.T) {
 			t.Errorf("still open: %+v", open)
 		}
 		v.Expect("body", "localStorage.length + sessionStorage.length + document.cookie.length", "0")
+
+		v.Click(third + "button.cleared")
+		v.Click(first + "button.reported")
+		v.Expect("#retracted bdi", "e.textContent", lines)
 	})
 }

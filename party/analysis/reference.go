@@ -155,15 +155,9 @@ func (r *Result) requestCommand(c *Case) string {
 	return fmt.Sprintf("riskprop request %s --case %s --out request-%s", run, c.Reference, c.Reference)
 }
 
-// reportCommand returns the command that rebuilds the report.
+// reportCommand returns the command that rebuilds the report, with the default limits.
 func (r *Result) reportCommand() string {
 	command := "riskprop report " + r.runFlags()
-	if r.Limits.Alerts != 0 {
-		command += fmt.Sprint(" --alerts ", r.Limits.Alerts)
-	}
-	if r.Limits.MinTurnover != nil {
-		command += " --min-turnover " + number(*r.Limits.MinTurnover, -1)
-	}
 	if r.ReportFolder != "" {
 		command += " --out NEW-FOLDER" // report refuses to overwrite this one
 	}

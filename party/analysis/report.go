@@ -42,6 +42,7 @@ type caseView struct {
 	Contacts          []Contact    // those in the graph, then by [caseView.order]
 	MoreContacts      int          // counterparties that are not listed
 	Reported          []string     // the reported customers that the alerts deal with, the largest sum first
+	ReportedSum       float64      // of the payments with them
 	Gain              int          // the most places by which the other banks have raised an alert
 	Links             []linkView   // the largest first
 	Payments          []cases.Flow // single ones, in the order of time
@@ -90,7 +91,7 @@ func (r *Result) view(c *Case, shorten int) caseView {
 			v.Links = append(v.Links, l)
 		}
 	}
-	v.Reported = reportedIn(v.Links, c.Number)
+	v.listReported()
 	if shorten > 1 {
 		v.MoreLinks = max(0, len(v.Links)-listedLinks/shorten)
 		v.Links = v.Links[:len(v.Links)-v.MoreLinks]
@@ -129,17 +130,21 @@ func (c *caseView) listContacts(drawn []Contact, limit int) {
 	c.MoreContacts = len(rest) - listed
 }
 
-// reportedIn returns the reported customers who are linked with an alert of a case.
-func reportedIn(links []linkView, number int) (ids []string) {
-	for _, l := range links {
-		for _, ends := range [][2]*Entry{{l.Payer, l.Payee}, {l.Payee, l.Payer}} {
-			alert, other := ends[0], ends[1]
-			if alert.Case == number && other.Status == StatusReported && !slices.Contains(ids, other.ID) {
-				ids = append(ids, other.ID)
-			}
+// listReported finds the reported customers who are linked with an alert of the case.
+func (c *caseView) listReported() {
+	for _, l := range c.Links {
+		alert, other := l.Payer, l.Payee
+		if alert.Case != c.Number || other.Status != StatusReported {
+			alert, other = other, alert
+		}
+		if alert.Case != c.Number || other.Status != StatusReported {
+			continue
+		}
+		c.ReportedSum += l.Amount
+		if !slices.Contains(c.Reported, other.ID) {
+			c.Reported = append(c.Reported, other.ID)
 		}
 	}
-	return ids
 }
 
 // order ranks contacts: reported customers, those that join the alerts, large ones, other alerts,

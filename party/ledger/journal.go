@@ -125,7 +125,7 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 		return j
 	}
 	j.HasDates = t.Has(journalDate)
-	j.Layout = j.layoutOf(t)
+	j.Layout = j.layoutOf(f, t)
 	meanings := make(map[string]string)
 	words, dates := interned{indices: make(map[string]int)}, interned{indices: make(map[string]int)}
 	lines := min(bytes.Count(f.Data, []byte{'\n'}), maxEvents) + 1

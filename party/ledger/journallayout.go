@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"bytes"
 	"encoding/csv"
 	"strings"
 )
@@ -12,18 +13,30 @@ type JournalLayout struct {
 	Text   bool // there is a file of delimited text, with a header
 	Export bool // a case system writes it; see [Event.Unordered]
 
-	delimiter rune
-	width     int
-	fields    [3]int // of the id, the label and the date; -1 if there is none
+	unterminated bool // the last line has no line break
+	delimiter    rune
+	width        int
+	fields       [3]int // of the id, the label and the date; -1 if there is none
 }
 
-func (j *Journal) layoutOf(t *Table) JournalLayout {
-	return JournalLayout{Text: true, Export: j.isExport(t),
+func (j *Journal) layoutOf(f File, t *Table) JournalLayout {
+	return JournalLayout{Text: true, Export: j.isExport(t), unterminated: !bytes.HasSuffix(f.Data, []byte("\n")),
 		delimiter: t.reader.Delimiter, width: len(t.reader.Header), fields: [3]int(t.Field)}
 }
 
 // HasDates reports whether the file has a column for the date.
-func (l JournalLayout) HasDates() bool { return l.fields[journalDate] >= 0 }
+func (l JournalLayout) HasDates() bool { return !l.Text || l.fields[journalDate] >= 0 }
+
+// Prefix returns what must precede new lines: the header of a new file, or a missing line break.
+func (l JournalLayout) Prefix() string {
+	switch {
+	case !l.Text:
+		return l.Line("id", "label", "date")
+	case l.unterminated:
+		return "\n"
+	}
+	return ""
+}
 
 // Line returns a line of the file, with its line break. Its cells are protected by [Escape].
 func (l JournalLayout) Line(id, label, date string) string {

@@ -6,16 +6,22 @@ const lines = /** @type {HTMLTextAreaElement} */ (byId("lines"));
 
 /** @type {Map<Element, string>} the line for each decided alert, by its group of buttons */
 const decisions = new Map();
+/** @type {Map<Element, string>} likewise, the last line that was copied or downloaded */
+const saved = new Map();
 let savedText = "";
 
 const unsaved = () => decisions.size > 0 && lines.value !== savedText;
 
 function showDecisions() {
-  panel.hidden = decisions.size === 0;
-  lines.value = panel.dataset.header + [...decisions.values()].join("");
+  const retracted = [...saved].filter(([group]) => !decisions.has(group)).map(([, line]) => line);
+  byId("retracted").hidden = retracted.length === 0;
+  byId("retracted").children[0].textContent = retracted.join("");
+  panel.hidden = decisions.size + saved.size === 0;
+  lines.value = panel.dataset.prefix + [...decisions.values()].join("");
   lines.scrollTop = lines.scrollHeight;
   const count = decisions.size === 1 ? "1 decision" : `${decisions.size} decisions`;
-  byId("saved").textContent = `${count}, ${unsaved() ? "not yet saved" : "copied or downloaded"}`;
+  const state = unsaved() ? "not yet saved" : "copied or downloaded";
+  byId("saved").textContent = decisions.size > 0 ? `${count}, ${state}` : "";
   panel.classList.toggle("unsaved", unsaved());
 }
 
@@ -39,6 +45,7 @@ function decide(button) {
 /** @param {string} text */
 function markSaved(text) {
   savedText = text;
+  for (const [group, line] of decisions) saved.set(group, line);
   showDecisions();
 }
 

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	drawnArrows = 40   // at most, apart from those that hold the graph together
+	drawnArrows = 40   // at most, apart from the essential ones; see [Network.major]
 	frameWidth  = 1310 // five layers, which the page shows at nine tenths of their size
 )
 
@@ -35,6 +35,7 @@ type Graph struct {
 	Down          bool // it flows from top to bottom: X and Y are swapped in all points
 	Nodes         []*Node
 	Arrows        []arrow
+	Omitted       float64 // the sum of the major flows for which there is no room
 	Labels        []label
 }
 
@@ -56,8 +57,8 @@ type link struct {
 
 // Draw lays out a network without its minor flows, and sets the positions of its nodes.
 func Draw(network Network) Graph {
-	drawn := network.major(network.links())
-	g := Graph{Nodes: slices.Clone(network.Alerts)}
+	drawn, omitted := network.major(network.links())
+	g := Graph{Nodes: slices.Clone(network.Alerts), Omitted: omitted}
 	number := func(n *Node) int {
 		if !slices.Contains(g.Nodes, n) {
 			g.Nodes = append(g.Nodes, n)
@@ -92,9 +93,12 @@ func Draw(network Network) Graph {
 	return g
 }
 
-// major returns the links to draw: a maximum spanning forest of the accounts, which shows why each
-// belongs to the case, and further links that are large or join two alerts.
-func (network Network) major(links []link) (drawn []link) {
+// major returns the links to draw: those that are large or join two alerts. A maximum spanning
+// forest, which shows why each account belongs to the case, is essential. So is each alert's largest
+// link in each direction, unless it is small. Omitted is the sum of those for which there is no room.
+func (network Network) major(links []link) (drawn []link, omitted float64) {
+	isAlert := func(n *Node) bool { return slices.Contains(network.Alerts, n) }
+	pays, receives := make(map[*Node]bool), make(map[*Node]bool)
 	parents := make(map[*Node]*Node)
 	root := func(n *Node) *Node {
 		for parents[n] != nil {
@@ -103,21 +107,27 @@ func (network Network) major(links []link) (drawn []link) {
 		return n
 	}
 	for _, l := range links {
-		least, spans := 0.05*links[0].Amount, false
+		least := 0.05 * links[0].Amount
+		essential := isAlert(l.from) && !pays[l.from] || isAlert(l.to) && !receives[l.to]
 		switch {
 		case l.from.sum, l.to.sum:
 			least = min(4*least, network.Turnover/20)
 		case root(l.from) != root(l.to):
 			parents[root(l.from)] = root(l.to)
-			spans = true
-		case slices.Contains(network.Alerts, l.from) && slices.Contains(network.Alerts, l.to):
+			least, essential = 0, true
+		case isAlert(l.from) && isAlert(l.to):
 			least = 0
 		}
-		if spans || l.Amount >= least && len(drawn) < drawnArrows {
+		switch {
+		case l.Amount < least:
+		case essential, len(drawn) < drawnArrows:
 			drawn = append(drawn, l)
+			pays[l.from], receives[l.to] = true, true
+		default:
+			omitted += l.Amount
 		}
 	}
-	return drawn
+	return drawn, omitted
 }
 
 // links adds up the flows between each pair of nodes, and returns the largest amount first.

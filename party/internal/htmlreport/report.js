@@ -15,9 +15,8 @@ const rows = [...table.tBodies[0].rows];
  */
 const fold = (text) => (text ?? "").toLowerCase().replace(/\s/g, "");
 
-/** Thousands separators do not count in a figure, and a hyphen stands for the dash of a range. */
-const foldFigures = (/** @type {string} */ text) =>
-  text.toLowerCase().replaceAll("–", "-").replace(/(\d),(?=\d{3})/g, "$1");
+/** Thousands separators do not count in a figure. */
+const foldFigures = (/** @type {string} */ text) => text.toLowerCase().replace(/(\d),(?=\d{3})/g, "$1");
 
 /**
  * Returns the text of a node, in which adjacent cells stay apart.
@@ -37,7 +36,8 @@ function textOf(node) {
  */
 function figurePattern(search) {
   const literal = foldFigures(search.trim()).replace(/[^\w\s]/g, "\\$&").replace(/\s+/g, " ");
-  return /\d/.test(search) ? new RegExp(`(^|[^\\w.-])${literal}(?!\\w)`) : null;
+  const end = /\d[.-]\d*$/.test(search) ? "" : "(?!\\w)"; // the decimals or the day may be unfinished
+  return /\d/.test(search) ? new RegExp(`(^|[^\\w.-])${literal.replaceAll("\\-", "[-–]")}${end}`) : null;
 }
 
 /** @param {HTMLElement} element a case or a row */

@@ -39,6 +39,7 @@ func TestDecisionsRoundTrip(t *testing.T) {
 		"no file":          {"", "", "reported", "007,reported,2026-03-09"},
 		"cleared earlier":  {"id,label,date\n007,cleared,2026-02\n", "", "cleared", "007,cleared,2026-03-09"},
 		"reported earlier": {"id,label,date\n007,reported,2026-02\n", "", "cleared", "007,cleared,2026-03-09"},
+		"no line break":    {"id,label,date", "", "reported", "007,reported,2026-03-09"},
 		"no dates":         {"id,label\n", "", "reported", "007,reported"},
 		"spreadsheet":      {"\ufeffDate;Note;ID;Label\r\n", "", "cleared", "2026-03-09;;007;cleared"},
 		"own columns": {"Konto\tTag\tErgebnis\n",
@@ -60,7 +61,7 @@ func TestDecisionsRoundTrip(t *testing.T) {
 			if err != nil || !strings.Contains(lines, c.line+"\n") || !strings.Contains(lines, "'=1+1") {
 				t.Fatalf("the lines are %q: %v", lines, err)
 			}
-			labels := c.labels + onPage(t, `data-header="([^"]*)"`)[0] + lines
+			labels := c.labels + onPage(t, `data-prefix="([^"]*)"`)[0] + lines
 			clitest.Check(t, os.WriteFile("here/labels.csv", []byte(labels), 0o600))
 
 			command := strings.Fields(onPage(t, `"command">riskprop (report [^<]*)`)[0] + " --json")
