@@ -13,8 +13,9 @@ func (r *Result) hubReason(a Account) string {
 	if !isHub || g <= 0 {
 		return ""
 	}
-	return fmt.Sprintf("Its score was lowered: it has %d counterparties, more than the hub limit of %d, "+
-		"so the risk of its neighbourhood was multiplied by %.4g.", k, r.Run.Rules.HubLimit, n.hubs.Factor(account))
+	return fmt.Sprintf("Its score was lowered: %d counterparties at member banks count for it, more than the hub "+
+		"limit of %d, so the risk of its neighbourhood was multiplied by %.4g.",
+		k, r.Run.Rules.HubLimit, n.hubs.Factor(account))
 }
 
 // hubLimit returns that of a run in words.

@@ -212,6 +212,9 @@ func (s *Session) opened() []string {
 	default:
 		text += fmt.Sprintf(" What was opened for %s were the scores of its own accounts.", s.Bank.Party)
 	}
+	if s.Bank != nil && s.Bank.HubLimit > 0 {
+		text += fmt.Sprintf(" It ranked them with hub_limit %d.", s.Bank.HubLimit)
+	}
 	return append(texts{s.Session + ": " + text + " " + who}, s.announced()...)
 }
 

@@ -169,6 +169,7 @@ type Bank struct {
 	Withheld     int     `json:"withheld"`             // accounts whose scores min_sources has kept closed
 	NotOpened    int     `json:"not_opened,omitempty"` // accounts that open_share or alert_share has kept closed
 	Small        int     `json:"edges_below_min_amount,omitempty"`
+	HubLimit     uint32  `json:"hub_limit,omitempty"`
 	Peers        []Peer  `json:"peers,omitempty"`
 	Scores       *Scores `json:"scores,omitempty"`
 

@@ -24,6 +24,7 @@ func (b *bank) describeScores(result *Bank, described *session.Description, done
 	result.opened = true
 	result.SingleSource = done.Report.SingleSource
 	result.Withheld = done.Report.Withheld
+	result.HubLimit = done.Report.HubLimit
 	result.reconciled = propagate.Rules(described.Propagate).Reconcile
 	for _, p := range done.Report.Matching.Peers {
 		result.Peers = append(result.Peers,

@@ -165,8 +165,7 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 		}
 	}
 	if began := done.Report.HubLimit; m.Neighbourhood && began != r.Config.HubLimit {
-		r.Notify(Info, "This run keeps hub_limit %d, with which it began. The next one will have %d.",
-			began, r.Config.HubLimit)
+		r.Notify(Info, "This run keeps hub_limit %d, with which it began. The change applies to the next run.", began)
 	}
 	r.reportPayments(m, done.Report.Peers)
 	r.reportMembers(done.Report)

@@ -68,6 +68,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if err := o.check(); err != nil {
 		return err
 	}
+	if o.HubLimit > 0 {
+		u.Say("With the method neighbourhood, every bank has the hub limit %d.", o.HubLimit)
+	}
 	if o.overMonths() {
 		return o.runLoops(ctx, u)
 	}
@@ -85,6 +88,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if report.Matching != nil {
 		u.Matching(report.Matching, true)
 	}
+	report.HubLimit = o.HubLimit
 	display{report, u}.show()
 	return u.Report(report)
 }

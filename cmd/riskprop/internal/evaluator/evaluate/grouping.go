@@ -91,7 +91,8 @@ func (o Options) runGrouping(ctx context.Context, u *ui.UI) error {
 	showGrouping(u, columns)
 	return u.Report(struct {
 		Groupings []grouping `json:"groupings"`
-	}{columns})
+		HubLimit  uint32     `json:"hub_limit,omitempty"`
+	}{columns, o.HubLimit})
 }
 
 func showGrouping(u *ui.UI, columns []grouping) {

@@ -23,6 +23,7 @@ type loopReport struct {
 	Seeds          int       `json:"seeds"`
 	Seed           uint64    `json:"seed"`
 	MeanScore      float64   `json:"mean_score"` // 0: unscaled
+	HubLimit       uint32    `json:"hub_limit,omitempty"`
 	Months         int       `json:"months"`
 	Accounts       int       `json:"accounts"` // in the first month
 	Banks          int       `json:"banks"`
@@ -55,7 +56,7 @@ func (o Options) runLoops(ctx context.Context, u *ui.UI) (err error) {
 		last := months[len(months)-1].Ledgers
 		u.Matching(folders.Matches(last, ledger.Match(last)), true)
 	}
-	r := &loopReport{Data: string(o.Data), Seeds: o.seeds(), Seed: o.Seed, MeanScore: o.meanScore}
+	r := &loopReport{Data: string(o.Data), Seeds: o.seeds(), Seed: o.Seed, MeanScore: o.meanScore, HubLimit: o.HubLimit}
 	for i, p := range policies {
 		if i <= jointPolicy || o.Sweep {
 			r.Loops = append(r.Loops,

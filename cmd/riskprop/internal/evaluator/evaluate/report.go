@@ -15,6 +15,7 @@ type report struct {
 	Data     string   `json:"data,omitempty"`  // a user's folder; otherwise the data are generated
 	Seeds    int      `json:"seeds,omitempty"` // networks of each world
 	Seed     uint64   `json:"seed,omitempty"`
+	HubLimit uint32   `json:"hub_limit,omitempty"`
 	Accounts int      `json:"accounts"`
 	Banks    int      `json:"banks"`
 	Grid     []figure `json:"cases,omitempty"`
