@@ -116,6 +116,7 @@ func TestCaseworkInBrowser(t *testing.T) {
 		v.Click(second + "button.reported")
 		v.Click(first + "summary")
 		v.Click(first + ".print")
+		v.Values("body", `e.querySelector("#filters").dispatchEvent(new Event("change"))`) // as on a late blur
 		v.Expect("body", "e.dataset.printed", "true")
 		v.prints("acc1 acc11 acc12")
 		v.lists("acc1")

@@ -162,7 +162,10 @@ onClick(".back", (button) => {
 });
 byId("order").addEventListener("change", sortCases);
 form.addEventListener("input", () => filter());
-form.addEventListener("change", () => filter());
+form.addEventListener("change", () => {
+  // Hiding the form blurs its field, which may fire this event.
+  if (!document.body.classList.contains("single")) filter();
+});
 form.addEventListener("reset", () => setTimeout(filter));
 form.addEventListener("submit", (event) => event.preventDefault());
 addEventListener("pageshow", () => filter());
