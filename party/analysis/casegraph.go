@@ -27,13 +27,12 @@ const (
 	minorContact = 0.02
 )
 
-// drawn returns the counterparties that get a box in the graph of a case. The groups that the case
-// is about take turns, so that none crowds out another. Room that is left goes by amount.
-func (r *Result) drawn(c *Case) []Contact {
-	all, _ := contacts(&c.Money)
-	byEndpoint := make(map[ledger.Endpoint]Contact, len(all))
-	for _, p := range slices.Concat(all, c.Counterparties) { // the latter say whom to ask
-		byEndpoint[p.Endpoint] = p
+// chooseBoxes returns those of all counterparties that get a box in the graph. The groups that the
+// case is about take turns, so that none crowds out another. Room that is left goes by amount.
+func (c *Case) chooseBoxes(all []Contact) []Contact {
+	byEndpoint := make(map[ledger.Endpoint]*Contact, len(all))
+	for i := range all {
+		byEndpoint[all[i].Endpoint] = &all[i]
 	}
 	turnover := max(c.Money.In.Amount, c.Money.Out.Amount)
 	payers := largestParties(slices.Concat(c.Money.Payers, c.Money.MinorPayers), minorRest*turnover)
@@ -70,8 +69,7 @@ func (r *Result) drawn(c *Case) []Contact {
 
 	list := make([]Contact, len(chosen))
 	for i, e := range chosen {
-		list[i] = byEndpoint[e]
-		list[i].Own = r.work().own(r, e)
+		list[i] = *byEndpoint[e]
 	}
 	return list
 }

@@ -26,8 +26,9 @@ type Case struct {
 	Statuses       map[Status]int // of the alerts
 
 	bank  string
-	again int      // alerts that were cleared earlier
-	ids   []string // of the alerts
+	again int       // alerts that were cleared earlier
+	ids   []string  // of the alerts
+	boxes []Contact // see [Case.chooseBoxes]
 }
 
 // Contact is a counterparty of a case. Payer or Payee is zero if it has only the other role.
@@ -184,7 +185,8 @@ func (w *casework) describe(r *Result) {
 		}
 		all, matter := contacts(&c.Money)
 		payer, payee := r.mainParties(c, all)
-		for j, p := range all {
+		for j := range all {
+			p := &all[j]
 			p.Own = w.own(r, p.Endpoint)
 			p.Unconfirmed = p.Own == nil && unlisted[p.Endpoint]
 			p.Ask = c.Open() > 0 && (p.Endpoint == payer || p.Endpoint == payee)
@@ -193,12 +195,13 @@ func (w *casework) describe(r *Result) {
 				p.Ask, p.AskRank = true, place
 			}
 			if j < matter || p.Own.linked() || p.Ask {
-				c.Counterparties = append(c.Counterparties, p)
+				c.Counterparties = append(c.Counterparties, *p)
 			}
 		}
 		c.Fact = w.grounds[c.Alerts[0].ID].claim
 		c.Reason = w.caseReason(c)
 		c.Ask = r.inquiries(c.Counterparties)
+		c.boxes = c.chooseBoxes(all)
 	})
 	for _, c := range w.cases {
 		for _, p := range c.Counterparties {

@@ -83,7 +83,7 @@ func (r *Result) views(shorten int) []caseView {
 func (r *Result) view(c *Case, shorten int) caseView {
 	v := caseView{Case: c, Grouping: c.grouping(), Shortfall: c.shortfall()}
 	v.From, v.Through, v.To = c.Route()
-	v.listContacts(r.drawn(c), listedContacts/shorten)
+	v.listContacts(listedContacts / shorten)
 
 	for _, f := range c.Money.Flows {
 		l := linkView{f, r.work().own(r, f.From), r.work().own(r, f.To)}
@@ -114,9 +114,9 @@ func (r *Result) view(c *Case, shorten int) caseView {
 }
 
 // listContacts lists the counterparties of the graph, and further ones up to a limit.
-func (c *caseView) listContacts(drawn []Contact, limit int) {
-	c.drawn = min(len(drawn), limit)
-	drawn = drawn[:c.drawn]
+func (c *caseView) listContacts(limit int) {
+	c.drawn = min(len(c.boxes), limit)
+	drawn := slices.Clone(c.boxes[:c.drawn])
 	rest := without(c.Counterparties, func(p Contact) bool {
 		return slices.ContainsFunc(drawn, func(d Contact) bool { return d.Endpoint == p.Endpoint })
 	})
