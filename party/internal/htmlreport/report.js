@@ -57,11 +57,11 @@ const lists = {
 /** The first group of a reference finds a case even after it has changed. */
 const stemOf = (/** @type {string} */ reference) => reference.split("-")[0].toUpperCase();
 
-/**
- * Shows what matches the form, or else a single case. The style sheet then prints nothing else.
- * @param {HTMLElement} [single]
- */
-function filter(single) {
+/** @type {HTMLElement | undefined} the case that is shown alone, whatever the form says */
+let single;
+
+/** Shows the single case, or else what matches the form. The style sheet prints nothing else. */
+function filter() {
   const figure = figurePattern(valueOf("search"));
   const text = fold(valueOf("search"));
   const statuses = valueOf("status").split(" ").filter(Boolean);
@@ -125,6 +125,7 @@ function sort(header) {
 function reveal(hash) {
   const target = document.getElementById(hash.slice(1));
   if (target?.closest(".case[hidden]")) {
+    single = undefined;
     form.reset();
     filter();
   }
@@ -153,22 +154,21 @@ document.addEventListener("click", (event) => {
 });
 // The case stays alone after print() returns, since a browser may lay out the pages later, or again.
 onClick(".print", (button) => {
-  filter(caseOf(button));
+  single = caseOf(button);
+  filter();
   print();
 });
 onClick(".back", (button) => {
+  single = undefined;
   filter();
   caseOf(button).querySelector("summary")?.focus();
 });
 byId("order").addEventListener("change", sortCases);
-form.addEventListener("input", () => filter());
-form.addEventListener("change", () => {
-  // Hiding the form blurs its field, which may fire this event.
-  if (!document.body.classList.contains("single")) filter();
-});
+form.addEventListener("input", filter);
+form.addEventListener("change", filter);
 form.addEventListener("reset", () => setTimeout(filter));
 form.addEventListener("submit", (event) => event.preventDefault());
-addEventListener("pageshow", () => filter());
+addEventListener("pageshow", filter);
 for (const control of document.querySelectorAll("#filters, #sorting, .actions, .record")) {
   control.removeAttribute("hidden");
 }
