@@ -1,0 +1,182 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"riskprop/bus/linktest"
+	"riskprop/cmd/internal/cluster"
+)
+
+// bankOf returns the bank of an account. The banks have 60, 30 and 10 % of the accounts.
+func bankOf(account int) int { return [...]int{0, 1, 2, 0, 0, 0, 0, 0, 1, 1}[account%10] }
+
+// payment is one between two accounts, whose amount is drawn around a median.
+type payment struct {
+	payer, payee int
+	median       float64
+}
+
+// hubPayments draws a network whose first three accounts are hubs, one at each bank. The other
+// payments go from uniformly drawn payers to payees that follow Zipf's law.
+func hubPayments(random *rand.Rand, accounts, count int) (payments []payment) {
+	hubs := []struct{ payers, payees, median float64 }{ // with shares of all accounts
+		{0.5, 0.1, 800}, // a tax office
+		{0, 0.3, 1100},  // a benefits agency
+		{0.7, 0.02, 30}, // a payment provider
+	}
+	others := accounts - len(hubs)
+	for number, hub := range hubs {
+		for _, other := range random.Perm(others)[:int(hub.payers*float64(others))] {
+			payments = append(payments, payment{len(hubs) + other, number, hub.median})
+		}
+		for _, other := range random.Perm(others)[:int(hub.payees*float64(others))] {
+			payments = append(payments, payment{number, len(hubs) + other, hub.median})
+		}
+	}
+	cumulative, total := make([]float64, others), 0.0
+	for rank := range cumulative {
+		total += math.Pow(float64(rank+1), -0.9)
+		cumulative[rank] = total
+	}
+	byRank := random.Perm(others)
+	for len(payments) < count {
+		rank, _ := slices.BinarySearch(cumulative, total*random.Float64())
+		if payer := random.IntN(others); payer != byRank[rank] {
+			payments = append(payments, payment{len(hubs) + payer, len(hubs) + byRank[rank], 80})
+		}
+	}
+	return payments
+}
+
+// writeHubs writes such a network into a folder for each bank.
+func writeHubs(b *testing.B, dir string, accounts, payments int) {
+	random, names := rand.New(rand.NewPCG(1, 1)), banks()
+	var lists, books [3]strings.Builder
+	for account := range accounts {
+		fmt.Fprintf(&lists[bankOf(account)], "NL%010d,%.6f\n", account, min(1, random.ExpFloat64()/100))
+	}
+	for _, p := range hubPayments(random, accounts, payments) {
+		from, to := bankOf(p.payer), bankOf(p.payee)
+		amount := max(0.01, p.median*math.Exp(1.3*random.NormFloat64()))
+		for _, bank := range slices.Compact([]int{from, to}) {
+			fmt.Fprintf(&books[bank], "NL%010d,%s,NL%010d,%s,%.2f\n", p.payer, names[from], p.payee, names[to], amount)
+		}
+	}
+	for i, name := range names {
+		if err := os.MkdirAll(filepath.Join(dir, name), 0o700); err != nil {
+			b.Fatal(err)
+		}
+		write(b, filepath.Join(dir, name, "accounts.csv"), "id,risk_score\n"+lists[i].String())
+		write(b, filepath.Join(dir, name, "transactions.csv"),
+			"id_source,bank_source,id_destination,bank_destination,amount\n"+books[i].String())
+	}
+}
+
+// roundMeter measures the rounds of a session from the lines of its parties, as bench does.
+type roundMeter struct {
+	sync.Mutex
+	session    string
+	begin, end time.Time // when the last party has joined, and has completed the last round
+	peak       float64   // bytes of the largest party
+	banks      map[string]*bankMeter
+}
+
+// bankMeter measures one party.
+type bankMeter struct {
+	link     *linktest.Link
+	up, down int64   // bytes on the link before the session, mostly to recover the key
+	cpu      float64 // seconds
+}
+
+func (m *roundMeter) line(name, line string) {
+	m.Lock()
+	defer m.Unlock()
+	var outcome partyCost
+	if json.Unmarshal([]byte(line), &outcome) == nil {
+		m.peak = max(m.peak, outcome.Peak)
+	}
+	bank := m.banks[name]
+	round, complete := cluster.ParseRound([]byte(line))
+	if round.Session == m.session && bank.down == 0 {
+		bank.up, bank.down = bank.link.Bytes()
+	}
+	if !complete {
+		return
+	}
+	m.end = time.Now()
+	bank.cpu = round.CPU
+	joined := m.end.Add(-time.Duration(round.Seconds * float64(time.Second)))
+	if round.Round == 0 && joined.After(m.begin) {
+		m.begin = joined
+	}
+}
+
+// runMetered runs a session in which each bank reaches the one server through a link of its own.
+func runMetered(b *testing.B, c *cluster.Cluster, config cluster.SessionConfig) *roundMeter {
+	meter := &roundMeter{session: config.ID, banks: make(map[string]*bankMeter)}
+	config.Line = meter.line
+	s, err := c.NewSession(config)
+	if err != nil {
+		b.Fatal(err)
+	}
+	server := strings.TrimPrefix(c.Addresses[0], "tls://")
+	for _, bank := range c.Banks {
+		link := linktest.New(linktest.Shape{})
+		defer link.Close()
+		meter.banks[bank] = &bankMeter{link: link}
+		proxy, err := link.To(server)
+		if err != nil {
+			b.Fatal(err)
+		}
+		path := c.Path(s.ID, bank+".yaml")
+		text, err := os.ReadFile(path)
+		if err != nil {
+			b.Fatal(err)
+		}
+		write(b, path, strings.Replace(string(text), server, proxy, 1))
+	}
+	if err := s.Run(b.Context()); err != nil {
+		b.Fatal(err)
+	}
+	return meter
+}
+
+// BenchmarkHubs is a session with hubs, in which alice, bob and charlie have 60, 30 and 10 % of the
+// accounts. Times and bytes are those of the rounds, and the bytes include NATS and TLS.
+func BenchmarkHubs(b *testing.B) {
+	c, err := cluster.New(b.Context(),
+		cluster.Config{Binary: buildRiskprop(b), Dir: b.TempDir(), Banks: banks(), ServerCount: 1})
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer c.Stop()
+	writeHubs(b, c.Path("data"), 10_000, 30_000)
+	runMetered(b, c, cluster.SessionConfig{ID: "key", KeyBits: 2048})
+	all := make(figures)
+	for run := 0; b.Loop(); run++ {
+		meter := runMetered(b, c, cluster.SessionConfig{ID: fmt.Sprint("run-", run), Data: "../data",
+			KeySession: "key", Periods: 1, Iterations: 3, Delta: "0.5", Grace: 24 * time.Hour})
+		cpu := 0.0
+		for name, bank := range meter.banks {
+			up, down := bank.link.Bytes()
+			all.add(name+"-MB-written", float64(up-bank.up)/1e6)
+			all.add(name+"-MB-read", float64(down-bank.down)/1e6)
+			all.add(name+"-cpu-s", bank.cpu)
+			cpu += bank.cpu
+		}
+		all.add("cpu-s", cpu)
+		all.add("wall-s", meter.end.Sub(meter.begin).Seconds())
+		all.add("peak-MB", meter.peak/1e6)
+	}
+	all.report(b)
+}
