@@ -119,7 +119,7 @@ type terms struct {
 	schema.PropagateManifest
 	fromFile bool           // otherwise the data say how many periods there are
 	session  config.Session // zero without a file
-	banks    int            // that take part
+	members  []string       // the banks that take part, sorted
 	hubLimit uint32         // of the configuration, if there is one
 }
 
@@ -232,7 +232,7 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 	members = append(slices.Clone(members), b.name)
 	slices.Sort(members)
 	members = slices.Compact(members)
-	t.banks = len(members)
+	t.members = members
 	// All that can count is read, so that it can be said how much of it does.
 	all := propagate.Rules(t.PropagateManifest).WithHubLimit(t.hubLimit)
 	all.OwnFunds, all.Outside = true, true

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"riskprop/cmd/riskprop/internal/engine/cost"
 
@@ -15,6 +16,8 @@ import (
 // runCost is what a run costs the bank.
 type runCost struct {
 	Written int64   `json:"bytes_written"` // to the log
+	Read    int64   `json:"bytes_read"`    // from it, with the mean search for a key
+	Others  int     `json:"assumed_other_accounts"`
 	Memory  int64   `json:"peak_bytes"`
 	CPU     float64 `json:"cpu_seconds"`
 
@@ -24,8 +27,25 @@ type runCost struct {
 	Comparison int `json:"comparison_bytes,omitempty"`
 }
 
-// cost estimates the cost of a run. The bytes follow from party/PROTOCOL.md, sections 2 to 4, if
-// the others have as many accounts. The time is that for a key of 2048 bits.
+// accountsBefore estimates the accounts of the n members before this bank in the cyclic roster.
+// Without ceilings, it assumes that the same share of every bank's accounts are sources for this
+// one, which a hub does not distort. If the data have too few sources, the banks count as equal.
+func (f *facts) accountsBefore(t terms, n int) (total int) {
+	const leastSample = 10
+	at, own := slices.Index(t.members, f.Bank), f.sources[f.Bank]
+	for range n {
+		at = (at - 1 + len(t.members)) % len(t.members)
+		bank, accounts := t.members[at], f.Accounts
+		if own >= leastSample && f.sources[bank] > 0 {
+			accounts = f.Accounts * f.sources[bank] / own
+		}
+		total += cmp.Or(t.session.Ceilings[bank], min(accounts, cmp.Or(int(t.MaxAccounts), schema.MaxAccounts)))
+	}
+	return total
+}
+
+// cost estimates the cost of a run. The bytes follow from party/PROTOCOL.md, sections 2 to 4. The
+// time is that for a key of 2048 bits.
 func (f *facts) cost(t terms, keyBits int) runCost {
 	residue := keyBits / 8
 	ciphertext := keyBits / 4
@@ -39,26 +59,35 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	if err != nil {
 		per = 1 // refused elsewhere
 	}
-	packed := (t.Opened(f.Accounts) + per - 1) / per
-	banks := min(max(3, t.banks), schema.MaxMembers)
+	packed := func(accounts int) int { return (t.Opened(accounts) + per - 1) / per }
+	banks := min(max(3, len(t.members)), schema.MaxMembers)
 	threshold := min(cmp.Or(int(t.Threshold), banks), (banks-1)/2)
-	t.Threshold = uint32(threshold)
-	own := steps * ciphertext // of an account, in the bank's messages to itself
+	t.Threshold, t.KeyBits = uint32(threshold), uint32(keyBits)
+	others := f.accountsBefore(t, banks-1)
+	perAccount := steps * ciphertext
 	if schema.VersionFeatures(t.Version).PlainInitial {
-		own += 8 - ciphertext
+		perAccount += 8 - ciphertext
 	}
-	opening := ciphertext + residue + threshold*ciphertext // of a packed ciphertext
-	if t.AlertShare > 0 {
-		opening += threshold * ciphertext // the masks
+	// A bank gets as many tags as it sends, and reads back its own messages and its broadcasts.
+	both := tags*shared + f.Accounts*perAccount + packed(f.Accounts)*(ciphertext+2*residue)
+	// Further residues of the opening: partial decryptions, and the other banks' lists.
+	written := threshold * packed(others) / (banks - 1)
+	read := threshold*packed(f.Accounts+others) + packed(others)
+	if t.AlertShare > 0 { // a helper also broadcasts one half of each mask, and sends the owner the other
+		written = 3 * packed(f.accountsBefore(t, threshold))
+		read += threshold * (packed(f.Accounts+others) + packed(f.Accounts))
 	}
+	key, keyHigh := cost.Key(t.Keygen(), banks) // a key from an earlier session is read again
+	comparison, shares := cost.ComparisonTraffic(t.PropagateManifest, banks, (f.Accounts+others)/banks)
 	c := runCost{
-		Written: int64(tags*shared + f.Accounts*own + t.Iterations()*f.sent*ciphertext + packed*opening),
-		Memory:  cost.Party(f.Accounts, f.Edges, f.sent/max(1, f.Periods), keyBits),
+		Written: int64(both + t.Iterations()*f.sent*ciphertext + written*residue),
+		Read:    int64(both + t.Iterations()*f.received*ciphertext + read*residue + shares + cost.KeyRead(key)),
+		Others:  others,
+		Memory:  cost.Memory(f.Accounts, f.Edges, f.sent/max(1, f.Periods), f.received/max(1, f.Periods), keyBits),
 		CPU:     f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000,
 	}
 	if t.OwnKey() {
-		c.Key, c.KeyHigh = cost.Key(t.Keygen(), banks)
-		c.Comparison = cost.Comparison(t.PropagateManifest, banks, f.Accounts)
+		c.Key, c.KeyHigh, c.Comparison = key, keyHigh, comparison
 		c.Written += int64(c.Key + c.Comparison)
 		c.CPU += float64(c.Key)*cost.KeySeconds + float64(c.Comparison)*cost.ComparisonSeconds
 	}

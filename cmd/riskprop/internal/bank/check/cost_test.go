@@ -59,7 +59,7 @@ func TestWritten(t *testing.T) {
 		}
 		var estimated, measured int64
 		for _, l := range in.Ledgers {
-			terms := terms{PropagateManifest: manifest, banks: 3}
+			terms := terms{PropagateManifest: manifest, members: exampledata.BankNames(3)}
 			estimated += factsOf(l, terms).cost(terms, p.KeyBits).Written
 			measured += c.BytesWritten()[l.Bank] - before[l.Bank]
 		}
@@ -121,7 +121,7 @@ func TestWrittenWithAlerts(t *testing.T) {
 	luck := (float64(done[0].Key.Stats.Candidates) + batch) / (float64(form.Expected) + 1.5*batch)
 	var key, rest, measured float64
 	for _, l := range in.Ledgers {
-		f := factsOf(l, terms{PropagateManifest: manifest, banks: banks})
+		f := factsOf(l, terms{PropagateManifest: manifest, members: exampledata.BankNames(banks)})
 		key += luck * float64(f.Cost.Key)
 		rest += float64(f.Cost.Written) - float64(f.Cost.Key)
 	}
@@ -148,8 +148,9 @@ func TestImpracticalTraffic(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f := &facts{Accounts: c.accounts, sent: 2 * c.accounts}
-		cost := f.cost(terms{PropagateManifest: manifest, banks: c.banks}, config.DefaultKeyBits)
+		f := &facts{Bank: "alice", Accounts: c.accounts, sent: 2 * c.accounts}
+		cost := f.cost(terms{PropagateManifest: manifest, members: exampledata.BankNames(c.banks)},
+			config.DefaultKeyBits)
 		if len(cost.warnings()) != c.warnings {
 			t.Errorf("%+v: %+v has the warnings %q", c, cost, cost.warnings())
 		}

@@ -29,9 +29,11 @@ type facts struct {
 	Cost       runCost       `json:"cost"`
 	Warnings   []string      `json:"warnings,omitempty"`
 
-	terms  int // of all weighted sums in an iteration of the neighbourhood method
-	sent   int // encrypted scores that others need in an iteration of every period
-	counts ledger.Counts
+	terms    int            // of all weighted sums in an iteration of the neighbourhood method
+	sent     int            // encrypted scores that others need in an iteration of every period
+	received int            // those that this bank needs
+	sources  map[string]int // by bank, also this one: its accounts whose scores this bank needs
+	counts   ledger.Counts
 }
 
 // most is the number of payers at other banks from which accounts are not told apart.
@@ -107,21 +109,31 @@ func (f *facts) countIncome(l *ledger.Ledger, t terms) {
 	})
 }
 
-// countArcs counts the scores that the bank sends and adds up, if the other banks list the same.
+// countArcs counts the scores that the bank sends, gets and adds up, if the others list the same.
 func (f *facts) countArcs(l *ledger.Ledger) {
 	type sending struct {
 		source int
 		bank   string
 	}
 	all := l.Unmatched()
+	f.sources = make(map[string]int)
+	seen := make([]int, l.Endpoints()) // the last period with the account as a source, plus 1
 	for period := range l.Periods() {
 		sent := make(map[sending]bool)
 		first, end := l.Period(period)
 		for arc := range l.ArcsOf(all, first, end) {
-			if arc.Destination.Bank == l.Bank {
-				f.terms++
-			} else {
+			if arc.Destination.Bank != l.Bank {
 				sent[sending{arc.From, arc.Destination.Bank}] = true
+				continue
+			}
+			f.terms++
+			if arc.FromOutside() || arc.From == arc.To || seen[arc.From] > period {
+				continue
+			}
+			seen[arc.From] = period + 1
+			f.sources[arc.Source.Bank]++
+			if arc.Source.Bank != l.Bank {
+				f.received++
 			}
 		}
 		f.sent += len(sent)

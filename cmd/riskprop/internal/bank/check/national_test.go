@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"riskprop/exampledata"
 	"riskprop/party/config"
 	"riskprop/schema"
 )
@@ -13,7 +14,11 @@ import (
 func nationalBank(shares []float64) *facts {
 	const accounts, payments = 30e6, 500e6
 	own := shares[0]
-	f := &facts{Accounts: int(own * accounts), Edges: int(own * (2 - own) * payments)}
+	f := &facts{Bank: "alice", Accounts: int(own * accounts), Edges: int(own * (2 - own) * payments)}
+	f.sources = make(map[string]int)
+	for i, bank := range exampledata.BankNames(len(shares)) {
+		f.sources[bank] = int(shares[i] * accounts * -math.Expm1(-own*payments/accounts))
+	}
 	for _, share := range shares[1:] {
 		f.Peers = append(f.Peers, peer{Edges: int(2 * own * share * payments)})
 		f.sent += int(own * accounts * -math.Expm1(-share*payments/accounts))
@@ -62,11 +67,11 @@ func TestNationalCaseFitsTheLimits(t *testing.T) {
 		within("parts of a message", max(tagParts, scoreParts), schema.MaxPart+1)
 		within("pages of a head", max(2*tagParts, len(c.shares)*scoreParts)/schema.PerPage, schema.MaxPage)
 
-		written := float64(f.cost(terms{PropagateManifest: manifest, banks: len(c.shares)},
+		members := exampledata.BankNames(len(c.shares))
+		written := float64(f.cost(terms{PropagateManifest: manifest, members: members},
 			config.DefaultKeyBits).Written)
-		own := f.cost(terms{PropagateManifest: alerts, banks: len(c.shares)}, config.DefaultKeyBits)
-		average := float64(own.Comparison) / c.shares[0] / float64(len(c.shares))
-		within("quota", int(own.Written)-own.Comparison+int(average)+own.KeyHigh, int(0.8*c.quota))
+		own := f.cost(terms{PropagateManifest: alerts, members: members}, config.DefaultKeyBits)
+		within("quota", int(own.Written)+own.KeyHigh, int(0.8*c.quota))
 		page := schema.Head{Kind: schema.Page, Parts: make([]schema.Ref, schema.PerPage)}
 		for i := range page.Parts {
 			page.Parts[i] = schema.Ref{To: "a-name-of-the-greatest-length-32", Size: schema.MaxRecord}

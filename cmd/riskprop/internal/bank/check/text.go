@@ -36,13 +36,15 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 		u.Say("The session opens only this bank's alerts, at most %d. Any account can be one, "+
 			"so the figures on disclosure are about all.", f.Budget)
 	}
-	u.Say("Estimated cost to this bank of %s with a %d-bit key: %s on the log, %s of memory and %s of CPU time.",
+	u.Say("Estimated cost to this bank of %s with a %d-bit key: "+
+		"%s written to the log, %s read from it, %s of memory and %s of CPU time.",
 		human.Iterations(t.Iterations(), int(t.Periods)), t.keyBits(),
-		human.Size(f.Cost.Written), human.Size(f.Cost.Memory), human.Duration(f.Cost.CPU))
+		human.Size(f.Cost.Written), human.Size(f.Cost.Read), human.Size(f.Cost.Memory), human.Duration(f.Cost.CPU))
 	if t.OwnKey() {
 		u.Say("That includes the search for the session's key: %s on average, and over %s in one run of 100.",
 			human.Size(int64(f.Cost.Key)), human.Size(int64(f.Cost.KeyHigh)))
 	}
+	u.Say("The estimate assumes that the other banks have %d accounts in all.", f.Cost.Others)
 	f.sayPayers(u, t)
 }
 

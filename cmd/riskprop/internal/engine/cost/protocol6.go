@@ -34,18 +34,31 @@ func Key(m schema.KeygenManifest, n int) (mean, high int) {
 	return candidate * (form.Expected + spare), candidate * (form.Expected*46/10 + spare)
 }
 
+// KeyRead returns about what a member reads of a key generation in which the first writes so much.
+// The measured factor is 1.1 for short keys, and 1.16 for three banks and 2048 bits.
+func KeyRead(written int) int { return written * 6 / 5 }
+
 // Comparison returns the bytes that each of the first 2t+1 members writes from deal to release, if
-// all n have so many accounts; party/PROTOCOL.md, sections 4.5 and 4.6.
+// the n members have so many accounts on average; party/PROTOCOL.md, sections 4.5 and 4.6.
 func Comparison(m schema.PropagateManifest, n, accounts int) int {
+	written, _ := ComparisonTraffic(m, n, accounts)
+	return written
+}
+
+// ComparisonTraffic returns [Comparison], and what the busiest member reads in those rounds.
+func ComparisonTraffic(m schema.PropagateManifest, n, accounts int) (written, read int) {
 	if m.AlertShare == 0 {
-		return 0
+		return 0, 0
 	}
 	t := int(m.Threshold)
 	bits := ladder.Fraction + propagate.Rules(m).AlertBits()
-	dealt := bits * (t + 1)
+	products := 0
 	for bit := range bits {
-		dealt += n * ladder.Products(t+1, bit)
+		products += n * ladder.Products(t+1, bit)
 	}
-	lists := (dealt*(n-t)+n*flagRounds)*ladder.Size(accounts) + n*bits*ladder.Size(m.Budget(accounts))
-	return lists * ladder.Sharing{Parties: n}.Planes()
+	planes := ladder.Sharing{Parties: n}.Planes()
+	list := planes * ladder.Size(accounts)
+	dealt := (n - t) * bits * (t + 1) * list
+	broadcast := n * (flagRounds*list + bits*planes*ladder.Size(m.Budget(accounts)))
+	return dealt + (n-t)*products*list + broadcast, dealt + min(n-t, 2*t+1)*products*list + n*broadcast
 }

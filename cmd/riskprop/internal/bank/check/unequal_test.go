@@ -1,0 +1,220 @@
+package check
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+
+	"riskprop/bus"
+	"riskprop/bus/archive"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/engine/cost"
+	"riskprop/exampledata"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/keygen"
+	"riskprop/party/ledger"
+	"riskprop/party/local"
+	"riskprop/party/node"
+	"riskprop/party/partytest/long"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// unequalBanks returns banks with 60, 30 and 10 % of 1,000 accounts. Most accounts pay a hub at the
+// smallest bank, and a hub at the second pays many. All have cash, and money from a non-member.
+func unequalBanks(t *testing.T, rules ledger.Rules, periods int) []*ledger.Ledger {
+	const accounts, provider, agency = 1000, 9, 8
+	var data []exampledata.Folder
+	for _, name := range exampledata.BankNames(3) {
+		data = append(data, exampledata.Folder{Bank: name, Accounts: []byte("id,risk_score,own_funds\n"),
+			Transactions: []byte("id_source,bank_source,id_destination,bank_destination,amount,period\n")})
+	}
+	bankOf := func(account int) *exampledata.Folder { return &data[[]int{0, 0, 0, 0, 0, 0, 1, 1, 1, 2}[account%10]] }
+	random := rand.New(rand.NewPCG(1, 1))
+	pay := func(from, to int, chance float64) {
+		if from == to || random.Float64() >= chance {
+			return
+		}
+		row := fmt.Sprintf("A%d,%s,A%d,%s,%d,%d\n",
+			from, bankOf(from).Bank, to, bankOf(to).Bank, 1+random.IntN(1000), random.IntN(periods))
+		for _, bank := range slices.Compact([]*exampledata.Folder{bankOf(from), bankOf(to)}) {
+			bank.Transactions = append(bank.Transactions, row...)
+		}
+	}
+	for account := range accounts {
+		bank := bankOf(account)
+		bank.Accounts = fmt.Appendf(bank.Accounts, "A%d,%.3f,10\n", account, random.Float64()/2)
+		bank.Transactions = fmt.Appendf(bank.Transactions, "X%d,outside,A%[1]d,%s,10,0\n", account, bank.Bank)
+		pay(account, provider, 0.7)
+		pay(agency, account, 0.3)
+		pay(account, random.IntN(accounts), 1)
+	}
+	in, err := folders.New("unequal banks", "unequal", data, rules)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return in.Ledgers
+}
+
+// traffic has the bytes of the parts that each bank has written, and of those addressed to it.
+type traffic struct{ written, read map[string]float64 }
+
+// measureTraffic runs a session, and returns its traffic apart from that for its key. It leaves out
+// the heads and the exchange of sealing keys, which do not grow with the data.
+func measureTraffic(t *testing.T, p config.Parameters, m schema.PropagateManifest,
+	ledgers []*ledger.Ledger) (run, key traffic) {
+	var banks []string
+	for _, l := range ledgers {
+		banks = append(banks, l.Bank)
+	}
+	c, err := local.Start(t.Context(), banks, client.Hooks{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	var keys []*keygen.Done
+	if !m.OwnKey() {
+		manifest, err := p.Keygen(len(banks))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if keys, err = c.GenerateKey(t.Context(), &manifest); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var mu sync.Mutex
+	rounds := make(map[int]node.Event)
+	c.Observe = func(e node.Event) {
+		mu.Lock()
+		defer mu.Unlock()
+		if e.Kind == node.Began {
+			rounds[e.Round] = e
+		}
+	}
+	if _, err := c.Propagate(t.Context(), &m, keys, ledgers); err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "evidence")
+	if err := c.WriteEvidence(t.Context(), path); err != nil {
+		t.Fatal(err)
+	}
+	run = traffic{make(map[string]float64), make(map[string]float64)}
+	key = traffic{make(map[string]float64), make(map[string]float64)}
+	log, err := archive.Open(path, func(r bus.Record) error {
+		slot, err := schema.ParseSubject(r.Subject)
+		if err != nil || slot.Part != schema.HeadPart {
+			return err
+		}
+		sum := run
+		switch round := rounds[slot.Round]; {
+		case slot.Session != m.Session || round.Plan.Phase == schema.Keygen:
+			sum = key
+		case round.Name == "seal-keys" || round.Name == "seal-secrets":
+			return nil
+		}
+		head, err := schema.DecodeHead(r.Data)
+		for _, part := range head.Parts {
+			sum.written[slot.From] += float64(part.Size)
+			for _, bank := range banks {
+				if part.To == bank || part.To == schema.All {
+					sum.read[bank] += float64(part.Size)
+				}
+			}
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	log.Close()
+	return run, key
+}
+
+// Each bank estimates its traffic from its own data, although the banks differ in size.
+func TestTrafficOfUnequalBanks(t *testing.T) {
+	long.NoRace(t)
+	delta := []float64{0.5, 0.5}
+	for name, c := range map[string]struct {
+		config.Parameters
+		version uint8
+		periods int
+	}{
+		"version 1":  {config.Parameters{Delta: delta}, 1, 1},
+		"periods":    {config.Parameters{Delta: delta}, 2, 2},
+		"open share": {config.Parameters{Method: schema.Neighbourhood, OpenShare: 0.25}, 3, 1},
+		"alerts":     {config.Parameters{Delta: delta, AlertShare: 0.02}, 3, 1},
+		"hub limit":  {config.Parameters{Method: schema.Neighbourhood, AlertShare: 0.02, HubLimit: 50}, 3, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c.KeyBits, c.Threshold = 256, 1
+			m, err := c.Propagate(c.periods)
+			if err != nil {
+				t.Fatal(err)
+			}
+			m.Version, m.MaxEdges = c.version, schema.MaxEdges
+			own := m
+			own.KeyBits, own.Threshold, own.KeySession = uint32(c.KeyBits), uint32(c.Threshold), ""
+			if m.OwnKey() {
+				m = own
+			}
+			ledgers := unequalBanks(t, propagate.Rules(m).WithHubLimit(c.HubLimit), c.periods)
+			run, key := measureTraffic(t, c.Parameters, m, ledgers)
+			meanKey, _ := cost.Key(own.Keygen(), len(ledgers))
+			terms := terms{PropagateManifest: m, members: exampledata.BankNames(len(ledgers))}
+			for _, l := range ledgers {
+				near := func(what string, estimated int, measured, tolerance float64) {
+					if !(math.Abs(float64(estimated)/measured-1) <= tolerance) {
+						t.Errorf("%s, %s: %d bytes are estimated, and %.0f measured", l.Bank, what, estimated, measured)
+					}
+				}
+				got := factsOf(l, terms).cost(terms, c.KeyBits)
+				near("written", int(got.Written)-got.Key, run.written[l.Bank], 0.1)
+				near("read", int(got.Read)-cost.KeyRead(meanKey), run.read[l.Bank], 0.1)
+				near("read for the key", cost.KeyRead(int(key.written[ledgers[0].Bank])), key.read[l.Bank], 0.2)
+			}
+		})
+	}
+}
+
+// A party holds all scores that it receives in a round, however few it sends.
+func TestMemoryOfASmallBankWithAHub(t *testing.T) {
+	m, err := config.Parameters{}.Propagate(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	small := unequalBanks(t, propagate.Rules(m), 1)[2]
+	f := factsOf(small, terms{PropagateManifest: m, members: exampledata.BankNames(3)})
+	const payers, ciphertext = 600, 512 // of the hub at other banks, at least
+	if got := f.Cost.Memory - cost.Party(0, 0, 0, config.DefaultKeyBits); got < payers*ciphertext {
+		t.Errorf("%d bytes do not hold the scores of the hub's payers", got)
+	}
+}
+
+func TestAssumedAccounts(t *testing.T) {
+	sources := map[string]int{"a": 300, "b": 50, "c": 150}
+	for name, c := range map[string]struct {
+		sources, ceilings map[string]int
+		limit             uint32
+		previous, all     int
+	}{
+		"by sources":          {sources, nil, 0, 600, 900},
+		"ceilings":            {sources, map[string]int{"a": 70, "b": 100, "c": 5000}, 0, 70, 5070},
+		"one limit":           {sources, nil, 400, 400, 700},
+		"few own sources":     {map[string]int{"a": 300, "b": 1}, nil, 0, 100, 200},
+		"a bank pays nothing": {map[string]int{"b": 50, "c": 150}, nil, 0, 100, 400},
+		"no payments":         {nil, nil, 0, 100, 200},
+	} {
+		f := &facts{Bank: "b", Accounts: 100, sources: c.sources}
+		terms := terms{members: []string{"a", "b", "c"}, session: config.Session{Ceilings: c.ceilings}}
+		terms.MaxAccounts = c.limit
+		previous, all := f.accountsBefore(terms, 1), f.accountsBefore(terms, 2)
+		if previous != c.previous || all != c.all {
+			t.Errorf("%s: %d and %d accounts, want %d and %d", name, previous, all, c.previous, c.all)
+		}
+	}
+}
