@@ -37,6 +37,7 @@ func exceptions() []exception {
 		{"crypto/modular", outside, "asks for the number of processors"},
 		{"crypto/modular", floating, "estimates what is faster; results do not depend on it"},
 		{"crypto/modular ", variable, "abilities of the processor and the choice of the user; results do not depend on them"},
+		{"crypto/modular/internal/avx2 ", variable, "zeros, which are never written"},
 		{"crypto/modular/internal/choice", outside, "the choice of the user; results do not depend on it"},
 		{"crypto/fixed", floating, "turns given numbers into integers, exactly, and integers into results"},
 		{"crypto/fixed checkDeltas", floatText, "an error about a configuration"},

@@ -121,7 +121,7 @@ func BenchmarkMul(b *testing.B) {
 }
 
 func BenchmarkFixedBase(b *testing.B) {
-	for _, n := range []int{1, 16} {
+	for _, n := range []int{1, 4, 16, 256} {
 		b.Run(fmt.Sprintf("exponents=%d", n), func(b *testing.B) {
 			eachUse(b, func(b *testing.B, e *engine) {
 				s := newSource(2)

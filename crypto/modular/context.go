@@ -16,6 +16,7 @@ type context struct {
 	size     int      // words in a pack
 	words    int      // 64-bit words of a residue that is not in Montgomery form
 	m        []uint64 // the moduli, a pack
+	unpacked []uint64 // m from engine.unpack
 	k0       []uint64 // -1/m mod 2^digitBits, one word for each lane
 	toForm   []uint64 // R² mod m, a pack: converts to Montgomery form
 	one      []uint64 // R mod m, a pack: 1 in Montgomery form
@@ -35,6 +36,7 @@ func newContext(e *engine, bitLen int) *context {
 		*pack, memory = memory[:c.size:c.size], memory[c.size:]
 	}
 	c.k0 = memory
+	c.unpacked = aligned(e.unpackedPacks * c.size)
 	for l := range e.lanes {
 		c.plainOne[l] = 1
 	}
@@ -46,14 +48,22 @@ func newContext(e *engine, bitLen int) *context {
 func (c *context) setModulus(l int, m *big.Int) {
 	words := make([]uint64, c.words)
 	c.setLane(c.m, l, wordsOf(words, m))
+	c.unpackModuli()
 	c.k0[l] = -inverseOfWord(c.m[l]) & c.mask()
 	square := new(big.Int).Lsh(big.NewInt(1), uint(2*c.e.digitBits*c.digits))
 	c.setLane(c.toForm, l, wordsOf(words, square.Mod(square, m)))
 }
 
+// unpackModuli updates unpacked after a change of m.
+func (c *context) unpackModuli() {
+	if c.e.unpack != nil {
+		c.e.unpack(c.unpacked, c.m)
+	}
+}
+
 // setOne computes one from toForm.
 func (c *context) setOne(t []uint64) {
-	c.e.mul(c.one, c.toForm, c.plainOne, &operands{m: c.m, k0: c.k0, t: t})
+	c.e.mul(c.one, c.toForm, c.plainOne, &operands{m: c.m, unpacked: c.unpacked, k0: c.k0, t: t})
 }
 
 // ringContext returns a context with the same modulus in all lanes, and room for bitLen bits.
@@ -73,6 +83,7 @@ func (c *context) fillLanes() {
 			pack[i] = pack[i/lanes*lanes]
 		}
 	}
+	c.unpackModuli()
 	c.oneResidue = make([]uint64, c.digits)
 	for d := range c.digits {
 		c.oneResidue[d] = c.one[d*lanes]

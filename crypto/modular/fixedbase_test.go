@@ -2,10 +2,12 @@ package modular
 
 import (
 	"math/big"
+	"runtime"
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"riskprop/crypto/modular/internal/scalar"
 	"riskprop/party/partytest/long"
 )
 
@@ -59,6 +61,28 @@ func testFixedBaseReadsEveryBit(t *testing.T, e *engine) {
 		exps = append(exps, all.Sub(all, big.NewInt(1)))
 		wantInts(t, "FixedBase", f.Exp(exps), refMap(exps, func(e *big.Int) *big.Int { return refExp(base, e, r.m) }))
 	}
+}
+
+// A lookup serves several packs, and goes on to the next places if there are too few. So the number
+// of packs decides which entry is where.
+func TestFixedBaseEqualsThePortablePathForEveryBatch(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // then a batch is halved
+	s := newSource(10)
+	n := s.modulus(128)
+	base, m := new(big.Int).Sub(n, big.NewInt(2)), new(big.Int).Mul(n, n)
+	exps := s.numbers(2*maxCombPacks*maxLanes+1, 200)
+	want := newRing(m, scalarEngine("portable", scalar.Portable())).FixedBase(base, 200).Exp(exps).Ints()
+	eachPath(t, func(t *testing.T, e *engine) {
+		for _, size := range []int{1 << 16, 1 << 17} {
+			small := *e
+			small.tableSize = size
+			f := newRing(m, &small).FixedBase(base, 200)
+			for packs := range maxCombPacks + 1 {
+				count := 2*packs*e.lanes + 1
+				wantInts(t, "FixedBase", f.Exp(exps[:count]), want[:count])
+			}
+		}
+	})
 }
 
 // Fixed bases of one ring share its working memory, but each has its own bound for exponents.

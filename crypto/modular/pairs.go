@@ -107,6 +107,7 @@ func pairContext(e *engine, root *big.Int) *context {
 	c := newContext(e.ofPairs(), square.BitLen())
 	half := c.size / 2
 	c.m, c.offset = c.m[:half], aligned(half)
+	c.unpacked = c.unpacked[:len(c.unpacked)/2]
 	words := make([]uint64, c.words)
 	c.setLane(c.m, 0, wordsOf(words, root))
 	c.k0[0] = -inverseOfWord(c.m[0]) & c.mask()

@@ -9,21 +9,36 @@ import (
 )
 
 // The AVX2 kernels multiply limbs of 28 bits, the halves of digits. A limb is a vector register
-// with four lanes. As in the IFMA kernels, a block of limbs of one factor stays in registers, the
-// other factor is a stream, and a window of 64-bit columns moves along with it.
+// with four lanes. Factors and columns are triples, as package avx2 describes, and each of the
+// three parts is a product of its own. As in the IFMA kernels, a block of limbs of one factor stays
+// in registers, the other factor is a stream, and a window of 64-bit columns moves along with it.
 //
 // A step multiplies one limb of the stream by the block. Each addition writes to the register of
 // the column below, so the window moves without copies. A step of a full block has six
 // multiplications and six additions, but only two loads and one store.
 //
 // Registers: Y0 to Y5 hold the block, Y6 to Y10 the window, Y11 the limb of the stream, Y12 and Y13
-// products, Y14 the bits of a limb, and Y15 -1/m. DI points to the first column of the block, AX to
-// the first column of the window, DX to the stream and R9 to its end.
+// products, and Y14 the bits of a limb. DI points to the first column of the block, AX to the first
+// column of the window, DX to the stream and R9 to its end.
 
 const (
-	limbBits = 28
-	limbSize = 32 // bytes in a limb, a digit or a column
+	limbBits   = 28
+	limbSize   = 32 // bytes in a limb, a digit or a column
+	tripleSize = 3 * limbSize
+	fullBlock  = 6 // limbs
 )
+
+// part is a position in a triple.
+type part int
+
+const (
+	lows part = iota
+	highs
+	sums
+)
+
+// of returns this part of triple i of those that a register points to.
+func (p part) of(base Register, i int) Mem { return limb(base, 3*i+int(p)) }
 
 func ymm(i int) Register {
 	return []Register{Y0, Y1, Y2, Y3, Y4, Y5, Y6, Y7, Y8, Y9, Y10, Y11, Y12, Y13, Y14, Y15}[i]
@@ -38,7 +53,7 @@ func avx2Kernels() {
 	sqrAVX2()
 	reduceAVX2()
 	carryAVX2()
-	relaxAVX2()
+	loadAVX2()
 	doubleAVX2()
 	quotientAVX2()
 	selectAVX2()
@@ -61,6 +76,13 @@ func fill(value uint64, to Register) {
 	VPBROADCASTQ(X12, to)
 }
 
+// alignedFrame reserves bytes on the stack, and sets a register to their address.
+func alignedFrame(size int, to Register) {
+	AllocLocal(size + limbSize)
+	LEAQ(Mem{Base: StackPointer, Disp: limbSize - 1}, to)
+	ANDQ(I8(-limbSize), to)
+}
+
 // while emits a loop that runs as long as size bytes are left before the limit. The body must
 // advance the pointer. It overwrites R11.
 func while(label string, pointer, limit Register, size int, body func()) {
@@ -73,25 +95,34 @@ func while(label string, pointer, limit Register, size int, body func()) {
 	JLS(LabelRef(label))
 }
 
-// avx2Block emits the code for a block of limbs.
+// avx2Block emits the code for a block of digits, or for one part of it.
 type avx2Block struct {
-	label string
-	limbs int
+	label  string
+	limbs  int
+	part   part
+	source Register // if not nil, the distance from a column to where its value is read
 }
 
-// avx2Blocks emits loops over blocks of six limbs and then of two, each of which advances the
-// pointer by size bytes for a limb.
+// avx2Blocks emits loops over full blocks and then over shorter ones, each of which advances the
+// pointer by size bytes for a digit.
 func avx2Blocks(name string, pointer, limit Register, size int, body func(b avx2Block)) {
-	for _, limbs := range []int{6, 2} {
-		b := avx2Block{fmt.Sprint(name, "_block", limbs), limbs}
+	for _, limbs := range []int{fullBlock, 4, 1} {
+		b := avx2Block{label: fmt.Sprint(name, "_block", limbs), limbs: limbs}
 		while(b.label, pointer, limit, limbs*size, func() {
-			for i := range limbs - 1 {
-				VMOVDQU(limb(RDI, i), b.column(i))
-			}
 			body(b)
 			LEAQ(Mem{Base: pointer, Disp: limbs * size}, pointer)
-			move(limbs*limbSize, RDI)
+			LEAQ(lows.of(RDI, limbs), RDI)
 		})
+	}
+}
+
+// eachPart emits code for the three parts, each after loading its window from the given column.
+func (b avx2Block) eachPart(first int, body func(b avx2Block)) {
+	for p := range sums + 1 {
+		for i := range b.limbs - 1 {
+			VMOVDQU(p.of(RDI, first+i).Idx(b.source, 1), b.column(i))
+		}
+		body(avx2Block{fmt.Sprint(b.label, "_part", p), b.limbs, p, b.source})
 	}
 }
 
@@ -110,7 +141,7 @@ func (b avx2Block) factors() (list []Op) {
 // drops out in Y12.
 func (b avx2Block) step(base Register, s int, by Register, factors []Op) {
 	for i := range b.limbs {
-		from := Op(limb(base, s+i))
+		from := Op(b.part.of(base, s+i).Idx(b.source, 1))
 		to := Register(Y12)
 		product := Register(Y12)
 		if i < b.limbs-1 {
@@ -128,21 +159,20 @@ func (b avx2Block) step(base Register, s int, by Register, factors []Op) {
 	}
 }
 
-// pass multiplies the stream, which has an even number of limbs, by the block and stores all
-// columns.
+// pass multiplies the stream by the block and stores all columns.
 func (b avx2Block) pass() {
-	for _, unrolled := range []int{8, 2} {
-		while(fmt.Sprint(b.label, "_pass", unrolled), RDX, R9, unrolled*limbSize, func() {
+	for _, unrolled := range []int{fullBlock, 1} {
+		while(fmt.Sprint(b.label, "_pass", unrolled), RDX, R9, unrolled*tripleSize, func() {
 			for s := range unrolled {
-				VMOVDQU(limb(RDX, s), Y11)
+				VMOVDQU(b.part.of(RDX, s), Y11)
 				b.step(RAX, s, Y11, b.factors())
-				VMOVDQU(Y12, limb(RAX, s))
+				VMOVDQU(Y12, b.part.of(RAX, s))
 			}
-			move(unrolled*limbSize, RDX, RAX)
+			move(unrolled*tripleSize, RDX, RAX)
 		})
 	}
 	for i := range b.limbs - 1 {
-		VMOVDQU(b.column(i), limb(RAX, i))
+		VMOVDQU(b.column(i), b.part.of(RAX, i))
 	}
 }
 
@@ -153,80 +183,72 @@ func splitDigit(digit Mem, low, high Register) {
 	VPSRLQ(Imm(limbBits), high, high)
 }
 
+// load loads this part of a digit.
+func (p part) load(digit Mem, to Register) {
+	switch p {
+	case lows:
+		VPAND(digit, Y14, to)
+	case highs:
+		VMOVDQU(digit, to)
+		VPSRLQ(Imm(limbBits), to, to)
+	case sums:
+		splitDigit(digit, Y12, to)
+		VPADDQ(Y12, to, to)
+	}
+}
+
+// mulAVX2 reads each column from the addend when it first reaches it, which spares clearing t. The
+// first block reads all its columns there, and every block copies those that it adds at the top.
+//
+// Further registers: R12 is the distance from t to the addend, and R10 points to the top columns.
 func mulAVX2() {
-	begin("mulAVX2", "func(t, x, y []uint64)",
-		"mulAVX2 adds x·y to the columns of t without carrying. x has digits, and y has limbs.")
+	begin("mulAVX2", "func(t, addend, x, y []uint64)",
+		"mulAVX2 sets the columns t to addend + x·y without carrying. x has digits, and y has triples. The",
+		"addend can be t.")
 	loadBase("t", RDI)
 	span("x", RSI, R8)
 	span("y", RBX, R9)
+	loadBase("addend", R12)
+	SUBQ(RDI, R12)
+	MOVQ(R12, R13)
+	skipWords(RDI, loadLen("y", R10), R10)
 	fill(1<<limbBits-1, Y14)
-	avx2Blocks("mulAVX2", RSI, R8, limbSize/2, func(b avx2Block) {
-		for i := range b.limbs / 2 {
-			splitDigit(limb(RSI, i), ymm(2*i), ymm(2*i+1))
-		}
-		MOVQ(RDI, RAX)
-		MOVQ(RBX, RDX)
-		b.pass()
+	avx2Blocks("mulAVX2", RSI, R8, limbSize, func(b avx2Block) {
+		b.source = R13
+		b.eachPart(0, func(b avx2Block) {
+			for i := range b.limbs {
+				b.part.load(limb(RSI, i), ymm(i))
+				VMOVDQU(b.part.of(R10, i).Idx(R12, 1), Y12)
+				VMOVDQU(Y12, b.part.of(R10, i))
+			}
+			MOVQ(RDI, RAX)
+			MOVQ(RBX, RDX)
+			b.pass()
+		})
+		MOVQ(U32(0), R13)
+		move(b.limbs*tripleSize, R10)
 	})
 	finish()
 }
 
 // sqrAVX2 multiplies every limb by itself and by the doubles of the limbs below it.
 func sqrAVX2() {
-	begin("sqrAVX2", "func(t, x []uint64)", "sqrAVX2 adds x² to the columns of t without carrying. x has limbs.")
+	begin("sqrAVX2", "func(t, x []uint64)", "sqrAVX2 adds x² to the columns of t without carrying. x has triples.")
 	loadBase("t", RDI)
 	span("x", RSI, R9)
-	avx2Blocks("sqrAVX2", RSI, R9, limbSize, func(b avx2Block) {
-		for s := range b.limbs {
-			VMOVDQU(limb(RSI, s), ymm(s))
-			b.step(RDI, s, ymm(s), b.factors()[:s+1])
-			VMOVDQU(Y12, limb(RDI, s))
-			VPADDQ(ymm(s), ymm(s), ymm(s))
-		}
-		move(b.limbs*limbSize, RDI)
-		MOVQ(RDI, RAX)
-		LEAQ(limb(RSI, b.limbs), RDX)
-		b.pass()
-	})
-	finish()
-}
-
-// reduceAVX2 computes a block of the quotient from the lowest limbs of m, and then multiplies it by
-// the others.
-func reduceAVX2() {
-	begin("reduceAVX2", "func(t, m []uint64, k0 *[4]uint64)",
-		"reduceAVX2 adds the multiple q·m to t that leaves only its last len(m) words, as columns. m has",
-		"limbs. The digits of q replace the first words of t.")
-	span("t", RDI, R8)
-	span("m", RBX, R9)
-	SUBQ(R9, R8)
-	ADDQ(RBX, R8)
-	MOVQ(RDI, RSI)
-	MOVQ(RDI, R10)
-	loadValue("k0", RAX)
-	VMOVDQU(limb(RAX, 0), Y15)
-	fill(1<<limbBits-1, Y14)
-	avx2Blocks("reduceAVX2", RSI, R8, limbSize, func(b avx2Block) {
-		var lowest []Op
-		for i := range b.limbs {
-			lowest = append(lowest, limb(RBX, i))
-		}
-		for s := range b.limbs {
-			VPMULUDQ(Y15, b.column(0), ymm(s))
-			VPAND(Y14, ymm(s), ymm(s))
-			b.step(RDI, s, ymm(s), lowest)
-			VPSRLQ(Imm(limbBits), Y12, Y12)
-			VPADDQ(Y12, b.column(0), b.column(0))
-		}
-		for i := range b.limbs / 2 {
-			VPSLLQ(Imm(limbBits), ymm(2*i+1), Y12)
-			VPOR(ymm(2*i), Y12, Y12)
-			VMOVDQU(Y12, limb(R10, i))
-		}
-		move(b.limbs/2*limbSize, R10)
-		LEAQ(limb(RDI, b.limbs), RAX)
-		LEAQ(limb(RBX, b.limbs), RDX)
-		b.pass()
+	avx2Blocks("sqrAVX2", RSI, R9, tripleSize, func(b avx2Block) {
+		b.eachPart(0, func(b avx2Block) {
+			for s := range b.limbs {
+				VMOVDQU(b.part.of(RSI, s), ymm(s))
+				b.step(RDI, s, ymm(s), b.factors()[:s+1])
+				VMOVDQU(Y12, b.part.of(RDI, s))
+				VPADDQ(ymm(s), ymm(s), ymm(s))
+			}
+			LEAQ(lows.of(RDI, b.limbs), RAX)
+			LEAQ(lows.of(RSI, b.limbs), RDX)
+			b.pass()
+		})
+		move(b.limbs*tripleSize, RDI)
 	})
 	finish()
 }

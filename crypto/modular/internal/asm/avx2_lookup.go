@@ -1,0 +1,103 @@
+package main
+
+import (
+	. "github.com/mmcloughlin/avo/build"
+	. "github.com/mmcloughlin/avo/operand"
+	. "github.com/mmcloughlin/avo/reg"
+)
+
+const (
+	wideEntries = 512 // in a table for lookupAVX2
+	groupSize   = 16  // entries among which VPSHUFB selects
+	groupBytes  = groupSize * wordSize
+	digitBytes  = 2 * limbBits / 8
+	ahead       = 4096 // bytes of the table that are prefetched
+)
+
+// lookupAVX2 reads one byte of sixteen entries at a time. A shuffle, whose time does not depend on
+// the indices, selects it for 32 lanes, and gives zero in those whose entry is in another group.
+func lookupAVX2() {
+	TEXT("lookupAVX2", 0, "func(z, table []uint64, places, groups *[32]byte)") // too large for NOSPLIT
+	Pragma("noescape")
+	Doc("lookupAVX2 sets eight packs to entries of a table in the order of Arrange. Lane l of pack p gets",
+		"entry 16·groups[i] + places[i], where i is 16·(l/2) + 2p + l%2, or zero if bit 7 of places[i] is",
+		"set. It always reads the whole table.")
+	const groups = wideEntries / groupSize
+	loadBase("z", RDI)
+	loadLen("z", RCX) // the words of eight packs are the bytes of one
+	LEAQ(Mem{Base: RDI, Index: RCX, Scale: 1}, R8)
+	loadBase("table", RBX)
+	alignedFrame(groups*limbSize, RSI) // the shuffle for each group
+	LEAQ(limb(RSI, groups), R9)
+	fill(0x0101010101010101, Y14)
+	fill(0x8080808080808080, Y15)
+	loadValue("places", RAX)
+	VMOVDQU(limb(RAX, 0), Y0)
+	loadValue("groups", RAX)
+	VMOVDQU(limb(RAX, 0), Y1)
+	VPXOR(Y13, Y13, Y13)
+	MOVQ(RSI, RAX)
+	repeat("lookupAVX2_shuffle", RAX, R9, func() {
+		VPCMPEQB(Y13, Y1, Y2)
+		VPANDN(Y15, Y2, Y2)
+		VPOR(Y0, Y2, Y2)
+		VMOVDQU(Y2, limb(RAX, 0))
+		VPADDB(Y14, Y13, Y13)
+		move(limbSize, RAX)
+	})
+	repeat("lookupAVX2_digit", RDI, R8, func() {
+		for i := range 8 {
+			VPXOR(ymm(i), ymm(i), ymm(i))
+		}
+		MOVQ(RSI, RAX)
+		repeat("lookupAVX2_groups", RAX, R9, selectBytes)
+		interleaveBytes()
+		MOVQ(RDI, RAX)
+		for p := range 8 {
+			VMOVDQU(ymm(8+p), limb(RAX, 0))
+			ADDQ(RCX, RAX)
+		}
+		move(limbSize, RDI)
+	})
+	finish()
+}
+
+// selectBytes applies the shuffles at AX to some groups at BX, and advances both. Register i collects
+// byte i of the digits.
+func selectBytes() {
+	const unrolled, cacheLine = 4, 64
+	for g := range unrolled {
+		VMOVDQU(limb(RAX, g), Y15)
+		for at := 0; at < groupBytes; at += cacheLine {
+			PREFETCHT0(Mem{Base: RBX, Disp: ahead + g*groupBytes + at}) // never faults, even past the table
+		}
+		for i := range digitBytes {
+			VBROADCASTI128(Mem{Base: RBX, Disp: g*groupBytes + i*groupSize}, Y14)
+			VPSHUFB(Y15, Y14, Y14)
+			VPOR(Y14, ymm(i), ymm(i))
+		}
+	}
+	move(unrolled*limbSize, RAX)
+	move(unrolled*groupBytes, RBX)
+}
+
+// interleaveBytes turns the bytes in Y0 to Y7 into the digits of eight packs in Y8 to Y15. A round
+// joins neighbouring registers. Their lower lanes go to the first half of a run of registers, and
+// their upper lanes to the second.
+func interleaveBytes() {
+	from, to := 0, 8
+	for round, unpacks := range [][2]func(...Op){
+		{VPUNPCKLBW, VPUNPCKHBW},
+		{VPUNPCKLWD, VPUNPCKHWD},
+		{VPUNPCKLDQ, VPUNPCKHDQ},
+	} {
+		run := 8 >> round
+		for i := 0; i < 8; i += 2 {
+			first := to + i/run*run + i%run/2
+			for half, unpack := range unpacks {
+				unpack(ymm(from+i+1), ymm(from+i), ymm(first+half*run/2))
+			}
+		}
+		from, to = to, from
+	}
+}

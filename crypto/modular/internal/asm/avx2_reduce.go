@@ -1,0 +1,116 @@
+package main
+
+import (
+	. "github.com/mmcloughlin/avo/build"
+	. "github.com/mmcloughlin/avo/operand"
+	. "github.com/mmcloughlin/avo/reg"
+)
+
+// reduceAVX2 computes a block of the quotient from the columns that it clears, and then adds its
+// other products with m to the columns above.
+//
+// Further registers: BX points to m, CX to the triples of the block, R10 to its digits, and R12 to
+// k0. Y15 holds the carry into the next digit.
+func reduceAVX2() {
+	begin("reduceAVX2", "func(t, m []uint64, k0 *[4]uint64)",
+		"reduceAVX2 adds the multiple q·m to t that leaves only its last len(m) words, as columns. m has",
+		"triples. The digits of q replace the first words of t.")
+	alignedFrame(fullBlock*tripleSize, RCX)
+	span("t", RDI, R8)
+	span("m", RBX, R9)
+	SUBQ(R9, R8)
+	ADDQ(RBX, R8)
+	MOVQ(RDI, RSI)
+	MOVQ(RDI, R10)
+	loadValue("k0", R12)
+	fill(1<<limbBits-1, Y14)
+	VPXOR(Y15, Y15, Y15)
+	avx2Blocks("reduceAVX2", RSI, R8, tripleSize, func(b avx2Block) {
+		splitDigit(limb(R12, 0), Y6, Y7)
+		for s := range b.limbs {
+			gatherColumns(s)
+			quotientDigit(s)
+		}
+		move(b.limbs*limbSize, R10)
+		b.eachPart(b.limbs, func(b avx2Block) {
+			for j := range b.limbs {
+				VMOVDQU(b.part.of(RCX, j), ymm(j))
+				for i := range j {
+					addProduct(b.part.of(RBX, b.limbs+i-j), ymm(j), b.column(i))
+				}
+			}
+			LEAQ(lows.of(RDI, b.limbs), RAX)
+			LEAQ(lows.of(RBX, b.limbs), RDX)
+			b.pass()
+		})
+	})
+	addToDigit(Y15, RDI)
+	finish()
+}
+
+// addProduct adds x·y to a register.
+func addProduct(x Op, y, to Register) {
+	VPMULUDQ(x, y, Y12)
+	VPADDQ(Y12, to, to)
+}
+
+// gatherColumns sets Y0 to Y2 to triple s of the columns, plus the products that it gets from the
+// earlier digits of the block. The last of these is still in Y3 to Y5.
+func gatherColumns(s int) {
+	for p := range sums + 1 {
+		column := ymm(int(p))
+		VMOVDQU(p.of(RDI, s), column)
+		for j := range s - 1 {
+			VMOVDQU(p.of(RCX, j), Y11)
+			addProduct(p.of(RBX, s-j), Y11, column)
+		}
+		if s > 0 {
+			addProduct(p.of(RBX, 1), ymm(3+int(p)), column)
+		}
+	}
+}
+
+// quotientDigit computes digit s of the block from the columns in Y0 to Y2, and the carry that
+// follows. It stores the digit and its triple, and leaves the triple in Y3 to Y5.
+func quotientDigit(s int) {
+	VPSUBQ(Y0, Y2, Y2)
+	VPSUBQ(Y1, Y2, Y2)
+	VPADDQ(Y15, Y0, Y0)
+	quotientLimbs(Y0, Y2, Y3, Y4)
+	eliminate(Y3, Y0, Y2)
+	eliminate(Y4, Y2, Y1)
+	VMOVDQU(Y1, Y15)
+	VPADDQ(Y3, Y4, Y5)
+	for p := range sums + 1 {
+		VMOVDQU(ymm(3+int(p)), p.of(RCX, s))
+	}
+	VPSLLQ(Imm(limbBits), Y4, Y12)
+	VPOR(Y3, Y12, Y12)
+	VMOVDQU(Y12, limb(R10, s))
+}
+
+// quotientLimbs sets low and high to the limbs of (first + second·2^28)·k0 mod 2^56, given two
+// columns, and the limbs of k0 in Y6 and Y7. The reduction waits for them, and two at once have
+// less latency than one after the other.
+func quotientLimbs(first, second, low, high Register) {
+	VPSRLQ(Imm(limbBits), first, high)
+	VPAND(Y14, first, low)
+	VPMULUDQ(Y7, first, Y12)
+	VPADDQ(second, high, high)
+	VPMULUDQ(Y6, low, low)
+	VPMULUDQ(Y6, high, high)
+	VPSRLQ(Imm(limbBits), low, Y13)
+	VPAND(Y14, low, low)
+	VPADDQ(Y12, high, high)
+	VPADDQ(Y13, high, high)
+	VPAND(Y14, high, high)
+}
+
+// eliminate adds the product of a limb of the quotient with the lowest digit of m, which clears the
+// low bits of a column, and carries the rest into the next column.
+func eliminate(q, column, next Register) {
+	addProduct(lows.of(RBX, 0), q, column)
+	addProduct(highs.of(RBX, 0), q, next)
+	VPSRLQ(Imm(limbBits), column, column)
+	VPADDQ(column, next, next)
+}
