@@ -15,6 +15,7 @@ import (
 func (m *Machine) StateDigest() [32]byte {
 	copied := *m
 	copied.next = nil
+	copied.computed = computedParts{}
 	return digest(reflect.ValueOf(&copied))
 }
 

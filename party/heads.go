@@ -134,7 +134,7 @@ func (m *Machine) applyHead(event schema.Event) error {
 	return m.proceed()
 }
 
-// release drops what this party needed to compute its messages, unless it computes them again.
+// release drops what this party needed to compute its messages, unless it may compute them again.
 func (m *Machine) release() {
 	if releaser, ok := m.round.(Releaser); ok {
 		m.round = releaser.Release()

@@ -67,6 +67,7 @@ type current struct {
 	unsealed  []unsealedPart      // by the last call of Unseal, and not applied yet
 	collector Collector           // nil until the first part is read; see Plan.Collect
 	restored  map[int][]byte      // what the log holds of this party's own messages, by recipient; see Restore
+	computed  computedParts
 }
 
 // NewMachine starts at the first round of a session. Input is the digest of everything that the

@@ -17,6 +17,8 @@ type writer struct {
 	pending []pendingMessage // by member; the last one is the broadcast
 	batch   []outgoingPart   // the parts that are sealed next
 	refs    []schema.Ref     // of the parts before these
+
+	withheld []Effect // the parts that must wait for all heads
 }
 
 // maxBatch is the largest number of parts that are sealed at once.
@@ -34,6 +36,12 @@ type pendingMessage struct {
 	data     []byte
 	elements int // in the parts before
 	parts    int
+}
+
+// computedParts is what a party keeps of its messages, so that it computes withheld parts once.
+type computedParts struct {
+	refs     []schema.Ref // of all parts, as the head lists them
+	withheld []Effect
 }
 
 func (m *Machine) newWriter(yield func(Effect, error) bool) *writer {
@@ -90,6 +98,7 @@ func (w *writer) send() error {
 		}
 	}
 	slices.SortStableFunc(w.refs, func(a, b schema.Ref) int { return strings.Compare(a.To, b.To) })
+	m.computed = computedParts{refs: w.refs, withheld: w.withheld}
 	w.sign()
 	return nil
 }
@@ -202,6 +211,9 @@ func (w *writer) flush() bool {
 	w.refs = append(w.refs, refs...)
 	for i, p := range batch {
 		effect := Effect{Op: Append, Slot: p.slot, Data: records[i], FirstWins: p.message.firstWins(int(p.slot.Part))}
+		if p.message.Withheld {
+			w.withheld = append(w.withheld, effect)
+		}
 		if (!p.message.Withheld || m.closed) && !w.yield(effect, nil) {
 			return false
 		}
@@ -218,8 +230,8 @@ func (m *Machine) sealPart(p outgoingPart) []byte {
 	return m.keys.pairs[p.message.To].Seal(schema.Encode(p.body), []byte(p.slot.Subject()), m.heads.transcript[:])
 }
 
-// sendWithheld computes this party's withheld message again and yields its parts, unless they are
-// on the log. It returns false if the caller stops.
+// sendWithheld yields the parts of this party's withheld message, unless they are on the log. It
+// returns false if the caller stops.
 func (m *Machine) sendWithheld(yield func(Effect, error) bool) bool {
 	due := false
 	for i := range m.parts {
@@ -235,6 +247,20 @@ func (m *Machine) sendWithheld(yield func(Effect, error) bool) bool {
 	if !due {
 		return true
 	}
+	if !slices.Equal(m.computed.refs, m.heads.byMember[m.self].head.Parts) {
+		return m.recomputeWithheld(yield)
+	}
+	for _, effect := range m.computed.withheld {
+		if !yield(effect, nil) {
+			return false
+		}
+	}
+	return true
+}
+
+// recomputeWithheld is sendWithheld for a head that this machine has not computed: one from before
+// a restart, or from another copy of the party.
+func (m *Machine) recomputeWithheld(yield func(Effect, error) bool) bool {
 	w := m.newWriter(yield)
 	for chunk, err := range m.round.Send(m.secrets()) {
 		if err != nil {

@@ -321,13 +321,16 @@ func TestChosenModulus(t *testing.T) {
 }
 
 // runLast runs machines until the first one has come to a round. The last one does a step only when
-// the others have nothing to do.
+// the others have nothing to do, and computes its moduli again once it has seen theirs.
 func runLast(log *partytest.Log, machines []*party.Machine, until string) error {
 	var readers []*partytest.Reader
 	for _, m := range machines {
 		readers = append(readers, partytest.NewReader(log, m))
 	}
 	for turn := 0; turn < len(readers) && machines[0].Name() != until; turn++ {
+		if m := machines[turn]; turn == len(machines)-1 && m.Name() == "moduli" && m.HeadsComplete() {
+			_ = m.VerifyOwn(func(schema.Slot) error { return nil }) // the attacker ignores that they differ
+		}
 		stepped, err := readers[turn].Step()
 		if err != nil {
 			return err
