@@ -13,6 +13,7 @@ import (
 
 	"riskprop/cmd/internal/cluster"
 	"riskprop/exampledata"
+	"riskprop/party/propagate"
 )
 
 // The benchmarks in this file compare the working tree with a commit, which they build from the
@@ -66,7 +67,10 @@ func (f figures) report(b *testing.B) {
 type partyCost struct {
 	CPU    float64 `json:"cpu_seconds"`
 	Peak   float64 `json:"peak_bytes"`
+	Keygen struct{ Attempts float64 }
 	serial float64
+
+	setupEnd, roundsEnd float64 // CPU seconds at which the rounds with ciphertexts begin and end
 }
 
 // runMixed runs a session in which a bank may have another binary, and returns the costs by bank.
@@ -74,8 +78,15 @@ func runMixed(b *testing.B, c *cluster.Cluster, config cluster.SessionConfig,
 	version string, bank int, binary string) []partyCost {
 	costs := make([]partyCost, len(c.Banks))
 	config.Line = func(bank, line string) {
+		cost := &costs[slices.Index(c.Banks, bank)]
+		if round, ok := cluster.ParseRound([]byte(line)); ok {
+			cost.roundsEnd = round.CPU
+			if round.Phase == propagate.Setup {
+				cost.setupEnd = round.CPU
+			}
+		}
 		if strings.Contains(line, `"peak_bytes"`) {
-			if err := json.Unmarshal([]byte(line), &costs[slices.Index(c.Banks, bank)]); err != nil {
+			if err := json.Unmarshal([]byte(line), cost); err != nil {
 				b.Error(err)
 			}
 		}
@@ -126,9 +137,10 @@ func BenchmarkLedger(b *testing.B) {
 		costs := runMixed(b, c, cluster.SessionConfig{ID: fmt.Sprint("run-", run), Data: "../data", KeySession: "key",
 			Periods: 1, Iterations: 3, Delta: "0.5", Grace: 24 * time.Hour}, version, bank, before)
 		for unit, of := range map[string]func(partyCost) float64{
-			"cpu-s":    func(c partyCost) float64 { return c.CPU },
-			"serial-s": func(c partyCost) float64 { return c.serial },
-			"MB":       func(c partyCost) float64 { return c.Peak / 1e6 },
+			"cpu-s":       func(c partyCost) float64 { return c.CPU },
+			"serial-s":    func(c partyCost) float64 { return c.serial },
+			"serial/data": func(c partyCost) float64 { return c.serial / (c.CPU - c.roundsEnd + c.setupEnd) },
+			"MB":          func(c partyCost) float64 { return c.Peak / 1e6 },
 		} {
 			mean := 0.0
 			for i, cost := range costs {
@@ -142,6 +154,39 @@ func BenchmarkLedger(b *testing.B) {
 				all.add("ratio-"+unit, of(costs[bank])/mean)
 			}
 		}
+	}
+	all.report(b)
+}
+
+// BenchmarkComparison measures the case that is compared with TNO's library: the CPU time of three
+// parties from start to exit. Both builds use one key, since recovering it repeats a random search.
+func BenchmarkComparison(b *testing.B) {
+	before, now := buildProfiled(b, *baseline), buildProfiled(b, "")
+	dir := b.TempDir()
+	output(b, dir, now, "bench", "--accounts", "3000", "--transactions", "9000", "--key-bits", "256", "--keep", "kept")
+	c, err := cluster.New(b.Context(), cluster.Config{Binary: before, Dir: dir, Banks: banks(), ServerCount: 1})
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer c.Stop()
+	key := runMixed(b, c, cluster.SessionConfig{ID: "key", KeyBits: 2048}, "2", 0, before)
+	sessions := 0
+	measure := func(binary string) (cpu float64) {
+		sessions++
+		c.Binary = binary
+		config := cluster.SessionConfig{ID: fmt.Sprint("run-", sessions), Data: "../kept/run-3000/data",
+			KeySession: "key", Periods: 1, Iterations: 3, Delta: "0.5", Grace: 24 * time.Hour}
+		for _, cost := range runMixed(b, c, config, "2\nrules: reference\noutside: ignore", 0, binary) {
+			cpu += cost.CPU
+		}
+		return cpu
+	}
+	all := figures{"key-attempts": {key[0].Keygen.Attempts}}
+	for b.Loop() {
+		old, cpu := measure(before), measure(now)
+		all.add("baseline-cpu-s", old)
+		all.add("cpu-s", cpu)
+		all.add("ratio", old/cpu)
 	}
 	all.report(b)
 }
