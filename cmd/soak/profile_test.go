@@ -11,18 +11,49 @@ import (
 )
 
 // profiling, after a package clause, makes a party write a CPU profile beside its configuration.
+// With PROFILE_MONTH set, monthly and its children write theirs into the bank's folder, as
+// MONTH.local.*.pprof.
 const profiling = `
 
-import ("os"; "runtime/pprof"; "slices")
+import ("fmt"; "os"; "path/filepath"; "runtime/pprof"; "slices")
 
 func init() {
 	if at := slices.Index(os.Args, "--config"); at > 0 && os.Args[1] == "party" {
 		file, _ := os.Create(os.Args[at+1] + ".pprof")
 		pprof.StartCPUProfile(file)
 	}
+	// Of bench's calls, only those that run a month have --json-logs.
+	if os.Getenv("PROFILE_MONTH") != "" && os.Args[1] == "monthly" && slices.Contains(os.Args, "--json-logs") {
+		month := os.Args[slices.Index(os.Args, "--month")+1]
+		os.Setenv("PROFILE_PREFIX", filepath.Join(filepath.Dir(os.Getenv("RISKPROP_CONFIG")), month))
+	}
+	if prefix := os.Getenv("PROFILE_PREFIX"); prefix != "" {
+		file, _ := os.Create(fmt.Sprint(prefix, ".local.", os.Getpid(), ".pprof"))
+		pprof.StartCPUProfile(file)
+	}
 }
 
 func exitProfiled(status int) { pprof.StopCPUProfile(); os.Exit(status) }
+`
+
+// profilingRounds gives the rounds of a profiled month their own file, MONTH.rounds.*.pprof.
+const profilingRounds = `package riskprop
+
+import ("context"; "crypto/rand"; "os"; "runtime/pprof"; "riskprop/party/node")
+
+func switchProfile(part string) {
+	if prefix := os.Getenv("PROFILE_PREFIX"); prefix != "" {
+		pprof.StopCPUProfile()
+		file, _ := os.Create(prefix + "." + part + "." + rand.Text() + ".pprof")
+		pprof.StartCPUProfile(file)
+	}
+}
+
+func runProfiled(ctx context.Context, c node.Config) (node.Stats, error) {
+	switchProfile("rounds")
+	defer switchProfile("local")
+	return node.Run(ctx, c)
+}
 `
 
 // buildProfiled builds a commit with profiling, or the working tree if commit is empty.
@@ -44,27 +75,46 @@ func buildProfiled(b *testing.B, commit string) string {
 		b.Fatalf("the program does not exit in %s.go, so its profile would not be written: %v", pkg, err)
 	}
 	overlay := make(map[string]string)
-	for name, text := range map[string]string{
-		pkg + ".go":    strings.ReplaceAll(string(text), "os.Exit(", "exitProfiled("),
-		"profiling.go": "package " + pkg + profiling,
-	} {
+	replace := func(folder, name, text string) {
 		overlay[filepath.Join(folder, name)] = filepath.Join(work, name)
 		write(b, filepath.Join(work, name), text)
+	}
+	replace(folder, pkg+".go", strings.ReplaceAll(string(text), "os.Exit(", "exitProfiled("))
+	replace(folder, "profiling.go", "package "+pkg+profiling)
+	library := filepath.Join(root, "party", "riskprop") // early commits have none
+	if text, _ := os.ReadFile(filepath.Join(library, "run.go")); strings.Contains(string(text), "node.Run(") {
+		replace(library, "run.go", strings.ReplaceAll(string(text), "node.Run(", "runProfiled("))
+		replace(library, "profilingrounds.go", profilingRounds)
 	}
 	list, _ := json.Marshal(struct{ Replace map[string]string }{overlay}) // strings can be encoded
 	write(b, filepath.Join(work, "overlay.json"), string(list))
 	binary := filepath.Join(work, "riskprop")
-	output(b, source, "go", "build", "-trimpath", "-buildvcs=false", "-overlay", filepath.Join(work, "overlay.json"), "-o", binary)
+	output(b, source, "go", "build", "-trimpath", "-buildvcs=false", "-overlay", filepath.Join(work, "overlay.json"),
+		"-o", binary)
 	return binary
 }
 
-// serialSeconds returns the CPU time in a profile that more processors would not share: all but the
-// loops that use every processor, the background garbage collector and the scheduler.
-func serialSeconds(b *testing.B, profile string) float64 {
-	const shared = `modular\.spread|parallel\.For\.func|\.Ordered\[.*\]\.(func)?\d+\.\d+\.\d+$|` +
+// Patterns for the functions in a stack.
+const (
+	// sharedWork has the parallel loops, the optimizer's goroutines that such a loop starts, the
+	// background garbage collector and the scheduler.
+	sharedWork = `modular\.spread|parallel\.For\.func|\.Ordered\[.*\]\.(func)?\d+\.\d+\.\d+$|gonum/optimize\.|` +
 		`runtime\.(gcBgMarkWorker|bgsweep|bgscavenge|mcall)`
-	top := output(b, "", "go", "tool", "pprof", "-top", "-unit=s", "-nodefraction=0", "-ignore="+shared, profile)
-	match := regexp.MustCompile(`accounting for ([0-9.]+)s`).FindSubmatch(top)
+	// singleTasks run within parallel.For, beside other work, but each on one processor: the tasks
+	// of parallel.Do, and the booking of rows in prepare.
+	singleTasks = `\.Do\.(func)?\d+$|\.yieldRest\.func`
+)
+
+// serialSeconds returns the CPU time in a profile outside sharedWork, which more processors would
+// not share.
+func serialSeconds(b *testing.B, profile string) float64 {
+	return profileSeconds(b, "-ignore="+sharedWork, profile)
+}
+
+// profileSeconds returns the CPU time that pprof shows, given filters and profiles.
+func profileSeconds(b *testing.B, args ...string) float64 {
+	top := output(b, "", "go", append([]string{"tool", "pprof", "-top", "-unit=s", "-nodefraction=0"}, args...)...)
+	match := regexp.MustCompile(`accounting for ([0-9.]+)s?,`).FindSubmatch(top)
 	if match == nil {
 		b.Fatalf("no total in\n%.300s", top)
 	}
