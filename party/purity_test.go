@@ -48,7 +48,6 @@ func exceptions() []exception {
 		{"party/ledger/tabular ParseScore", floating, "the scores of a bank's files"},
 		{"party/ledger", floating, "the scores of a bank's files"},
 		{"party/ledger decimals", floatText, "the file with the results"},
-		{"party/ledger Match", mapOrder, "it only counts"},
 		{"party/internal/idtable", outside, "seeds its hash as a map does; it cannot list its ids"},
 		{"party/plain", floating, "the reference for the encrypted computation"},
 		{"party/parallel", parallel, "spreads work over all processors; results do not depend on how many"},

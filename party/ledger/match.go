@@ -3,8 +3,11 @@ package ledger
 import (
 	"iter"
 	"slices"
+	"strconv"
+	"strings"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/internal/idtable"
 	"riskprop/party/parallel"
 )
 
@@ -146,11 +149,13 @@ func Match(ledgers []*Ledger) []Matching {
 			peers[b] = append(peers[b], PeerMatch{Peer: peer.Bank})
 		}
 	}
-	waiting := make(map[Edge]entry) // by pair: listed by one bank so far
+	var firsts []entry        // of each pair
+	var numbers idtable.Table // by key: 1 + an index in firsts
 	for b, l := range ledgers {
 		for i, e := range l.Shared(periods) {
-			e = l.Rules.Canonical(e)
-			if first, found := waiting[e.pair()]; found && first.ledger != b {
+			key := l.Rules.Canonical(e).key()
+			if n := numbers.Get(key); n > 0 && firsts[n-1].ledger != b {
+				first := firsts[n-1]
 				other := ledgers[first.ledger]
 				status[b][i] = other.lists(first.index, e)
 				status[first.ledger][first.index] = l.lists(i, other.Entry(first.index))
@@ -161,18 +166,21 @@ func Match(ledgers []*Ledger) []Matching {
 				if id := here.at(l.Bank).ID; id != there.at(l.Bank).ID {
 					spelled[first.ledger][first.index] = id
 				}
-				delete(waiting, e.pair())
 				continue
 			}
 			status[b][i] = Unlisted
 			if _, present := position[l.Peer(e)]; present {
-				waiting[e.pair()] = entry{b, i}
+				firsts = append(firsts, entry{b, i})
+				numbers.Add(key, uint32(len(firsts)))
 			}
 		}
 	}
-	for pair, only := range waiting {
+	for _, only := range firsts {
+		if status[only.ledger][only.index] != Unlisted {
+			continue
+		}
 		l := ledgers[only.ledger]
-		switch p := &peers[position[l.Peer(pair)]][only.ledger]; {
+		switch p := &peers[position[l.Peer(l.Entry(only.index))]][only.ledger]; {
 		case l.Entry(only.index).LeftOut:
 			p.LeftOut++
 		case only.index < l.Len():
@@ -200,9 +208,10 @@ func (l *Ledger) lists(i int, theirs Edge) Status {
 	return Agreed
 }
 
-// pair returns the edge with only its period and accounts.
-func (e Edge) pair() Edge {
-	return Edge{Period: e.Period, Source: e.Source, Destination: e.Destination}
+// key identifies the period and the accounts of an edge. Names and ids have no control characters.
+func (e Edge) key() string {
+	from, to := e.Source, e.Destination
+	return strings.Join([]string{strconv.Itoa(e.Period), from.Bank, from.ID, to.Bank, to.ID}, "\x00")
 }
 
 // at returns the account at a bank of an edge between two banks.
