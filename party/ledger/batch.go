@@ -22,42 +22,51 @@ const (
 )
 
 // draft is what a fork makes of a line.
-type draft struct {
-	row
+type draft[T any] struct {
+	value T
 	valid bool
 }
 
 // batch holds the drafts of consecutive lines.
-type batch struct {
+type batch[T any] struct {
 	table  *Table
-	parse  func(*Table, *row) error
+	parse  func(*Table, *T) (flawless bool)
 	size   int // of the next batch
 	first  int // the line of drafts[0]
 	text   []byte
 	starts []int // of each line in text, and one more
-	drafts []draft
+	drafts []draft[T]
 }
 
-// each parses the rows of a table on all processors, and calls take for them in order. It returns
-// the errors of take, like [Table.each].
-func (r *reader) each(t *Table, parse func(*Table, *row) error, take func(*row) error) error {
-	b := &batch{table: t, parse: parse, size: r.batch}
-	var w row
+// eachParsed parses the rows of a table on all processors, given the size of the first batch, and
+// calls take for them in order. It returns the errors of take, like [Table.each]. Parse must
+// overwrite the whole value.
+func eachParsed[T any](t *Table, size int, parse func(*Table, *T) (flawless bool), take func(*T) error) error {
+	b := &batch[T]{table: t, parse: parse, size: size}
+	var value T
 	return t.eachOf(func() error {
 		if d := b.next(); d != nil {
-			return take(&d.row)
+			return take(&d.value)
 		}
 		if err := t.text.next(t); err != nil {
 			return err
 		}
-		w = row{}
-		w.err = parse(t, &w)
-		return take(&w)
+		parse(t, &value)
+		return take(&value)
 	})
 }
 
+// each is [eachParsed] for the transactions and the margin.
+func (r *reader) each(t *Table, parse func(*Table, *row) error, take func(*row) error) error {
+	return eachParsed(t, r.batch, func(t *Table, w *row) bool {
+		*w = row{}
+		w.err = parse(t, w)
+		return w.err == nil && w.item.flaw == ""
+	}, take)
+}
+
 // next passes over the next line and returns its draft, or nil if the text has to read it.
-func (b *batch) next() *draft {
+func (b *batch[T]) next() *draft[T] {
 	t := b.table
 	text, line := t.text.Unread()
 	if text == nil {
@@ -77,7 +86,7 @@ func (b *batch) next() *draft {
 }
 
 // fill replaces the drafts by those of the first lines of a text.
-func (b *batch) fill(text []byte) {
+func (b *batch[T]) fill(text []byte) {
 	b.text, b.starts = text, append(b.starts[:0], 0)
 	size := 0
 	for size < len(text) && len(b.starts) <= maxDrafts {
@@ -96,16 +105,16 @@ func (b *batch) fill(text []byte) {
 }
 
 // draft parses some of the lines with a fork.
-func (b *batch) draft(from, to int) {
+func (b *batch[T]) draft(from, to int) {
 	t := new(*b.table)
-	var d *draft
-	parse := t.text.fork(t, func() { d.err = b.parse(t, &d.row) })
+	var d *draft[T]
+	var flawless bool
+	parse := t.text.fork(t, func() { flawless = b.parse(t, &d.value) })
 	lines := string(b.text[b.starts[from]:b.starts[to]])
 	for i := from; i < to; i++ {
 		line := lines[b.starts[i]-b.starts[from] : b.starts[i+1]-b.starts[from]-1]
 		d = &b.drafts[i]
-		d.row = row{}
-		d.valid = parse(line) && d.err == nil && d.item.flaw == ""
+		d.valid = parse(line) && flawless
 	}
 }
 

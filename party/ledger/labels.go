@@ -336,9 +336,11 @@ func firstFew[T any](j *Journal, findings []T, limit int, kind string, describe 
 // speller returns a function that maps any spelling of an account's id to the ledger's.
 func (l *Ledger) speller() func(id string) string {
 	spelled := make(map[string]string) // a ledger of protocol 4 has ids as they were written
-	for _, a := range l.Accounts {
-		if normal := NormalizeID(a.ID); normal != a.ID {
-			spelled[normal] = a.ID
+	if !l.Rules.Reconcile {
+		for _, a := range l.Accounts {
+			if normal := NormalizeID(a.ID); normal != a.ID {
+				spelled[normal] = a.ID
+			}
 		}
 	}
 	return func(id string) string {

@@ -166,6 +166,7 @@ func (p *list) kind(name string) uint16 {
 
 // finish returns the payments, given the reader's numbers in the order of [Ledger.Numbers].
 func (p *list) finish(final []uint32) *Payments {
+	p.addUp()
 	numbers := inverse(final)
 	for i, e := range p.endpoints {
 		if e.Bank != p.ledger.Bank && tabular.IsPlaceholder(e.ID) { // protocol 4 takes it for an account
@@ -177,7 +178,6 @@ func (p *list) finish(final []uint32) *Payments {
 			p.List[i].From, p.List[i].To = numbers[p.List[i].From], numbers[p.List[i].To]
 		}
 	})
-	p.grow()
 	p.In = pick(p.In, final[:p.Nobody()])
 	p.Out = pick(p.Out, final[:p.Nobody()])
 	p.Endpoints = p.endpoints

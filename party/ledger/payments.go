@@ -107,7 +107,7 @@ func (l *Ledger) Itemized() *Payments {
 		k := l.graph.link(i)
 		p.append(Payment{From: k.source, To: k.destination, Count: 1, Period: k.period, Day: math.NaN()}, k.amount)
 	}
-	p.grow()
+	p.addUp()
 	p.In, p.Out = p.In[:p.Nobody()], p.Out[:p.Nobody()]
 	return p
 }
@@ -119,16 +119,34 @@ func (p *Payments) grow() {
 	p.Out = append(p.Out, make([]fixed.Amount, missing)...)
 }
 
+// Below exactAmount, an amount has at most 50 bits, so its float64 gives back its ten-thousandths.
+const exactAmount = 1e11
+
+// append adds a row. Unless it is huge, its amount reaches In and Out only with [Payments.addUp].
 func (p *Payments) append(row Payment, amount fixed.Amount) {
-	if len(p.In) <= len(p.Ledger.Accounts) {
-		p.grow()
-	}
-	if int(row.To) < len(p.In) {
-		p.In[row.To] = p.In[row.To].Add(amount)
-	}
-	if int(row.From) < len(p.Out) && row.From != row.To {
-		p.Out[row.From] = p.Out[row.From].Add(amount)
-	}
 	row.Amount = amount.Float()
 	p.List = append(p.List, row)
+	if row.Amount >= exactAmount {
+		p.grow()
+		p.transfer(row.From, row.To, amount)
+	}
+}
+
+// addUp completes In and Out. In a loop of their own, the cache misses of these sums overlap.
+func (p *Payments) addUp() {
+	p.grow()
+	for _, row := range p.List {
+		if row.Amount < exactAmount {
+			p.transfer(row.From, row.To, fixed.Units(uint64(row.Amount*10_000+0.5)))
+		}
+	}
+}
+
+func (p *Payments) transfer(from, to uint32, amount fixed.Amount) {
+	if int(to) < len(p.In) {
+		p.In[to] = p.In[to].Add(amount)
+	}
+	if int(from) < len(p.Out) && from != to {
+		p.Out[from] = p.Out[from].Add(amount)
+	}
 }

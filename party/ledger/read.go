@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/party/internal/idtable"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/parallel"
 )
@@ -166,48 +167,68 @@ func (r *reader) accounts(f Input, open opener) error {
 	if err != nil {
 		return err
 	}
-	if l.Rules.Reconcile {
-		t.respell = NormalizeID
-	}
-	lines := make(map[string]int)
-	var w row
-	err = t.each(func() error {
-		if l.Rules.Reconcile && tabular.IsPlaceholder(t.Text(accountID)) {
+	var lines idtable.Table
+	err = eachParsed(t, r.batch, r.parseAccount, func(a *accountRow) error {
+		if a.placeholder {
 			t.warn("skipped, since a placeholder such as N/A is not an account")
-			return nil
 		}
-		id, err := t.newID(accountID, lines)
-		if err != nil {
+		if a.id == "" {
+			return a.err
+		}
+		if err := cmp.Or(t.addID(accountID, a.id, &lines), a.err); err != nil {
 			return err
 		}
-		scores, err := t.initialScores()
-		if err != nil {
-			return err
-		}
-		number := r.number(t, r.banks[l.Bank], id)
-		if other := r.endpoints[number].ID; other != id {
+		number := r.number(t, r.banks[l.Bank], a.id)
+		if other := r.endpoints[number].ID; other != a.id {
 			return t.errorf(accountID, "%s and %s in line %d match as one account: "+
 				"remove one, or agree on distinct ids",
-				Quote(id), Quote(other), lines[other])
+				Quote(a.id), Quote(other), lines.Get(other))
 		}
-		scores.ID = r.endpoints[number].ID
-		l.Accounts = append(grown(l.Accounts), scores)
-		if t.isZero(accountFunds) {
-			return nil
+		a.scores.ID = r.endpoints[number].ID
+		l.Accounts = append(grown(l.Accounts), a.scores)
+		w := &a.funds
+		if w.form != funds || w.err != nil {
+			return w.err
 		}
 		account := side{number: number, own: true, scored: true, member: true}
-		w = row{form: funds, source: account, destination: account}
-		if err := w.parseAmount(t, accountFunds, ""); err != nil {
-			return err
-		}
+		w.source, w.destination = account, account
 		w.item = item{amount: w.amount, day: math.NaN(), count: 1, listed: true}
-		r.add(t, &w)
+		r.add(t, w)
 		return nil
 	})
 	l.Warnings = append(l.Warnings, t.warnings()...)
 	l.Accounts = slices.Clone(l.Accounts) // without the spare room
 	parallel.Sort(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) })
 	return err
+}
+
+// accountRow is a row of the accounts.
+type accountRow struct {
+	id          string // empty if it is wrong, or a placeholder
+	placeholder bool
+	scores      Account
+	err         error // of the id or the scores
+	funds       row   // zero without own funds
+}
+
+// parseAccount parses the current row, and reports whether it has no error.
+func (r *reader) parseAccount(t *Table, a *accountRow) bool {
+	*a = accountRow{placeholder: r.ledger.Rules.Reconcile && tabular.IsPlaceholder(t.Text(accountID))}
+	if a.placeholder {
+		return true
+	}
+	if a.id, a.err = t.id(accountID); a.err != nil {
+		return false
+	}
+	if r.ledger.Rules.Reconcile {
+		a.id = NormalizeID(a.id)
+	}
+	a.scores, a.err = t.initialScores()
+	if a.err == nil && !t.isZero(accountFunds) {
+		a.funds.form = funds
+		a.funds.err = a.funds.parseAmount(t, accountFunds, "")
+	}
+	return a.err == nil && a.funds.err == nil
 }
 
 // initialScores returns the account of the current row, without its id.

@@ -2,11 +2,13 @@ package ledger
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"slices"
 	"strconv"
 	"strings"
 
+	"riskprop/party/internal/idtable"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/parallel"
 )
@@ -103,7 +105,7 @@ func (s Score) Row() []string {
 func ParseScores(f File) ([]Score, error) {
 	var scores []Score
 	err := EachScore(f, func(_ int, s Score) error {
-		scores = append(scores, s)
+		scores = append(grown(scores), s)
 		return nil
 	})
 	if err != nil {
@@ -114,12 +116,13 @@ func ParseScores(f File) ([]Score, error) {
 
 // EachScore parses such a file, and calls do with every account and its line, until that returns an
 // error.
-func EachScore(f File, do func(line int, s Score) error) error {
+func EachScore(f File, do func(line int, s Score) error) error { return eachScore(f, firstBatch, do) }
+
+func eachScore(f File, batch int, do func(line int, s Score) error) error {
 	t, err := open(f, scoreColumns(), scoreFinal+1)
 	if err != nil {
 		return err
 	}
-	t.respell = strings.Clone // or else an id keeps its whole row in memory
 	neighbourhood := t.Has(scoreG) && t.Has(scoreBasis)
 	// An account may be called Total. Its row has the numbers as they were written, and a basis.
 	t.reader.IsData = func(row []string) bool {
@@ -129,29 +132,43 @@ func EachScore(f File, do func(line int, s Score) error) error {
 		text := row[t.Field[scoreInitial]]
 		return len(text) == len(decimals(0)) && text <= decimals(1)
 	}
-	lines := make(map[string]int)
-	return t.each(func() error {
-		var s Score
-		var err error
-		if s.ID, err = t.newID(scoreID, lines); err != nil {
+	type parsed struct {
+		Score
+		err error
+	}
+	var lines idtable.Table
+	return eachParsed(t, batch, func(t *Table, p *parsed) bool {
+		p.Score, p.err = t.parseScore(neighbourhood)
+		return p.err == nil
+	}, func(p *parsed) error {
+		if p.ID == "" {
+			return p.err
+		}
+		if err := cmp.Or(t.addID(scoreID, p.ID, &lines), p.err); err != nil {
 			return err
 		}
-		if s.Initial, err = t.score(scoreInitial); err != nil {
-			return err
-		}
-		s.Withheld = t.Text(scoreFinal) == ""
-		if !s.Withheld {
-			s.Final, err = t.score(scoreFinal)
-		}
-		s.Local = !s.Withheld && strings.EqualFold(t.Text(scoreBasis), string(BasisAlone))
-		if err == nil && neighbourhood {
-			err = s.readNeighbourhood(t)
-		}
-		if err != nil {
-			return err
-		}
-		return do(t.line, s)
+		return do(t.line, p.Score)
 	})
+}
+
+// parseScore parses the current row. The score keeps its id if another value is wrong.
+func (t *Table) parseScore(neighbourhood bool) (s Score, err error) {
+	if s.ID, err = t.id(scoreID); err != nil {
+		return s, err
+	}
+	s.ID = strings.Clone(s.ID) // or else it keeps its whole row in memory
+	if s.Initial, err = t.score(scoreInitial); err != nil {
+		return s, err
+	}
+	s.Withheld = t.Text(scoreFinal) == ""
+	if !s.Withheld {
+		s.Final, err = t.score(scoreFinal)
+	}
+	s.Local = !s.Withheld && strings.EqualFold(t.Text(scoreBasis), string(BasisAlone))
+	if err == nil && neighbourhood {
+		err = s.readNeighbourhood(t)
+	}
+	return s, err
 }
 
 // readNeighbourhood reads g of the current row, and checks its basis.

@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"riskprop/party/internal/idtable"
 	"riskprop/party/ledger/tabular"
 )
 
@@ -25,10 +26,9 @@ type Table struct {
 
 	// The rest is set by an opener. This package takes its rows from text.
 	text         text
-	reader       *tabular.Reader        // takes the place of Rows, unless the text is strict
-	size, likely int64                  // the bytes of the file, and an estimate of its lines
-	line, idLine int                    // on which the current row begins, and its first wanted column
-	respell      func(id string) string // if set, it is applied to the ids of newID
+	reader       *tabular.Reader // takes the place of Rows, unless the text is strict
+	size, likely int64           // the bytes of the file, and an estimate of its lines
+	line, idLine int             // on which the current row begins, and its first wanted column
 	rowWarnings  []rowWarning
 
 	dateField int // -1: none. It is not among the wanted columns, so that it can fail no file
@@ -162,18 +162,11 @@ func (t *Table) id(column int) (string, error) {
 	return id, nil
 }
 
-// newID is like id, but also refuses an id that is in lines already, and adds its line there.
-func (t *Table) newID(column int, lines map[string]int) (string, error) {
-	id, err := t.id(column)
-	if err != nil {
-		return "", err
+// addID adds the current line of an id to lines, and refuses an id that is there already.
+func (t *Table) addID(column int, id string, lines *idtable.Table) error {
+	if line := lines.Get(id); line != 0 {
+		return t.errorf(column, "an account has one line, and %s is in line %d already", Quote(id), line)
 	}
-	if t.respell != nil {
-		id = t.respell(id)
-	}
-	if line, double := lines[id]; double {
-		return "", t.errorf(column, "an account has one line, and %s is in line %d already", Quote(id), line)
-	}
-	lines[id] = t.line
-	return id, nil
+	lines.Add(id, uint32(t.line))
+	return nil
 }
