@@ -35,7 +35,8 @@ type Local struct {
 	Plaintext bool
 
 	// Loaded is called with the ledgers, sorted by bank, when everything is checked and before the
-	// work begins. An error ends the run. It may be nil.
+	// work begins. The run uses the list as the call leaves it, and an error ends the run. It may be
+	// nil.
 	Loaded func([]*ledger.Ledger) error
 
 	Hooks Hooks
@@ -67,6 +68,10 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 	r := &localRun{Local: l, banks: slices.Sorted(maps.Keys(l.Banks)), labels: make(map[string]ledger.Labels)}
 	if err := r.prepare(); err != nil {
 		return nil, err
+	}
+	r.ledgers = slices.Clone(r.ledgers) // Loaded may have kept the list
+	for i, own := range r.ledgers {
+		r.ledgers[i] = own.Compact() // or else most steps would, each for itself
 	}
 	var results []plain.Result
 	var err error

@@ -180,3 +180,15 @@ func TestTwoMonthsShowAnAbsentBanksPart(t *testing.T) {
 		t.Errorf("alice infers %v for dora's account", got)
 	}
 }
+
+func TestLoadedLedgersKeepTheirEdges(t *testing.T) {
+	var kept []*ledger.Ledger
+	l := riskprop.Local{Banks: exampleBanks(), Plaintext: true, Loaded: func(ledgers []*ledger.Ledger) error {
+		kept = ledgers
+		return nil
+	}}
+	must(l.Run(t.Context()))
+	if len(kept[0].Edges) == 0 {
+		t.Error("the ledger is compact, but released programs may read its field Edges")
+	}
+}

@@ -125,6 +125,9 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		}
 	}
 	job.Loaded = func(ledgers []*ledger.Ledger) error {
+		for i, l := range ledgers {
+			ledgers[i] = l.Compact() // in place, so that the run and its check share one copy
+		}
 		in.Ledgers = ledgers
 		var paths []string
 		for _, bank := range in.Banks() {

@@ -58,7 +58,7 @@ func showInput(u *ui.UI, in *folders.Input, plaintext bool) {
 	t := new(human.Table)
 	t.Add("bank", "accounts", "transactions")
 	for _, l := range in.Ledgers {
-		t.Add(l.Bank, fmt.Sprint(len(l.Accounts)), fmt.Sprint(len(l.Edges)))
+		t.Add(l.Bank, fmt.Sprint(len(l.Accounts)), fmt.Sprint(l.Len()))
 	}
 	u.Text(t.String() + "\n")
 }
