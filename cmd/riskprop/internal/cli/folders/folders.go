@@ -139,18 +139,26 @@ func (in *Input) Accounts() int {
 
 // Edges returns the number of edges between the accounts of all banks. An edge that two banks list
 // counts once.
-func (in *Input) Edges() int {
-	type place struct {
-		period              int
-		source, destination ledger.Endpoint
-	}
-	distinct := make(map[place]struct{})
-	for _, l := range in.Ledgers {
+func (in *Input) Edges() (count int) {
+	banks := in.Banks()
+	for i, l := range in.Ledgers {
+		count += l.Len()
+		next := make([]int, i) // by earlier ledger: all have their edges in the same order
 		for _, e := range l.All() {
-			distinct[place{e.Period, e.Source, e.Destination}] = struct{}{}
+			peer := slices.Index(banks[:i], l.Peer(e))
+			for ; peer >= 0 && next[peer] < in.Ledgers[peer].Len(); next[peer]++ {
+				o := in.Ledgers[peer].Entry(next[peer])
+				order := cmp.Or(o.Period-e.Period, o.Destination.Compare(e.Destination), o.Source.Compare(e.Source))
+				if order > 0 {
+					break
+				}
+				if order == 0 {
+					count--
+				}
+			}
 		}
 	}
-	return len(distinct)
+	return count
 }
 
 // Warn shows the warnings of every bank.
