@@ -3,6 +3,7 @@ package plain
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
@@ -134,13 +135,14 @@ func (n *Network) localArcs(l *ledger.Ledger, edge int, muted func(ledger.Edge) 
 func (n *Network) add(l *ledger.Ledger, m ledger.Matching, place func(ledger.Arc) (from, to int, counts bool)) {
 	for period := range l.Periods() {
 		first, end := l.Period(period)
-		arcs := parallel.Collect(end-first, stride, func(from, to int, add func(arc)) {
+		arcs := slices.Concat(parallel.Map(end-first, stride, func(from, to int) (part []arc) {
 			for a := range l.ArcsOf(m, first+from, first+to) {
 				if from, to, counts := place(a); counts {
-					add(arc{int32(from), int32(to), n.weight(a.Amount.Float())})
+					part = append(part, arc{int32(from), int32(to), n.weight(a.Amount.Float())})
 				}
 			}
-		})
+			return part
+		})...)
 		if period == len(n.periods) {
 			n.periods = append(n.periods, arcs)
 		} else {

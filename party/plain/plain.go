@@ -90,7 +90,7 @@ func (n *Network) Run(o Options) []Result {
 			values[j] = hubs.Damp(j, values[j])
 			r.Scores = append(r.Scores, l.Rules.Score(a, values[j]))
 		}
-		if o.OpenShare > 0 {
+		if 0 < o.OpenShare && o.OpenShare < 1 {
 			count := schema.PropagateManifest{OpenShare: fixed.Millionths(o.OpenShare)}.Opened(len(l.Accounts))
 			opened, closed := Select(matched, count)
 			for _, j := range opened {
