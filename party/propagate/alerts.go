@@ -92,13 +92,14 @@ func (a *agreed) shuffled(seed [32]byte) *agreed {
 // plaintexts these are the alert values.
 func (s *setup) windows(count int, packed func(i int) *big.Int) []uint64 {
 	numbers := make([]uint64, count)
+	bits := s.bits()
 	var x *big.Int
 	for position := range numbers {
 		slot := position % s.perCiphertext
 		if slot == 0 {
 			x = packed(position / s.perCiphertext)
 		}
-		for bit, first := 0, (slot+1)*s.slotBits-s.bits(); bit < s.bits(); bit++ {
+		for bit, first := 0, (slot+1)*s.slotBits-bits; bit < bits; bit++ {
 			numbers[position] |= uint64(x.Bit(first+bit)) << bit
 		}
 	}
