@@ -72,10 +72,13 @@ func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 		w := tabular.NewWriter(to)
 		w.Write("id_source", "bank_source", "id_destination", "bank_destination",
 			"amount", "period", "reason", "effect")
-		for i, e := range l.All() {
-			if reason, listed := reasons[m.Status[i]]; listed && !e.LeftOut {
+		for i, status := range m.Status[:l.Len()] {
+			if status != ledger.Unlisted && status != ledger.AmountDiffers {
+				continue
+			}
+			if e := l.Entry(i); !e.LeftOut {
 				w.Write(e.Source.ID, e.Source.Bank, e.Destination.ID, e.Destination.Bank,
-					e.Amount.String(), strconv.Itoa(e.Period), reason, effects[l.Effect(m, i)])
+					e.Amount.String(), strconv.Itoa(e.Period), reasons[status], effects[l.Effect(m, i)])
 			}
 		}
 		return w.Flush()
