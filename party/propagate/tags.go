@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"riskprop/crypto/seal"
 	"riskprop/party"
@@ -39,14 +40,17 @@ const stride = 1 << 12
 // sharedEntries lists the entries with other banks, in the order of the ledger and of the party's
 // own tags.
 func (s *setup) sharedEntries() shared {
-	entries := parallel.Collect(s.Ledger.Entries(), stride, func(from, to int, add func(uint32)) {
-		for i := range s.Ledger.SharedOf(int(s.Manifest.Periods), from, to) {
-			add(uint32(i))
+	n := s.Ledger.Entries()
+	entries, peers := make([][]uint32, n/stride+1), make([][]uint8, n/stride+1)
+	parallel.Ranges(n, stride, func(from, to int) {
+		var part shared
+		for i, e := range s.Ledger.SharedOf(int(s.Manifest.Periods), from, to) {
+			part.entries = append(part.entries, uint32(i))
+			part.peers = append(part.peers, uint8(s.peerOf(e)))
 		}
+		entries[from/stride], peers[from/stride] = part.entries, part.peers
 	})
-	peers := make([]uint8, len(entries))
-	parallel.Each(len(entries), stride, func(i int) { peers[i] = uint8(s.peerOf(s.Ledger.Entry(int(entries[i])))) })
-	return shared{entries, peers}
+	return shared{slices.Concat(entries...), slices.Concat(peers...)}
 }
 
 // shared are the entries of the ledger that have tags, and the member on the other side of each.
