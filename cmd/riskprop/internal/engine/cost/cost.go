@@ -29,6 +29,15 @@ const (
 	RoundTrips = 3
 )
 
+// The shares of CPU time that more processors do not shorten, from the profiles of cmd/soak.
+const (
+	// SerialData is a party's serial time in a session, relative to its work on the data: all but the
+	// rounds with ciphertexts. BenchmarkLedger reports it.
+	SerialData = 0.3
+	// SerialLocal is the serial share of a month outside the rounds. BenchmarkMonth reports it.
+	SerialLocal = 0.1
+)
+
 // Kept is the share of the rounds of scores and of final that a party computes although it has
 // workers. BenchmarkWorkers reports it.
 const Kept = 0.19

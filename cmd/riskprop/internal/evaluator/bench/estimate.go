@@ -76,18 +76,6 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	}
 	if o.AlertShare > 0 {
 		b.report.meanKey, _ = memory.Key(b.terms.Keygen, o.Banks)
-		// A party that runs again would repeat its search for the key, which hides the work on its data.
-		sample.AlertShare = 0
-		// The rounds of this run do not count, so they get a short key, and iterations that fit it.
-		sample.KeyBits = min(o.KeyBits, 512)
-		sample.Iterations = min(o.Iterations, 2)
-		shared, err := sample.run(ctx, u, logger)
-		if err != nil {
-			return err
-		}
-		for i, run := range shared.report.Runs {
-			b.report.Runs[i].restart = run.restart
-		}
 	}
 	local, err := o.sampleMonths(ctx, u, logger)
 	if err != nil {
@@ -99,11 +87,8 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return err
 	}
 	e := o.extrapolate(b.report, exponent)
-	e.Month = o.extrapolateMonth(e, local, b.report.Processors, exponent)
+	e.Month = o.extrapolateMonth(e, local, exponent)
 	e.show(u)
-	if wasBusy(b.report.Runs[0].restart, b.report.Runs[1].restart) || wasBusy(local[0], local[1]) {
-		u.Warn("this machine was busy, so too much counts as work for one processor: estimate again when it is idle")
-	}
 	return u.Report(e)
 }
 
@@ -162,11 +147,8 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 	e.around = e.Growth * at(small.Around.CPU, large.Around.CPU) / parties
 	data.cpu = e.Growth*data.cpu + e.around
 	w[propagate.Setup] = data
-	e.Serial = data.cpu
-	if n := measured.Processors; n > 1 { // one processor cannot tell what runs in parallel
-		e.Serial = min(e.Serial, e.Growth*at(serial(small.restart, n), serial(large.restart, n)))
-	}
-	e.aroundSerial = e.Serial * e.around / data.cpu
+	e.Serial = data.cpu * memory.SerialData
+	e.aroundSerial = e.around * memory.SerialData
 	total := w.total()
 	e.CPU = total.cpu
 	e.Log = int64(total.up * parties)
@@ -196,20 +178,6 @@ func (o *Options) partyMemory() int64 {
 	// the chance that an account pays into the bank
 	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks))
 	return memory.Party(accounts, edges, int(pays*float64(o.Accounts-accounts)), int(o.KeyBits))
-}
-
-// serial returns the seconds that a process with several processors to itself spent on one of them,
-// by Amdahl's law. The CPU time must be that of a run on one processor: with more, idle ones spin
-// and collect garbage, which would count as parallel work.
-func serial(c cost, processors int) float64 {
-	p := float64(processors)
-	return min(c.CPU, max(0, (p*c.Seconds-c.CPU)/(p-1)))
-}
-
-// wasBusy reports whether a party that should have had the machine to itself got less than one
-// processor. The difference between the samples leaves out the waits that every run has.
-func wasBusy(small, large cost) bool {
-	return large.Seconds-small.Seconds > 1.1*(large.CPU-small.CPU)
 }
 
 // phase returns the cost of a phase.

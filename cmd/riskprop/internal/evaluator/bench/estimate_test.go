@@ -12,7 +12,7 @@ import (
 // measuredSamples returns samples of four banks on two processors. At 12,800 accounts, a party has:
 //
 //	             CPU s   MB written
-//	data         51      100           20 s of them on one processor
+//	data         51      100
 //	encryption   100     1,000
 //	scores       400     2,500         in two rounds
 //	packing      100     25
@@ -24,7 +24,6 @@ func measuredSamples() *Report {
 		}
 		return runReport{
 			Accounts: accounts, Rounds: cost{Seconds: 1000, Bytes: int64(146e6 * x)}, Around: &cost{CPU: 4 + x},
-			restart: cost{Seconds: 0.35 * x, CPU: 0.5 * x},
 			Phases: []phaseReport{phase(propagate.Setup, 1, 4), phase(propagate.Encryption, 4, 40),
 				phase(propagate.Scores, 16, 100), phase(propagate.Packing, 4, 1), phase(propagate.Opening, 8, 1)},
 		}
@@ -32,6 +31,9 @@ func measuredSamples() *Report {
 	return &Report{Parties: 4, Iterations: 3, Processors: 2, Server: &serverUsage{CPU: 6},
 		Runs: []runReport{run(128, 1), run(640, 5)}}
 }
+
+// sampleSerial is the serial time of that party.
+const sampleSerial = 51 * memory.SerialData
 
 func near(t *testing.T, name string, got, want float64) {
 	t.Helper()
@@ -44,10 +46,10 @@ func TestExtrapolate(t *testing.T) {
 	o := &Options{Banks: 4, Accounts: 12_800, Transactions: 30_000, Processors: 10, KeyBits: 4096}
 	e := o.extrapolate(measuredSamples(), 0)
 	near(t, "CPU", e.CPU, 851)
-	near(t, "serial", e.Serial, 20)
+	near(t, "serial", e.Serial, sampleSerial)
 	near(t, "around the rounds", e.around, 26)
-	near(t, "serial around the rounds", e.aroundSerial, 20*26/51.)
-	near(t, "alone", e.Alone, 20+83.1)
+	near(t, "serial around the rounds", e.aroundSerial, sampleSerial*26/51)
+	near(t, "alone", e.Alone, sampleSerial+(851-sampleSerial)/10)
 	near(t, "on this machine", e.Seconds, (4*851+100)/2)
 	near(t, "log", float64(e.Log), 4*3650e6)
 	near(t, "read", float64(e.Read), 3800e6)
@@ -58,16 +60,16 @@ func TestExtrapolate(t *testing.T) {
 
 	grown := o.extrapolate(measuredSamples(), math.Log(2)/math.Log(20))
 	near(t, "CPU with rows twice as dear", grown.CPU, 851+51)
-	near(t, "serial with rows twice as dear", grown.Serial, 40)
+	near(t, "serial with rows twice as dear", grown.Serial, 2*sampleSerial)
 
 	one := measuredSamples()
 	one.Processors = 1
-	near(t, "serial, measured on one processor", o.extrapolate(one, 0).Serial, 51)
+	near(t, "serial, measured on one processor", o.extrapolate(one, 0).Serial, sampleSerial)
 }
 
 func TestEstimateOfASession(t *testing.T) {
-	const data = 20 + 3.1          // seconds of computing
-	const late = 1 - memory.Hidden // of the 3,700 MB that are read in the rounds of scores and after them
+	const data = sampleSerial + (51-sampleSerial)/10 // seconds of computing
+	const late = 1 - memory.Hidden                   // of the 3,700 MB that are read in the rounds of scores and after them
 	for name, c := range map[string]struct {
 		Options
 		overlapped float64
@@ -108,29 +110,29 @@ func TestEstimateOfAKey(t *testing.T) {
 // Small months take the same path as large ones. The scripts run this binary too.
 func init() { monthSamples = [2]int{400, 1000} }
 
-// The samples have 5 s of fixed work, and 1 ms for each account. A fifth of both is serial.
+// The samples have 5 s of fixed work, and 1 ms for each account.
 func TestEstimateOfAMonth(t *testing.T) {
-	var local [2]cost
+	var local [2]float64
 	for i, accounts := range monthSamples {
-		local[i] = cost{Seconds: 3 + 0.0006*float64(accounts), CPU: 5 + 0.001*float64(accounts)}
+		local[i] = 5 + 0.001*float64(accounts)
 	}
 	o := &Options{Banks: 4, Accounts: 4_000_000, Transactions: 16_000_000}
 	e := &estimateReport{Processors: 10, Session: 500, CPU: 4000, Serial: 60, around: 140, aroundSerial: 40}
-	m := o.extrapolateMonth(e, local, 2, 0)
-	near(t, "local serial", m.LocalSerial, 201)
-	near(t, "local", m.Local, 201+80.4)
-	near(t, "month", m.Seconds, 281.4+500-50)
+	const pace = memory.SerialLocal + (1-memory.SerialLocal)/10 // seconds for each of CPU time
+	m := o.extrapolateMonth(e, local, 0)
+	near(t, "local serial", m.LocalSerial, 1005*memory.SerialLocal)
+	near(t, "local", m.Local, 1005*pace)
+	near(t, "month", m.Seconds, 1005*pace+500-50)
 	near(t, "CPU", m.CPU, 1005+4000-140)
-	near(t, "serial", m.Serial, 201+60-40)
+	near(t, "serial", m.Serial, 1005*memory.SerialLocal+60-40)
 	near(t, "memory", float64(m.Memory), float64(memory.Month(1_000_000, 7_000_000)))
 
 	twice := math.Log(2) / math.Log(1e6/float64(monthSamples[1]))
-	near(t, "local, with rows twice as dear", o.extrapolateMonth(e, local, 2, twice).Local, 1.4+2*280)
-	near(t, "local, measured on one processor", o.extrapolateMonth(e, local, 1, 0).Local, 1005)
-	noisy := [2]cost{{Seconds: 9, CPU: 10}, {Seconds: 4, CPU: 9}}
-	near(t, "month from noisy samples", o.extrapolateMonth(e, noisy, 2, 0).Seconds, e.Session)
+	near(t, "local, with rows twice as dear", o.extrapolateMonth(e, local, twice).Local, 2005*pace)
+	noisy := [2]float64{10, 9}
+	near(t, "month from noisy samples", o.extrapolateMonth(e, noisy, 0).Seconds, e.Session)
 	e.Memory = 1e12
-	near(t, "memory of a larger session", float64(o.extrapolateMonth(e, local, 2, 0).Memory), 1e12)
+	near(t, "memory of a larger session", float64(o.extrapolateMonth(e, local, 0).Memory), 1e12)
 }
 
 // Short messages are not read ahead, so on a slow line upload and download add up.
@@ -139,13 +141,5 @@ func TestShortMessagesDoNotOverlap(t *testing.T) {
 	e := o.extrapolate(measuredSamples(), 0)
 	if e.Overlapped != e.Session || e.Session < e.Transfer || e.Session > 1.001*e.Transfer {
 		t.Errorf("%v and %v seconds, of which %v are transfer", e.Session, e.Overlapped, e.Transfer)
-	}
-}
-
-func TestBusyMachineIsNoticed(t *testing.T) {
-	small := cost{Seconds: 2, CPU: 1}
-	idle, busy := wasBusy(small, cost{Seconds: 4, CPU: 4}), wasBusy(small, cost{Seconds: 6, CPU: 4})
-	if idle || !busy {
-		t.Errorf("idle: %t, busy: %t", idle, busy)
 	}
 }

@@ -31,10 +31,6 @@ type monthReport struct {
 	Prepare      commandCost `json:"prepare"`
 	Label        commandCost `json:"new_label"`
 	Explain      commandCost `json:"explain"`
-
-	// local is Month without Rounds, with the CPU time of a run on one processor. Only an estimate
-	// measures it, in place of the single commands.
-	local cost
 }
 
 // months runs monthly in a consortium whose first bank is measured. The others are tiny, so that
@@ -65,12 +61,10 @@ func (b *bench) measureMonth(ctx context.Context) error {
 	if r.Month, r.Rounds, err = m.monthly(ctx, month); err != nil {
 		return err
 	}
-	if !b.Estimate {
-		return m.commands(ctx, month, r)
+	if b.Estimate {
+		return nil
 	}
-	single, rounds, err := m.monthly(ctx, month+1, oneProcessor)
-	r.local = cost{Seconds: r.Month.Seconds - r.Rounds.Seconds, CPU: single.CPU - rounds.CPU}
-	return err
+	return m.commands(ctx, month, r)
 }
 
 // invite gives every bank its mapping, and the terms of the monthly session.
@@ -107,8 +101,8 @@ func (m *months) deliver(ctx context.Context, month int) error {
 	return os.WriteFile(m.path(config.LabelsFile), m.labels(month, 0), 0o600)
 }
 
-// monthly runs a month at all banks. The environment and the costs are those of the measured bank.
-func (m *months) monthly(ctx context.Context, month int, env ...string) (all commandCost, rounds cost, err error) {
+// monthly runs a month at all banks. The costs are those of the measured bank.
+func (m *months) monthly(ctx context.Context, month int) (all commandCost, rounds cost, err error) {
 	if err := m.deliver(ctx, month); err != nil {
 		return all, rounds, err
 	}
@@ -118,7 +112,6 @@ func (m *months) monthly(ctx context.Context, month int, env ...string) (all com
 		calls = append(calls, m.cluster.Command(bank, "monthly", "--month", name, "--json", "--json-logs"))
 	}
 	var outcome riskprop.MonthOutcome
-	calls[0].Env = append(calls[0].Env, env...)
 	calls[0].Line = func(line string) {
 		if round, ok := cluster.ParseRound([]byte(line)); ok {
 			rounds = cost{rounds.Seconds + round.Seconds, round.CPU, rounds.Bytes + round.Bytes}

@@ -32,8 +32,8 @@ type monthEstimate struct {
 // maxDensity limits the payments of a sampled account, and so the samples' files to about 2 GB.
 const maxDensity = 40
 
-// sampleMonths returns the cost of the local work in each of monthSamples.
-func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Logger) (local [2]cost, err error) {
+// sampleMonths returns the CPU seconds of the local work in each of monthSamples.
+func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Logger) (local [2]float64, err error) {
 	accounts, transactions := o.bankSize()
 	density := min(maxDensity, max(1, float64(transactions)/float64(accounts)))
 	for i, size := range monthSamples {
@@ -46,25 +46,23 @@ func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Log
 		if err != nil {
 			return local, err
 		}
-		local[i] = b.report.Month.local
+		local[i] = b.report.Month.Month.CPU - b.report.Month.Rounds.CPU
 	}
 	return local, nil
 }
 
-// extrapolateMonth adds local work, measured on so many processors, to the rounds of a session.
-func (o *Options) extrapolateMonth(e *estimateReport, local [2]cost, measuredOn int, exponent float64) *monthEstimate {
+// extrapolateMonth adds local work to the rounds of a session.
+func (o *Options) extrapolateMonth(e *estimateReport, local [2]float64, exponent float64) *monthEstimate {
 	accounts, transactions := o.bankSize()
 	small, large := local[0], local[1]
 	size := float64(max(accounts, transactions/maxDensity)) // in sampled accounts
 	growth := math.Pow(size/float64(monthSamples[1]), exponent)
 	steps := (growth*size - float64(monthSamples[1])) / float64(monthSamples[1]-monthSamples[0])
 	// The local work includes what the session's estimate has around the rounds, so it is never less.
-	cpu := max(e.around, large.CPU+steps*max(0, large.CPU-small.CPU))
+	cpu := max(e.around, large+steps*max(0, large-small))
 	m := &monthEstimate{Transactions: transactions, History: o.history(), Samples: monthSamples,
-		LocalSerial: cpu, Memory: max(e.Memory, memory.Month(accounts, transactions))}
-	if measuredOn > 1 { // the difference between the samples is too noisy for the serial share
-		m.LocalSerial = max(e.aroundSerial, cpu*serial(large, measuredOn)/large.CPU)
-	}
+		Memory: max(e.Memory, memory.Month(accounts, transactions))}
+	m.LocalSerial = max(e.aroundSerial, cpu*memory.SerialLocal)
 	m.Local = e.computing(cpu, m.LocalSerial)
 	m.Seconds = m.Local + e.Session - e.computing(e.around, e.aroundSerial)
 	m.CPU = cpu + e.CPU - e.around

@@ -140,7 +140,6 @@ type plan struct {
 	terms    *terms
 	datasets []dataset // one for each propagation
 	quota    int       // of each bank on the log, in GB
-	restart  bool      // see measurement
 }
 
 // dataset describes the data of a propagation.
@@ -166,7 +165,7 @@ func (o *Options) plan() (*plan, error) {
 	if o.Repeat < 1 || o.Repeat > maxRepeat {
 		return nil, fmt.Errorf("repetitions are %d: choose 1 to %d", o.Repeat, maxRepeat)
 	}
-	p := &plan{restart: o.Estimate}
+	p := new(plan)
 	for _, accounts := range append(Sizes{o.Accounts}, o.Scale...) {
 		data, err := o.dataset(accounts)
 		if err != nil {
@@ -222,7 +221,7 @@ func (o *Options) quota(p *plan) int {
 		bytes += (float64(scores+opening)*ciphertext + float64(d.Transactions)*tags) / banks
 	}
 	if o.Only == onlyMonth {
-		bytes *= 3 * banks // up to three sessions, in which one bank has all accounts
+		bytes *= 2 * banks // two sessions, in which one bank has all accounts
 	}
 	return 1 + int(math.Round(bytes/1e9))
 }

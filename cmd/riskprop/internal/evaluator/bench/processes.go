@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"encoding/json"
-	"math"
 	"slices"
 	"time"
 
@@ -18,10 +17,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-const (
-	grace        = 24 * time.Hour // slow parties are waited for
-	oneProcessor = "GOMAXPROCS=1"
-)
+const grace = 24 * time.Hour // slow parties are waited for
 
 // processes runs a server and every party as processes of the riskprop binary.
 type processes struct {
@@ -94,32 +90,7 @@ func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*mea
 	}
 	sum := m.rounds()
 	m.around = cost{Seconds: time.Since(start).Seconds() - sum.Seconds, CPU: m.cpu - sum.CPU}
-	if r.plan.restart && config.KeySession != "" {
-		m.restart, err = r.fastestRestart(ctx, session.Parties[r.cluster.Banks[0]])
-	}
-	return m, outcomes, err
-}
-
-// fastestRestart runs a party again whose session has ended, and returns the argument of serial. It
-// takes the best of three: an estimate multiplies by thousands, so a second's delay would add an hour.
-func (r *processes) fastestRestart(ctx context.Context, party *cluster.Process) (cost, error) {
-	again := func(env ...string) (commandCost, error) {
-		return timed(ctx, r.cluster,
-			&cluster.Process{Path: party.Path, Args: party.Args, Env: env, Dir: party.Dir, Log: party.Log})
-	}
-	best := cost{Seconds: math.Inf(1), CPU: math.Inf(1)}
-	for range 3 {
-		all, err := again()
-		if err != nil {
-			return cost{}, err
-		}
-		single, err := again(oneProcessor)
-		if err != nil {
-			return cost{}, err
-		}
-		best = cost{Seconds: min(best.Seconds, all.Seconds), CPU: min(best.CPU, single.CPU)}
-	}
-	return best, nil
+	return m, outcomes, nil
 }
 
 // commandCost is what a process has used, with its children.

@@ -61,8 +61,6 @@ type runReport struct {
 	Peaks      []int64       `json:"peak_bytes"`             // memory of every party, or of the process with all
 	PerAccount float64       `json:"peak_bytes_per_account"` // of all parties together
 	MaxError   float64       `json:"max_error"`              // against the computation in the clear
-
-	restart cost // see measurement
 }
 
 // phaseReport is the cost of a phase of a propagation.
@@ -135,7 +133,7 @@ func (r *Report) around(m *measurement) *cost {
 // addRun adds a propagation.
 func (r *Report) addRun(m *measurement, in *folders.Input, manifest schema.PropagateManifest) *runReport {
 	run := runReport{Accounts: in.Accounts(), Edges: in.Edges(),
-		Rounds: m.rounds(), Around: r.around(m), CPUAll: m.cpu, Peaks: m.peaks, restart: m.restart}
+		Rounds: m.rounds(), Around: r.around(m), CPUAll: m.cpu, Peaks: m.peaks}
 	for _, name := range propagate.Phases(manifest) {
 		if spent, ok := m.phases[name]; ok {
 			p := phases(manifest.Iterations())[name]

@@ -28,9 +28,6 @@ type measurement struct {
 	around cost    // of processes, before the first round and after the last one
 	cpu    float64 // from start to end
 	peaks  []int64 // largest resident sets in bytes: of all parties, or of this process
-	// restart is the cost of one party that is run again after the session, for an estimate. It has
-	// the machine to itself, and does little but handle its data.
-	restart cost
 
 	search  keygen.Stats   // of a key generation
 	results []plain.Result // of a propagation, sorted by bank
