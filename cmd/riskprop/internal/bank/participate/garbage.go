@@ -12,8 +12,8 @@ import (
 // Collecting often then costs little time, and saves nearly half of the memory. With a small heap it
 // would save little and cost much.
 const (
-	smallHeap                 = 80 << 20 // bytes up to which the heap grows as in any Go program
-	leastGarbage, mostGarbage = 10, 100  // per cent of the live heap
+	smallHeap                 = 80 << 20 // bytes up to which the heap may grow by mostGarbage
+	leastGarbage, mostGarbage = 10, 200  // per cent of the live heap
 )
 
 // garbagePercent returns the setting of the garbage collector for the size of the live heap.

@@ -6,8 +6,8 @@ import "cmp"
 
 // The peak memory of a party, from peak_bytes of bench --processes --only propagate --json.
 const (
-	// baseBytes is the peak with --accounts 300.
-	baseBytes = 55_000_000
+	// baseBytes is the peak with --accounts 1000.
+	baseBytes = 80_000_000
 	// The peak is in the round agree if the key is short and the network dense. With --key-bits 256,
 	// rowBytes is the slope between two values of --transactions, for each edge of a bank, and
 	// accountBytes is what remains for each account of a bank.
