@@ -78,16 +78,17 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 		read += threshold * (packed(f.Accounts+others) + packed(f.Accounts))
 	}
 	key, keyHigh := cost.Key(t.Keygen(), banks) // a key from an earlier session is read again
-	comparison, shares := cost.ComparisonTraffic(t.PropagateManifest, banks, (f.Accounts+others)/banks)
+	comparison, shares := cost.Comparison(t.PropagateManifest, banks, (f.Accounts+others)/banks)
 	c := runCost{
 		Written: int64(both + t.Iterations()*f.sent*ciphertext + written*residue),
 		Read:    int64(both + t.Iterations()*f.received*ciphertext + read*residue + shares + cost.KeyRead(key)),
 		Others:  others,
-		Memory:  cost.Memory(f.Accounts, f.Edges, f.sent/max(1, f.Periods), f.received/max(1, f.Periods), keyBits),
+		Memory:  cost.Party(f.Accounts, f.Edges, f.sent/max(1, f.Periods), f.received/max(1, f.Periods), keyBits),
 		CPU:     f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000,
 	}
 	if t.OwnKey() {
-		c.Key, c.KeyHigh, c.Comparison = key, keyHigh, comparison
+		c.Key, c.KeyHigh = key, keyHigh
+		c.Comparison = comparison
 		c.Written += int64(c.Key + c.Comparison)
 		c.CPU += float64(c.Key)*cost.KeySeconds + float64(c.Comparison)*cost.ComparisonSeconds
 	}

@@ -190,7 +190,7 @@ func TestMemoryOfASmallBankWithAHub(t *testing.T) {
 	small := unequalBanks(t, propagate.Rules(m), 1)[2]
 	f := factsOf(small, terms{PropagateManifest: m, members: exampledata.BankNames(3)})
 	const payers, ciphertext = 600, 512 // of the hub at other banks, at least
-	if got := f.Cost.Memory - cost.Party(0, 0, 0, config.DefaultKeyBits); got < payers*ciphertext {
+	if got := f.Cost.Memory - cost.Party(0, 0, 0, 0, config.DefaultKeyBits); got < payers*ciphertext {
 		t.Errorf("%d bytes do not hold the scores of the hub's payers", got)
 	}
 }

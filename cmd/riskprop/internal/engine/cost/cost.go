@@ -42,14 +42,9 @@ const (
 // workers. BenchmarkWorkers reports it.
 const Kept = 0.19
 
-// Party returns [Memory] for a bank that sends as many scores as it receives.
-func Party(accounts, edges, received, keyBits int) int64 {
-	return Memory(accounts, edges, received, received, keyBits)
-}
-
-// Memory returns the peak memory of a party, for the accounts and the edges of its bank, and the
+// Party returns the peak memory of a party, for the accounts and the edges of its bank, and the
 // numbers of scores that it sends and receives in a round.
-func Memory(accounts, edges, sent, received, keyBits int) int64 {
+func Party(accounts, edges, sent, received, keyBits int) int64 {
 	ciphertext := float64(keyBits / 4)
 	sources, outgoing := float64(accounts+received)*ciphertext, float64(min(accounts, sent))*ciphertext
 	scores := flowBytes*float64(edges) + garbage*(sources+outgoing+min(sources, ReadAhead))

@@ -38,15 +38,9 @@ func Key(m schema.KeygenManifest, n int) (mean, high int) {
 // The measured factor is 1.1 for short keys, and 1.16 for three banks and 2048 bits.
 func KeyRead(written int) int { return written * 6 / 5 }
 
-// Comparison returns the bytes that each of the first 2t+1 members writes from deal to release, if
+// Comparison returns the bytes that the busiest member writes and reads from deal to release, if
 // the n members have so many accounts on average; party/PROTOCOL.md, sections 4.5 and 4.6.
-func Comparison(m schema.PropagateManifest, n, accounts int) int {
-	written, _ := ComparisonTraffic(m, n, accounts)
-	return written
-}
-
-// ComparisonTraffic returns [Comparison], and what the busiest member reads in those rounds.
-func ComparisonTraffic(m schema.PropagateManifest, n, accounts int) (written, read int) {
+func Comparison(m schema.PropagateManifest, n, accounts int) (written, read int) {
 	if m.AlertShare == 0 {
 		return 0, 0
 	}

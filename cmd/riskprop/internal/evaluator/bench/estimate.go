@@ -177,7 +177,8 @@ func (o *Options) partyMemory() int64 {
 	accounts, edges := o.bankSize()
 	// the chance that an account pays into the bank
 	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks))
-	return memory.Party(accounts, edges, int(pays*float64(o.Accounts-accounts)), int(o.KeyBits))
+	scores := int(pays * float64(o.Accounts-accounts))
+	return memory.Party(accounts, edges, scores, scores, int(o.KeyBits))
 }
 
 // phase returns the cost of a phase.

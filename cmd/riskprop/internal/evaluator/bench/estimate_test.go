@@ -54,7 +54,7 @@ func TestExtrapolate(t *testing.T) {
 	near(t, "log", float64(e.Log), 4*3650e6)
 	near(t, "read", float64(e.Read), 3800e6)
 	near(t, "transfer", e.Transfer, (3650+3800)/125.)
-	if e.Memory != memory.Party(3200, 13_125, 4256, 4096) || e.Server != memory.Server(8) {
+	if e.Memory != memory.Party(3200, 13_125, 4256, 4256, 4096) || e.Server != memory.Server(8) {
 		t.Errorf("memory: %d and %d", e.Memory, e.Server)
 	}
 

@@ -216,7 +216,8 @@ func (o *Options) quota(p *plan) int {
 	mean, high := memory.Key(p.terms.Keygen, o.Banks)
 	bytes := float64(high + 2*mean*max(o.Repeat, len(p.datasets)))
 	for _, d := range p.datasets {
-		bytes += float64(memory.Comparison(p.terms.Propagate, o.Banks, d.Accounts/o.Banks))
+		comparison, _ := memory.Comparison(p.terms.Propagate, o.Banks, d.Accounts/o.Banks)
+		bytes += float64(comparison)
 		scores, opening := (d.Accounts+d.Transactions)*int(o.Iterations), d.Accounts*o.Banks
 		bytes += (float64(scores+opening)*ciphertext + float64(d.Transactions)*tags) / banks
 	}

@@ -159,7 +159,8 @@ func quota(m schema.PropagateManifest, ledgers []*ledger.Ledger) int64 {
 	}
 	_, key := cost.Key(m.Keygen(), len(ledgers))
 	ciphertexts := accounts*(m.Iterations()*int(m.Periods)+len(ledgers)) + edges*(m.Iterations()+1)
-	size := int64(2*key+cost.Comparison(m, len(ledgers), accounts)) + int64(ciphertexts)*int64(m.KeyBits/4)
+	comparison, _ := cost.Comparison(m, len(ledgers), accounts)
+	size := int64(2*key+comparison) + int64(ciphertexts)*int64(m.KeyBits/4)
 	return (size/unit + 1) * unit
 }
 
