@@ -14,7 +14,8 @@ type combReader struct {
 	buffers []uint64 // the result of the last lookup in each block
 }
 
-// reader returns a reader for up to maxCombPacks packs. It takes lookupPacks packs for each block.
+// reader returns a reader for up to maxCombPacks packs. For each block, it takes lookupPacks packs
+// of working memory.
 func (f *FixedBase) reader(w *worker, exps []*big.Int) combReader {
 	r := combReader{f: f, w: w, secret: w.secrets(f.bits), packs: ceilDiv(len(exps), w.e.lanes)}
 	r.buffers = w.take(f.shape.blocks * w.e.lookupPacks)
@@ -26,10 +27,12 @@ func (f *FixedBase) reader(w *worker, exps []*big.Int) combReader {
 
 // entries returns the entries of a block for pack p at a place. The caller must go through the
 // places of each block from the last to the first, and at each place through all packs in a row.
+// It may overwrite the result, which is valid until the next call.
 func (r *combReader) entries(block, place, p int) []uint64 {
 	w, width := r.w, r.w.e.lookupPacks
 	buffer := r.buffers
-	if r.packs%width != 0 { // otherwise nothing is left over, and one buffer stays in the cache
+	// A block needs its own buffer only if a lookup spans several places. A shared one stays cached.
+	if r.packs%width != 0 {
 		buffer = buffer[block*width*w.size:]
 	}
 	served := (r.f.shape.places(block)-1-place)*r.packs + p
@@ -59,7 +62,7 @@ func (x *secrets) column(l int, c comb, column int) uint64 {
 	value := x.value[l*x.words:][:x.words]
 	for row := range c.rows {
 		if bit := uint(row*c.columns + column); bit < uint(x.bits) {
-			digit |= value[bit/64] >> (bit % 64) & 1 << (row & 63)
+			digit |= value[bit/64] >> (bit % 64) & 1 << row
 		}
 	}
 	return digit

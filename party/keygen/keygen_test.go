@@ -371,7 +371,7 @@ func TestRoundsOfTheSearch(t *testing.T) {
 			kind := map[bool]string{true: "public", false: "private"}[chunk.To == party.Everybody]
 			if len(sent) == 0 || !strings.HasPrefix(sent[len(sent)-1], round+" ") {
 				sent = append(sent, round+" "+kind)
-			} else if last := &sent[len(sent)-1]; !strings.Contains(*last, kind) { // withheld messages are computed twice
+			} else if last := &sent[len(sent)-1]; !strings.Contains(*last, kind) {
 				*last += " " + kind
 			}
 			return chunk

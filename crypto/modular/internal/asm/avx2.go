@@ -200,7 +200,8 @@ func (p part) load(digit Mem, to Register) {
 // mulAVX2 reads each column from the addend when it first reaches it, which spares clearing t. The
 // first block reads all its columns there, and every block copies those that it adds at the top.
 //
-// Further registers: R12 is the distance from t to the addend, and R10 points to the top columns.
+// Further registers: R10 points to the top columns, and R12 is the distance from t to the addend.
+// R13 is the distance at which a block reads its columns: R12 for the first, and then 0.
 func mulAVX2() {
 	begin("mulAVX2", "func(t, addend, x, y []uint64)",
 		"mulAVX2 sets the columns t to addend + x·y without carrying. x has digits, and y has triples. The",

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	wideEntries = 512 // in a table for lookupAVX2
+	wideEntries = 512 // must equal avx2.LookupEntries
 	groupSize   = 16  // entries among which VPSHUFB selects
 	groupBytes  = groupSize * wordSize
 	digitBytes  = 2 * limbBits / 8
@@ -17,21 +17,21 @@ const (
 // lookupAVX2 reads one byte of sixteen entries at a time. A shuffle, whose time does not depend on
 // the indices, selects it for 32 lanes, and gives zero in those whose entry is in another group.
 func lookupAVX2() {
-	TEXT("lookupAVX2", 0, "func(z, table []uint64, places, groups *[32]byte)") // too large for NOSPLIT
+	TEXT("lookupAVX2", 0, "func(z, table []uint64, slots, groups *[32]byte)") // too large for NOSPLIT
 	Pragma("noescape")
 	Doc("lookupAVX2 sets eight packs to entries of a table in the order of Arrange. Lane l of pack p gets",
-		"entry 16·groups[i] + places[i], where i is 16·(l/2) + 2p + l%2, or zero if bit 7 of places[i] is",
+		"entry 16·groups[i] + slots[i], where i is 16·(l/2) + 2p + l%2, or zero if bit 7 of slots[i] is",
 		"set. It always reads the whole table.")
 	const groups = wideEntries / groupSize
 	loadBase("z", RDI)
-	loadLen("z", RCX) // the words of eight packs are the bytes of one
+	loadLen("z", RCX) // z has eight packs, so its length is the size of one in bytes
 	LEAQ(Mem{Base: RDI, Index: RCX, Scale: 1}, R8)
 	loadBase("table", RBX)
 	alignedFrame(groups*limbSize, RSI) // the shuffle for each group
 	LEAQ(limb(RSI, groups), R9)
 	fill(0x0101010101010101, Y14)
 	fill(0x8080808080808080, Y15)
-	loadValue("places", RAX)
+	loadValue("slots", RAX)
 	VMOVDQU(limb(RAX, 0), Y0)
 	loadValue("groups", RAX)
 	VMOVDQU(limb(RAX, 0), Y1)
