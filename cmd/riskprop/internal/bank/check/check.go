@@ -39,7 +39,14 @@ type Options struct {
 }
 
 // bank is a bank whose data are looked at.
-type bank struct{ name, folder string }
+type bank struct {
+	name, folder string
+
+	// Set by read.
+	members []string
+	input   ledger.Files
+	ledger  *ledger.Ledger
+}
 
 // Run looks at the data. It returns an error if they cannot be used.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
@@ -52,13 +59,24 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	r := &report{Banks: []*facts{}}
-	var ledgers []*ledger.Ledger
+	var readable []bank
+	terms.accounts = make(map[string]int)
 	for _, b := range banks {
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
-		l, err := r.look(u, b, members, terms)
-		if err != nil {
+		if err := r.read(u, &b, members, terms); err != nil {
+			return err
+		}
+		if b.ledger != nil {
+			readable = append(readable, b)
+			terms.accounts[b.name] = len(b.ledger.Accounts)
+		}
+	}
+	var ledgers []*ledger.Ledger
+	for _, b := range readable {
+		l, err := r.look(u, b, members == nil, terms)
+		if err := cmp.Or(err, context.Cause(ctx)); err != nil {
 			return err
 		}
 		if l != nil {
@@ -120,6 +138,7 @@ type terms struct {
 	fromFile bool           // otherwise the data say how many periods there are
 	session  config.Session // zero without a file
 	members  []string       // the banks that take part, sorted
+	accounts map[string]int // of the banks whose data are read
 	hubLimit uint32         // of the configuration, if there is one
 }
 
@@ -162,7 +181,7 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 	dir := string(o.Data)
 	if _, err := os.Stat(filepath.Join(dir, config.AccountsFile)); err == nil {
 		name, err := folders.Name(dir)
-		return []bank{{name, dir}}, members, err
+		return []bank{{name: name, folder: dir}}, members, err
 	}
 	found, err := filepath.Glob(filepath.Join(dir, "*", config.AccountsFile))
 	if err != nil || len(found) == 0 {
@@ -174,7 +193,7 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		banks = append(banks, bank{name, filepath.Dir(path)})
+		banks = append(banks, bank{name: name, folder: filepath.Dir(path)})
 		if len(found) > 1 { // or else the transactions tell who takes part
 			members = append(members, name)
 		}
@@ -213,34 +232,40 @@ func (o Options) configured(members []string, t *terms) ([]bank, []string, error
 	} else {
 		dir, err = party.LatestDataDir()
 	}
-	return []bank{{party.Name, dir}}, members, err
+	return []bank{{name: party.Name, folder: dir}}, members, err
 }
 
-// look says what is in the data of a bank, and returns them if they can be read.
-func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledger, error) {
+// read reads the data of a bank. If they have problems, it notes these and leaves b.ledger nil.
+func (r *report) read(u *ui.UI, b *bank, members []string, t terms) (err error) {
 	u.Show("  reading %s …", b.folder)
-	input, err := config.ReadBank(b.folder)
-	if err != nil {
-		return nil, err
+	if b.input, err = config.ReadBank(b.folder); err != nil {
+		return err
 	}
-	guessed := members == nil
-	if guessed {
-		if members, err = folders.Named(b.name, input); err != nil {
-			return nil, err
+	if members == nil {
+		if members, err = folders.Named(b.name, b.input); err != nil {
+			return err
 		}
 	}
 	members = append(slices.Clone(members), b.name)
 	slices.Sort(members)
-	members = slices.Compact(members)
-	t.members = members
+	b.members = slices.Compact(members)
 	// All that can count is read, so that it can be said how much of it does.
 	all := propagate.Rules(t.PropagateManifest).WithHubLimit(t.hubLimit)
 	all.OwnFunds, all.Outside = true, true
-	l, err := cache.Reader{Progress: u.ShowReading}.Ledger(input, all.Compacted(), b.name, members)
+	l, err := cache.Reader{Progress: u.ShowReading}.Ledger(b.input, all.Compacted(), b.name, b.members)
 	if err != nil {
 		r.add(u, err)
-		return nil, nil
+		return nil
 	}
+	b.ledger = l
+	return nil
+}
+
+// look says what is in the data of a bank, and returns them. With guessed, its members are those
+// that the data name.
+func (r *report) look(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledger, error) {
+	l, members := b.ledger, b.members
+	t.members = members
 	if !t.fromFile {
 		t.Periods = uint32(l.Periods())
 	}
@@ -266,7 +291,7 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 			len(f.Peers))
 	}
 	if t.fromFile && f.Periods > int(t.Periods) { // the later ones may have only what the session does not count
-		if l, err = input.Read(propagate.Rules(t.PropagateManifest).Compacted(), b.name, members); err != nil {
+		if l, err = b.input.Read(propagate.Rules(t.PropagateManifest).Compacted(), b.name, members); err != nil {
 			return nil, err
 		}
 		f.Periods = l.Periods()

@@ -56,7 +56,11 @@ func TestStandInIsNoMember(t *testing.T) {
 	u := ui.New(io.Discard, io.Discard, nil)
 	defaults, _ := termsOf(u, "")
 	var r report
-	if _, err := r.look(u, bank{"alice", dir}, nil, defaults); err != nil || r.Problems > 0 {
+	b := bank{name: "alice", folder: dir}
+	if err := r.read(u, &b, nil, defaults); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.look(u, b, true, defaults); err != nil || r.Problems > 0 {
 		t.Fatal(r.Messages, err)
 	}
 	if f := r.Banks[0]; len(f.Peers) != 1 || f.Outside != 7 {

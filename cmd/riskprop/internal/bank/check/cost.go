@@ -16,10 +16,12 @@ import (
 // runCost is what a run costs the bank.
 type runCost struct {
 	Written int64   `json:"bytes_written"` // to the log
-	Read    int64   `json:"bytes_read"`    // from it, with the mean search for a key
+	Read    int64   `json:"bytes_read"`    // from it
 	Others  int     `json:"assumed_other_accounts"`
+	Guessed bool    `json:"other_accounts_guessed"`
 	Memory  int64   `json:"peak_bytes"`
 	CPU     float64 `json:"cpu_seconds"`
+	KeyRead int     `json:"key_bytes_read"` // the part of Read for the mean search
 
 	// Parts of Written, in protocol 6.
 	Key        int `json:"key_bytes,omitempty"`     // the mean
@@ -27,21 +29,31 @@ type runCost struct {
 	Comparison int `json:"comparison_bytes,omitempty"`
 }
 
-// accountsBefore estimates the accounts of the n members before this bank in the cyclic roster.
-// Without ceilings, it assumes that the same share of every bank's accounts are sources for this
-// one, which a hub does not distort. If the data have too few sources, the banks count as equal.
-func (f *facts) accountsBefore(t terms, n int) (total int) {
-	const leastSample = 10
-	at, own := slices.Index(t.members, f.Bank), f.sources[f.Bank]
-	for range n {
-		at = (at - 1 + len(t.members)) % len(t.members)
-		bank, accounts := t.members[at], f.Accounts
-		if own >= leastSample && f.sources[bank] > 0 {
-			accounts = f.Accounts * f.sources[bank] / own
+// accountsBefore returns the accounts of the n members before this bank in the cyclic roster, and
+// whether it had to guess any. Members that are missing from the roster count as large as this bank.
+func (f *facts) accountsBefore(t terms, n int) (total int, guessed bool) {
+	at := slices.Index(t.members, f.Bank)
+	unknown := make([]string, n)
+	others := slices.Concat(unknown, t.members[at+1:], t.members[:at])
+	for _, bank := range others[len(others)-n:] {
+		accounts := cmp.Or(t.accounts[bank], t.session.Ceilings[bank])
+		if accounts == 0 {
+			accounts = min(f.guessAccounts(bank), cmp.Or(int(t.MaxAccounts), schema.MaxAccounts))
+			guessed = true
 		}
-		total += cmp.Or(t.session.Ceilings[bank], min(accounts, cmp.Or(int(t.MaxAccounts), schema.MaxAccounts)))
+		total += accounts
 	}
-	return total
+	return total, guessed
+}
+
+// guessAccounts assumes that the same share of every bank's accounts are sources for this one. If
+// the data have too few sources, the banks count as equal.
+func (f *facts) guessAccounts(bank string) int {
+	const leastSample = 10
+	if f.sources[f.Bank] < leastSample || f.sources[bank] == 0 {
+		return f.Accounts
+	}
+	return f.Accounts * f.sources[bank] / f.sources[f.Bank]
 }
 
 // cost estimates the cost of a run. The bytes follow from party/PROTOCOL.md, sections 2 to 4. The
@@ -63,7 +75,7 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	banks := min(max(3, len(t.members)), schema.MaxMembers)
 	threshold := min(cmp.Or(int(t.Threshold), banks), (banks-1)/2)
 	t.Threshold, t.KeyBits = uint32(threshold), uint32(keyBits)
-	others := f.accountsBefore(t, banks-1)
+	others, guessed := f.accountsBefore(t, banks-1)
 	perAccount := steps * ciphertext
 	if schema.VersionFeatures(t.Version).PlainInitial {
 		perAccount += 8 - ciphertext
@@ -74,7 +86,8 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	written := threshold * packed(others) / (banks - 1)
 	read := threshold*packed(f.Accounts+others) + packed(others)
 	if t.AlertShare > 0 { // a helper also broadcasts one half of each mask, and sends the owner the other
-		written = 3 * packed(f.accountsBefore(t, threshold))
+		helped, _ := f.accountsBefore(t, threshold)
+		written = 3 * packed(helped)
 		read += threshold * (packed(f.Accounts+others) + packed(f.Accounts))
 	}
 	key, keyHigh := cost.Key(t.Keygen(), banks) // a key from an earlier session is read again
@@ -83,6 +96,8 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 		Written: int64(both + t.Iterations()*f.sent*ciphertext + written*residue),
 		Read:    int64(both + t.Iterations()*f.received*ciphertext + read*residue + shares + cost.KeyRead(key)),
 		Others:  others,
+		Guessed: guessed,
+		KeyRead: cost.KeyRead(key),
 		Memory:  cost.Party(f.Accounts, f.Edges, f.sent/max(1, f.Periods), f.received/max(1, f.Periods), keyBits),
 		CPU:     f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000,
 	}

@@ -41,10 +41,14 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 		human.Iterations(t.Iterations(), int(t.Periods)), t.keyBits(),
 		human.Size(f.Cost.Written), human.Size(f.Cost.Read), human.Size(f.Cost.Memory), human.Duration(f.Cost.CPU))
 	if t.OwnKey() {
-		u.Say("That includes the search for the session's key: %s on average, and over %s in one run of 100.",
+		u.Say("That includes the search for the session's key: %s written on average, and over %s in one run of 100.",
 			human.Size(int64(f.Cost.Key)), human.Size(int64(f.Cost.KeyHigh)))
 	}
-	u.Say("The estimate assumes that the other banks have %d accounts in all.", f.Cost.Others)
+	u.Say("Of what it reads, %s are for an average key.", human.Size(int64(f.Cost.KeyRead)))
+	if f.Cost.Guessed {
+		u.Say("The traffic also depends on the other banks' accounts, guessed at %d in all. If that is far off, "+
+			"give each member's number under max_accounts in the session file.", f.Cost.Others)
+	}
 	f.sayPayers(u, t)
 }
 

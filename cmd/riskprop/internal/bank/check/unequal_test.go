@@ -212,9 +212,22 @@ func TestAssumedAccounts(t *testing.T) {
 		f := &facts{Bank: "b", Accounts: 100, sources: c.sources}
 		terms := terms{members: []string{"a", "b", "c"}, session: config.Session{Ceilings: c.ceilings}}
 		terms.MaxAccounts = c.limit
-		previous, all := f.accountsBefore(terms, 1), f.accountsBefore(terms, 2)
+		previous, _ := f.accountsBefore(terms, 1)
+		all, guessed := f.accountsBefore(terms, 2)
+		if guessed != (c.ceilings == nil) {
+			t.Errorf("%s: guessed: %t", name, guessed)
+		}
 		if previous != c.previous || all != c.all {
 			t.Errorf("%s: %d and %d accounts, want %d and %d", name, previous, all, c.previous, c.all)
 		}
+	}
+}
+
+// A bank that lacks a second peer, as in an empty month, does not take its own ceiling for one.
+func TestUnknownMembersCountAsEqual(t *testing.T) {
+	f := &facts{Bank: "b", Accounts: 100}
+	terms := terms{members: []string{"a", "b"}, session: config.Session{Ceilings: map[string]int{"a": 70, "b": 900}}}
+	if all, guessed := f.accountsBefore(terms, 2); all != 170 || !guessed {
+		t.Errorf("%d accounts, guessed: %t", all, guessed)
 	}
 }
