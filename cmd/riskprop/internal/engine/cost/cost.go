@@ -33,9 +33,9 @@ const (
 const (
 	// SerialData is a party's serial time in a session, relative to its work on the data: all but the
 	// rounds with ciphertexts. BenchmarkLedger reports it.
-	SerialData = 0.3
-	// SerialLocal is the serial share of a month outside the rounds. BenchmarkMonth reports it.
-	SerialLocal = 0.1
+	SerialData = 0.19
+	// SerialLocal is the serial share of a month outside the rounds: local-strict-% of BenchmarkMonth.
+	SerialLocal = 0.18
 )
 
 // Kept is the share of the rounds of scores and of final that a party computes although it has
