@@ -217,7 +217,8 @@ func (r *reader) parseAccount(t *Table, a *accountRow) bool {
 	if a.placeholder {
 		return true
 	}
-	if a.id, a.err = t.id(accountID); a.err != nil {
+	a.id, a.err = t.id(accountID)
+	if a.err != nil {
 		return false
 	}
 	if r.ledger.Rules.Reconcile {
