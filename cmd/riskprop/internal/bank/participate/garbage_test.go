@@ -8,7 +8,8 @@ import (
 )
 
 func TestGarbagePercent(t *testing.T) {
-	for live, want := range map[uint64]int{0: 200, 32 << 20: 150, 40 << 20: 100, 64 << 20: 25, 80 << 20: 10, 30 << 30: 10} {
+	percents := map[uint64]int{0: 200, 32 << 20: 150, 40 << 20: 100, 64 << 20: 25, 80 << 20: 10, 30 << 30: 10}
+	for live, want := range percents {
 		if got := garbagePercent(live); got != want {
 			t.Errorf("%d bytes: %d %%, want %d", live, got, want)
 		}

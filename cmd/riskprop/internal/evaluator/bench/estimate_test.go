@@ -69,7 +69,7 @@ func TestExtrapolate(t *testing.T) {
 
 func TestEstimateOfASession(t *testing.T) {
 	const data = sampleSerial + (51-sampleSerial)/10 // seconds of computing
-	const late = 1 - memory.Hidden                   // of the 3,700 MB that are read in the rounds of scores and after them
+	const late = 1 - memory.Hidden                   // of the 3,700 MB read in the rounds of scores and after them
 	for name, c := range map[string]struct {
 		Options
 		overlapped float64
