@@ -6,7 +6,7 @@ import "cmp"
 
 // The peak memory of a party, from peak_bytes of bench --processes --only propagate --json.
 const (
-	// baseBytes is the peak with --accounts 1000.
+	// baseBytes is the mean of the peaks with --accounts 300 and 3000.
 	baseBytes = 80_000_000
 	// The peak is in the round agree if the key is short and the network dense. With --key-bits 256,
 	// rowBytes is the slope between two values of --transactions, for each edge of a bank, and
