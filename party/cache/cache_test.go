@@ -72,6 +72,9 @@ func (f *folder) files() ledger.Files {
 	return must(config.ReadBank(f.data))
 }
 
+// digests returns the digest that a ledger has stored, and that of its content.
+func digests(l *ledger.Ledger) [2][32]byte { return [2][32]byte{l.Digest(), new(*l).Digest()} }
+
 func TestLedgerFollowsItsSources(t *testing.T) {
 	f := newFolder(t, 1)
 	rules, banks := ledger.Rules{Reconcile: true}.Itemized().Compacted(), []string{"alice", "bob"}
@@ -90,9 +93,9 @@ func TestLedgerFollowsItsSources(t *testing.T) {
 		{"deletion", func() { check(os.RemoveAll(f.Dir)) }},
 	} {
 		step.change()
-		want := must(f.files().Read(rules, "alice", banks)).Digest()
+		want := digests(must(f.files().Read(rules, "alice", banks)))
 		for _, parses := range []bool{true, false} {
-			if got := must(f.Ledger(f.files(), rules, "alice", banks)).Digest(); got != want || f.parsed != parses {
+			if got := digests(must(f.Ledger(f.files(), rules, "alice", banks))); got != want || f.parsed != parses {
 				t.Errorf("%s: digest %x, want %x; parsed %v, want %v", step.name, got, want, f.parsed, parses)
 			}
 		}
@@ -219,7 +222,7 @@ func TestPreparedIsParsedOnce(t *testing.T) {
 		p.Rescored(t.Context(), f.files())
 		must(f.EarlierMonth(t.Context(), f.files(), "alice"))
 		got, fresh := must(f.Ledger(f.files(), rules, "alice", banks)), must(f.files().Read(rules, "alice", banks))
-		if got.Digest() != fresh.Digest() || len(got.Payments.List) != len(fresh.Payments.List) || passes != 1 {
+		if digests(got) != digests(fresh) || len(got.Payments.List) != len(fresh.Payments.List) || passes != 1 {
 			t.Errorf("%s: another ledger after rescoring, or %d passes", row, passes)
 		}
 	}

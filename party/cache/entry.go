@@ -23,7 +23,7 @@ import (
 )
 
 // version changes with the layout or the meaning of an entry.
-const version = 1
+const version = 2
 
 // build identifies this program's code. One without a version of its own is known by its file.
 var build = sync.OnceValue(func() string {

@@ -60,6 +60,7 @@ func (p *Prepared) Rescored(ctx context.Context, f ledger.Files) {
 	rescored, err := ledger.ReadAccounts(f.Accounts, l.Bank)
 	sameID := func(a, b ledger.Account) bool { return a.ID == b.ID }
 	if err == nil && rescored.Warnings == nil && slices.EqualFunc(l.Accounts, rescored.Accounts, sameID) {
+		l = new(*l) // a copy does not inherit the digest of the old scores
 		l.Accounts = rescored.Accounts
 		p.reader.ledgerEntry(f, p.terms).store(describe)
 	}

@@ -15,9 +15,14 @@ import (
 // its Rules. Without [Rules.Itemize], it reads no payments. The files may have moved in between.
 // It is exported for riskprop's own commands.
 func (l *Ledger) Snapshot(c *snapshot.Codec, f Files) {
+	// The digest is stored, since every reader needs it and hashing is serial.
 	if c.Reading() {
-		l.graph = &graph{digest: &cachedDigest{owner: l}}
+		digest := &cachedDigest{owner: l}
+		digest.once.Do(func() { c.Values(&digest.value) })
+		l.graph = &graph{digest: digest}
 		l.Payments = new(Payments)
+	} else {
+		c.Values(new(l.Digest()))
 	}
 	p, names := l.Payments, f.names()
 	c.Values(&names, &l.Bank, &l.Counts, &l.Warnings, &l.idWarnings, &l.months, &p.Warnings, &p.Kinds, &p.Currency)
