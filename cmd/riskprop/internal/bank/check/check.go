@@ -79,9 +79,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		if err := cmp.Or(err, context.Cause(ctx)); err != nil {
 			return err
 		}
-		if l != nil {
-			ledgers = append(ledgers, l)
-		}
+		ledgers = append(ledgers, l)
 	}
 	if len(ledgers) > 1 {
 		r.match(u, ledgers, terms)

@@ -56,7 +56,7 @@ type estimateReport struct {
 
 	Month *monthEstimate `json:"month"`
 
-	around, aroundSerial float64 // the parts of CPU and Serial before and after the rounds
+	around float64 // the part of CPU before and after the rounds
 }
 
 // estimate measures the samples, and shows what they say about the propagation and the month.
@@ -148,7 +148,6 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 	data.cpu = e.Growth*data.cpu + e.around
 	w[propagate.Setup] = data
 	e.Serial = data.cpu * memory.SerialData
-	e.aroundSerial = e.around * memory.SerialData
 	total := w.total()
 	e.CPU = total.cpu
 	e.Log = int64(total.up * parties)

@@ -48,7 +48,6 @@ func TestExtrapolate(t *testing.T) {
 	near(t, "CPU", e.CPU, 851)
 	near(t, "serial", e.Serial, sampleSerial)
 	near(t, "around the rounds", e.around, 26)
-	near(t, "serial around the rounds", e.aroundSerial, sampleSerial*26/51)
 	near(t, "alone", e.Alone, sampleSerial+(851-sampleSerial)/10)
 	near(t, "on this machine", e.Seconds, (4*851+100)/2)
 	near(t, "log", float64(e.Log), 4*3650e6)
@@ -117,14 +116,15 @@ func TestEstimateOfAMonth(t *testing.T) {
 		local[i] = 5 + 0.001*float64(accounts)
 	}
 	o := &Options{Banks: 4, Accounts: 4_000_000, Transactions: 16_000_000}
-	e := &estimateReport{Processors: 10, Session: 500, CPU: 4000, Serial: 60, around: 140, aroundSerial: 40}
+	e := &estimateReport{Processors: 10, Session: 500, CPU: 4000, Serial: 60, around: 140}
+	const aroundSerial = 140 * memory.SerialData
 	const pace = memory.SerialLocal + (1-memory.SerialLocal)/10 // seconds for each of CPU time
 	m := o.extrapolateMonth(e, local, 0)
 	near(t, "local serial", m.LocalSerial, 1005*memory.SerialLocal)
 	near(t, "local", m.Local, 1005*pace)
-	near(t, "month", m.Seconds, 1005*pace+500-50)
+	near(t, "month", m.Seconds, 1005*pace+500-aroundSerial-(140-aroundSerial)/10)
 	near(t, "CPU", m.CPU, 1005+4000-140)
-	near(t, "serial", m.Serial, 1005*memory.SerialLocal+60-40)
+	near(t, "serial", m.Serial, 1005*memory.SerialLocal+60-aroundSerial)
 	near(t, "memory", float64(m.Memory), float64(memory.Month(1_000_000, 7_000_000)))
 
 	twice := math.Log(2) / math.Log(1e6/float64(monthSamples[1]))

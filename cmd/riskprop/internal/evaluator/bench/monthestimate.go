@@ -62,11 +62,12 @@ func (o *Options) extrapolateMonth(e *estimateReport, local [2]float64, exponent
 	cpu := max(e.around, large+steps*max(0, large-small))
 	m := &monthEstimate{Transactions: transactions, History: o.history(), Samples: monthSamples,
 		Memory: max(e.Memory, memory.Month(accounts, transactions))}
-	m.LocalSerial = max(e.aroundSerial, cpu*memory.SerialLocal)
+	aroundSerial := e.around * memory.SerialData
+	m.LocalSerial = max(aroundSerial, cpu*memory.SerialLocal)
 	m.Local = e.computing(cpu, m.LocalSerial)
-	m.Seconds = m.Local + e.Session - e.computing(e.around, e.aroundSerial)
+	m.Seconds = m.Local + e.Session - e.computing(e.around, aroundSerial)
 	m.CPU = cpu + e.CPU - e.around
-	m.Serial = m.LocalSerial + e.Serial - e.aroundSerial
+	m.Serial = m.LocalSerial + e.Serial - aroundSerial
 	return m
 }
 
