@@ -36,7 +36,7 @@ func (w *welch) t() float64 {
 // in random order, and reports Welch's t (Reparaz, Balasch and Verbauwhede, "Dude, is my code
 // constant time?", DATE 2017). If the absolute value exceeds about 5 and grows with the number of
 // runs, the time depends on the exponent. The benchmark itself does not pass or fail. The last part
-// uses math/big and shows what a dependence looks like.
+// is a control that leaks: a run in which its t is small is too noisy to show anything.
 func BenchmarkConstantTime(b *testing.B) {
 	const bits = 256
 	fixed := oddAbove(1, bits-1) // only the first and last bit are set
@@ -62,10 +62,12 @@ func BenchmarkConstantTime(b *testing.B) {
 			eachUse(b, func(b *testing.B, e *engine) { reportWelch(b, bits, fixed, start(e)) })
 		})
 	}
-	b.Run("mathbig", func(b *testing.B) {
+	b.Run("control", func(b *testing.B) {
 		s := newSource(34)
 		m, base := s.modulus(1024), s.number(1023)
-		reportWelch(b, bits, fixed, func(x *big.Int) { refExp(base, x, m) })
+		// The fixed windows of math/big hide nearly everything but the length of the exponent, so
+		// the fixed exponent is one word shorter here.
+		reportWelch(b, bits, oddAbove(1, bits-65), func(x *big.Int) { refExp(base, x, m) })
 	})
 }
 
