@@ -16,23 +16,37 @@ func TestGarbagePercent(t *testing.T) {
 	}
 }
 
+func runtimeMetric(name string) uint64 {
+	sample := []stats.Sample{{Name: name}}
+	stats.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
+// The setting follows a collection at once: by the next one, the heap could have tripled.
 func TestGarbageFollowsTheHeap(t *testing.T) {
+	const setting, cycles = "/gc/gogc:percent", "/gc/cycles/total:gc-cycles"
 	t.Setenv("GOGC", "")
-	await := func(want uint64) {
+	await := func(want uint64, meanwhile func()) {
 		t.Helper()
-		setting := []stats.Sample{{Name: "/gc/gogc:percent"}}
 		for range 1000 {
-			runtime.GC()
-			if stats.Read(setting); setting[0].Value.Uint64() == want {
+			meanwhile()
+			if runtimeMetric(setting) == want {
 				return
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
-		t.Fatalf("the setting stays at %d, want %d", setting[0].Value.Uint64(), want)
+		t.Fatalf("the setting stays at %d, want %d", runtimeMetric(setting), want)
 	}
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // so that other goroutines run late
 	defer limitGarbage()()
-	large := make([]byte, smallHeap)
-	await(leastGarbage)
-	runtime.KeepAlive(large)
-	await(mostGarbage)
+	for range 8 {
+		// Unlike runtime.GC, a collection that garbage causes does not wait for the sweeper.
+		for before := runtimeMetric(cycles); runtimeMetric(cycles) == before; {
+			runtime.KeepAlive(make([]byte, 1<<20))
+		}
+		large := make([]byte, 2*smallHeap) // starts the next collection
+		await(leastGarbage, func() {})
+		runtime.KeepAlive(large)
+		await(mostGarbage, runtime.GC)
+	}
 }
