@@ -64,6 +64,8 @@ type Run struct {
 
 	Absent []string `json:"absent,omitempty"` // members without which the month has run
 	Local  *Local   `json:"local,omitempty"`  // nil unless this is a local report
+
+	DataFolder string `json:"data_folder,omitempty"` // relative to the run's folder, with slashes
 }
 
 // marshal returns the text of run.json.
@@ -365,7 +367,9 @@ func (r *Result) Files(folder string) []disk.File {
 	paths := Paths(folder)
 	paths[0] = filepath.Join(folder, r.Run.FileName(config.ScoresFile))
 	scores := func(to io.Writer) error { return writeScores(to, r.Run, r.Accounts) }
-	list := []disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: r.Run.marshal()}}
+	run := r.Run
+	run.DataFolder = relativePath(r.RunFolder, r.Folder)
+	list := []disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: run.marshal()}}
 	if r.own.state == stateRecorded { // before the cases, which show that it is too late to freeze
 		path := filepath.Join(folder, r.Run.FileName(FrozenFile))
 		list = append(list, disk.File{Path: path, Data: marshal(r.own.frozen)})

@@ -20,7 +20,7 @@ import (
 type storedRun struct {
 	Month  string       `placeholder:"2026-11" help:"The month whose latest finished run to use, or last; in place of --data and --scores."`
 	Config string       `placeholder:"FILE" help:"With --month: the bank's configuration (default: config.yaml)."`
-	Data   flags.Folder `placeholder:"DIR" help:"Folder of the bank's data, as they were in the run, and of labels.csv with the outcomes so far."`
+	Data   flags.Folder `placeholder:"DIR" help:"Folder of the bank's data, as they were in the run, and of labels.csv with the outcomes so far (default: the one that the run has used)."`
 	Scores flags.Folder `placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or that scores.csv."`
 
 	loaded *config.Party // with --month, once it is resolved
@@ -29,8 +29,8 @@ type storedRun struct {
 // Validate refuses flags that do not name exactly one run.
 func (s storedRun) Validate() error {
 	switch {
-	case s.Month == "" && (s.Data == "" || s.Scores == ""):
-		return errors.New("missing flags: --month, or --data and --scores")
+	case s.Month == "" && s.Scores == "":
+		return errors.New("missing flags: --month or --scores")
 	case s.Month != "" && (s.Data != "" || s.Scores != ""):
 		return errors.New("--month takes the place of --data and --scores: leave them out")
 	}
@@ -47,8 +47,13 @@ func (s storedRun) party() (*config.Party, error) {
 	return p, err
 }
 
-// resolve sets Data and Scores if a month is named.
+// resolve sets Data and Scores, from the month or the run that is named.
 func (s *storedRun) resolve() error {
+	if s.Month == "" && s.Data == "" {
+		data, err := analysis.DataFolder(string(s.Scores))
+		s.Data = flags.Folder(data)
+		return err
+	}
 	if s.Month == "" {
 		return nil
 	}

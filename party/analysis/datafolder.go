@@ -1,0 +1,44 @@
+package analysis
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"riskprop/party/human"
+)
+
+// DataFolder returns the folder of the data that a stored run has used, for [Read]. It takes the
+// run's folder or its scores.csv.
+func DataFolder(scores string) (string, error) {
+	dir := Folder(scores)
+	run, err := readRun(dir)
+	if err != nil {
+		return "", err
+	}
+	if run.DataFolder == "" {
+		return "", fmt.Errorf("the run in %s does not record where its data are: name them with --data", dir)
+	}
+	data := filepath.Join(dir, filepath.FromSlash(run.DataFolder))
+	if _, err := os.Stat(data); errors.Is(err, os.ErrNotExist) {
+		return "", fmt.Errorf("the data of the run in %s are not in %s: name them with --data",
+			dir, human.Printable(data))
+	}
+	return data, nil
+}
+
+// relativePath returns the path from one folder to another, which stays valid if both move
+// together. It returns "" if a folder is unknown, or if there is no such path.
+func relativePath(from, to string) string {
+	if from == "" || to == "" {
+		return ""
+	}
+	base, baseErr := filepath.Abs(from)
+	target, targetErr := filepath.Abs(to)
+	path, err := filepath.Rel(base, target)
+	if errors.Join(baseErr, targetErr, err) != nil {
+		return ""
+	}
+	return filepath.ToSlash(path)
+}
