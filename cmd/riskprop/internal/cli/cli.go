@@ -90,7 +90,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return StatusUsage // --session is missing
 	}
 	if err != nil {
-		u.Error(fmt.Errorf("%w (see %s --help)", err, misused(err)))
+		u.Error(usageError(args, err))
 		return StatusUsage
 	}
 	if err := modular.CheckPath(); err != nil {
@@ -100,6 +100,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if line.Quiet {
 		u.Quiet(command.Selected().Tag.Has("answer"))
 	}
+	u.SetVerbose(line.Verbose)
 	for _, flag := range thousands.FindAllString(strings.Join(args, " "), -1) {
 		u.Warn("%s has a decimal point: write thousands without a separator", flag)
 	}
@@ -134,29 +135,21 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 		kong.Vars{"version": version()},
 		kong.Vars{"presets": strings.Join(preset.Names(), ", ")},
 		kong.Groups{
-			"path":     "Set up a consortium, and run its months:",
-			"try":      "Try it on one machine:",
-			"analyst":  "For a bank's analyst, offline:",
-			"party":    "For every party:",
-			"member":   "For a member bank:",
-			"operator": "For the operator:",
-			"auditor":  "For an auditor:",
-			"other":    "Other:",
+			"try":     "Try it:",
+			"data":    "Bring your own data:",
+			"setup":   "Set up a consortium:",
+			"run":     "Run it:",
+			"log":     "Operate the log:",
+			"results": "Investigate the results:",
+			"earlier": "Use the formats of earlier releases:",
+			"other":   "Other:",
 		},
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
+		kong.ConfigureHelp(helpOptions),
 		kong.Help(printHelp),
 		kong.PostBuild(describeConfig),
+		kong.PostBuild(addShortFlags),
 		kong.Resolvers(kong.ResolverFunc(resolveFlag)),
 	}, options...)...)
-}
-
-// misused returns the command whose help tells how a wrong command line is to be written.
-func misused(err error) string {
-	parse, ok := errors.AsType[*kong.ParseError](err)
-	if ok && parse.Context != nil && parse.Context.Selected() != nil {
-		return parse.Context.Selected().FullPath()
-	}
-	return "riskprop"
 }
 
 // stopped returns the error of a run as a user should read it if the run was interrupted.

@@ -29,50 +29,50 @@ import (
 	"riskprop/party/config"
 )
 
-// commandLine has the flags that all commands share, and the commands. The tag answer marks those
-// whose whole text is their answer, which --quiet keeps.
+// commandLine has the flags that all commands share, and the commands in the order of the manual.
+// The tag main marks those that --help lists. The tag answer marks those whose whole text is their
+// answer, which --quiet keeps.
 type commandLine struct {
 	Quiet   bool             `short:"q" help:"Print only answers, warnings and errors."`
-	Verbose bool             `help:"Log every detail to standard error, as JSON lines. Secrets, account ids and scores are never logged."`
+	Verbose bool             `short:"v" help:"Print details, and log JSON lines to standard error. Secrets, account ids and scores are never logged."`
 	Version kong.VersionFlag `help:"Print the version."`
 
-	Init    setup.IdentityOptions      `cmd:"" group:"path" help:"Create a party's identity, public file and configuration."`
-	Invite  setup.InviteOptions        `cmd:"" group:"path" help:"As the operator, make or change the consortium's invitation."`
-	Join    setup.JoinOptions          `cmd:"" group:"path" help:"Check an invitation, and complete the configuration."`
-	Monthly participate.MonthlyOptions `cmd:"" group:"path" help:"Go from a month's export to its report. Safe to repeat."`
-	Status  status.Options             `cmd:"" group:"path" answer:"" help:"Show the open months or a session, and who must do what."`
-	Forget  logadmin.ForgetOptions     `cmd:"" group:"path" answer:"" help:"List the data and logs of old months; with --yes, delete them."`
+	Demo     demo.DemoOptions    `cmd:"" group:"try" main:"" help:"Run all banks in one process, or set up a trial on a NATS server."`
+	Server   server.Options      `cmd:"" group:"try" main:"" help:"Run a NATS server until it is interrupted."`
+	Party    participate.Options `cmd:"" group:"try" main:"" help:"Take part in one session, as one bank."`
+	Replay   audit.ReplayOptions `cmd:"" group:"try" main:"" answer:"" help:"Show who sent what to whom in a session, and verify it."`
+	Plain    demo.PlainOptions   `cmd:"" group:"try" help:"Compute the demo's scores without encryption, on pooled data."`
+	Gen      gen.Options         `cmd:"" group:"try" help:"Generate synthetic accounts and transactions."`
+	Bench    bench.Options       `cmd:"" group:"try" answer:"" help:"Measure the time, memory and traffic of a session or a month."`
+	Evaluate evaluate.Options    `cmd:"" group:"try" answer:"" help:"Measure detection and disclosure on labelled data."`
 
-	Demo     demo.DemoOptions  `cmd:"" group:"try" help:"Run the encrypted propagation for all banks in one process."`
-	Plain    demo.PlainOptions `cmd:"" group:"try" help:"Compute the same scores without encryption, on pooled data."`
-	Gen      gen.Options       `cmd:"" group:"try" help:"Generate synthetic accounts and transactions."`
-	Bench    bench.Options     `cmd:"" group:"try" answer:"" help:"Measure the time, memory and traffic of the protocols, or of a month."`
-	Evaluate evaluate.Options  `cmd:"" group:"try" answer:"" help:"Measure detection and disclosure on labelled data."`
+	Prepare prepare.Options      `cmd:"" group:"data" main:"" help:"Convert a bank's tables or a public data set to input files."`
+	Check   check.Options        `cmd:"" group:"data" main:"" answer:"" help:"Validate a bank's data; estimate a run's cost and leakage."`
+	Learn   learn.Options        `cmd:"" group:"data" help:"Compute initial scores from a model of past reports."`
+	Alone   results.AloneOptions `cmd:"" group:"data" help:"Compute a bank's baseline scores from its own data only."`
 
-	Prepare prepare.Options        `cmd:"" group:"analyst" help:"Convert a bank's tables or a public data set to input files."`
-	Check   check.Options          `cmd:"" group:"analyst" answer:"" help:"Validate a bank's data; estimate a run's cost and leakage."`
-	Learn   learn.Options          `cmd:"" group:"analyst" help:"Compute initial scores from a model of past reports."`
-	Alone   results.AloneOptions   `cmd:"" group:"analyst" help:"Compute a bank's baseline scores from its own data only."`
-	Report  results.ReportOptions  `cmd:"" group:"analyst" help:"Rebuild a run's report and cases, with outcomes and last month."`
-	Explain results.ExplainOptions `cmd:"" group:"analyst" answer:"" help:"Show where an account's score comes from, and its money in and out."`
-	Request requestCommand         `cmd:"" group:"analyst" help:"Write requests to other banks about cases, or read one."`
-	Compare results.CompareOptions `cmd:"" group:"analyst" answer:"" help:"Compare the parameters, data and rankings of two runs."`
+	Init         setup.IdentityOptions `cmd:"" group:"setup" main:"" help:"Create a party's identity, public file and configuration."`
+	ServerConfig setup.ServerOptions   `cmd:"" group:"setup" name:"server-config" help:"Generate the configuration of the NATS servers."`
+	Invite       setup.InviteOptions   `cmd:"" group:"setup" main:"" help:"As the operator, make or change the consortium's invitation."`
+	Join         setup.JoinOptions     `cmd:"" group:"setup" main:"" help:"Check an invitation, and complete the configuration."`
+	WorkerConfig worker.ConfigOptions  `cmd:"" group:"setup" name:"worker-config" help:"Generate the server and the credentials for a bank's workers."`
 
-	Consortium setup.ConsortiumOptions `cmd:"" group:"party" help:"Without an invitation: combine the parties' public files."`
-	Doctor     doctor.Options          `cmd:"" group:"party" answer:"" help:"Diagnose a party's files and connection, and suggest fixes."`
+	Monthly participate.MonthlyOptions `cmd:"" group:"run" main:"" help:"Go from a month's export to its report. Safe to repeat."`
+	Status  status.Options             `cmd:"" group:"run" main:"" answer:"" help:"Show the open months or a session, and who must do what."`
+	Doctor  doctor.Options             `cmd:"" group:"run" main:"" answer:"" help:"Diagnose a party's files and connection, and suggest fixes."`
+	Audit   auditCommand               `cmd:"" group:"run" main:"" help:"Verify sessions, and export them as evidence."`
+	Forget  logadmin.ForgetOptions     `cmd:"" group:"run" answer:"" help:"List the data and logs of old months; with --yes, delete them."`
+	Worker  worker.Options             `cmd:"" group:"run" help:"Compute for the bank's party on another machine."`
 
-	Party participate.Options `cmd:"" group:"member" help:"Take part in a key generation or a propagation."`
-	Key   keyCommand          `cmd:"" group:"member" help:"Show, export and import a member's key share."`
+	Log logCommand `cmd:"" group:"log" help:"Create, monitor, back up, restore and delete the log."`
 
-	WorkerConfig worker.ConfigOptions `cmd:"" name:"worker-config" group:"member" help:"Generate the server and the credentials for a bank's workers."`
-	Worker       worker.Options       `cmd:"" group:"member" help:"Compute for the bank's party on another machine."`
+	Report  results.ReportOptions  `cmd:"" group:"results" help:"Rebuild a run's report and cases, with outcomes and last month."`
+	Explain results.ExplainOptions `cmd:"" group:"results" answer:"" help:"Show where an account's score comes from, and its money in and out."`
+	Request requestCommand         `cmd:"" group:"results" help:"Write requests to other banks about cases, or read one."`
+	Compare results.CompareOptions `cmd:"" group:"results" answer:"" help:"Compare the parameters, data and rankings of two runs."`
 
-	ServerConfig setup.ServerOptions `cmd:"" name:"server-config" group:"operator" help:"Generate the configuration of the NATS servers."`
-	Server       server.Options      `cmd:"" group:"operator" help:"Run a NATS server until it is interrupted."`
-	Log          logCommand          `cmd:"" group:"operator" help:"Create, monitor, back up, restore and delete the log."`
-
-	Audit  auditCommand        `cmd:"" group:"auditor" help:"Verify and export sessions."`
-	Replay audit.ReplayOptions `cmd:"" group:"auditor" answer:"" help:"Show who sent what to whom in a session, and verify it."`
+	Consortium setup.ConsortiumOptions `cmd:"" group:"earlier" help:"Without an invitation: combine the parties' public files."`
+	Key        keyCommand              `cmd:"" group:"earlier" help:"Show, export and import a member's key share."`
 
 	Help       helpCommand       `cmd:"" group:"other" help:"Show the help of a command."`
 	Completion completionCommand `cmd:"" group:"other" help:"Print a completion script for bash, zsh or fish."`

@@ -20,23 +20,20 @@ const configVariable = "RISKPROP_CONFIG"
 // defaultConfig, as init writes it, stands in for the variable if the current folder has it.
 const defaultConfig = "config.yaml"
 
-// describeConfig gives every --config its short form. That of a party also takes the party's
-// folder, and its help names the variable.
+// describeConfig lets a party's --config take the party's folder, and names the variable in its help.
 func describeConfig(k *kong.Kong) error {
 	for _, command := range k.Model.Leaves(false) {
 		for _, flag := range command.Flags {
-			if flag.Name != "config" {
-				continue
-			}
-			flag.Short = 'c'
-			if command.Name != "server" {
-				flag.Help += " A folder stands for its " + defaultConfig + ". Environment: " + configVariable + "."
+			if flag.Name == "config" && command.Name != "server" {
+				flag.Help += configHelp
 				flag.Mapper = kong.MapperFunc(decodeConfig)
 			}
 		}
 	}
 	return nil
 }
+
+const configHelp = " A folder stands for its " + defaultConfig + ". Environment: " + configVariable + "."
 
 func decodeConfig(c *kong.DecodeContext, target reflect.Value) error {
 	var path string
@@ -63,15 +60,14 @@ func givenFlag(c *kong.Context, name string) *kong.Flag {
 	return nil
 }
 
+func hasArgument(c *kong.Context) bool {
+	return slices.ContainsFunc(c.Path, func(p *kong.Path) bool { return p.Positional != nil })
+}
+
 // readsFiles reports whether the call audits or replays evidence files, in place of a log.
 func readsFiles(c *kong.Context) bool {
-	switch c.Selected().Path() {
-	case "audit replay":
-		return givenFlag(c, "file") != nil
-	case "replay":
-		return slices.ContainsFunc(c.Path, func(p *kong.Path) bool { return p.Positional != nil })
-	}
-	return false
+	replays := slices.Contains([]string{"audit replay", "replay"}, c.Selected().Path())
+	return replays && (hasArgument(c) || givenFlag(c, "file") != nil)
 }
 
 // resolveFlag supplies --config and --session if the command line lacks them.
@@ -96,7 +92,7 @@ func impliedConfig(c *kong.Context) string {
 	given := func(name string) bool { return givenFlag(c, name) != nil }
 	switch command := c.Selected().Path(); {
 	case command == "server",
-		command == "check" && given("data"),
+		command == "check" && (given("data") || hasArgument(c)),
 		command == "audit sessions" && given("evidence") && given("consortium"),
 		readsFiles(c) && !given("as"):
 		return ""

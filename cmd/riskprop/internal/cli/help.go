@@ -17,6 +17,10 @@ import (
 //go:embed help.txt
 var helpText string
 
+var helpOptions = kong.HelpOptions{
+	Compact: true, FlagsLast: true, WrapUpperBound: 100, ValueFormatter: kong.DefaultHelpValueFormatter,
+}
+
 // epilogue returns a command's section of helpText, or "".
 func epilogue(command *kong.Node) string {
 	_, rest, _ := strings.Cut(helpText, "== "+command.FullPath()+"\n")
@@ -24,11 +28,24 @@ func epilogue(command *kong.Node) string {
 	return strings.TrimSpace(section)
 }
 
-// printHelp prints kong's help and then the epilogue, whose lines kong would reflow.
+// printHelp prints kong's help and then the epilogue, whose lines kong would reflow. The help of the
+// program itself lists only the main commands.
 func printHelp(options kong.HelpOptions, c *kong.Context) error {
+	text := epilogue(cmp.Or(c.Selected(), c.Model.Node))
+	if c.Selected() == nil {
+		all := c.Model.Children
+		defer func() { c.Model.Children = all }()
+		c.Model.Children = slices.DeleteFunc(slices.Clone(all), func(n *kong.Node) bool { return !n.Tag.Has("main") })
+		options.NoExpandSubcommands = true
+		text = `Start with "riskprop demo". "riskprop help --all" lists all commands.`
+	}
+	return writeHelp(options, c, text)
+}
+
+func writeHelp(options kong.HelpOptions, c *kong.Context, epilogue string) error {
 	err := kong.DefaultHelpPrinter(options, c)
-	if text := epilogue(cmp.Or(c.Selected(), c.Model.Node)); text != "" && err == nil {
-		_, err = fmt.Fprintf(c.Stdout, "\n%s\n", text)
+	if epilogue != "" && err == nil {
+		_, err = fmt.Fprintf(c.Stdout, "\n%s\n", epilogue)
 	}
 	return err
 }
@@ -36,6 +53,7 @@ func printHelp(options kong.HelpOptions, c *kong.Context) error {
 // helpCommand is the subcommand help.
 type helpCommand struct {
 	Command []string `arg:"" optional:"" help:"A command, such as party or log backup."`
+	All     bool     `help:"List all commands, and the exit statuses."`
 }
 
 // Validate returns an error for a command that does not exist.
@@ -46,8 +64,15 @@ func (h helpCommand) Validate(c *kong.Context) error {
 	return nil
 }
 
-// Run does what COMMAND --help does.
+// Run does what COMMAND --help does, or lists all commands.
 func (h helpCommand) Run(c *kong.Context) error {
+	if h.All && h.Command == nil {
+		root, err := kong.Trace(c.Kong, nil)
+		if err != nil {
+			return err
+		}
+		return writeHelp(helpOptions, root, epilogue(c.Model.Node))
+	}
 	_, _ = c.Kong.Parse(append(h.Command, "--help")) // fails for lack of required flags, after the help
 	return nil
 }

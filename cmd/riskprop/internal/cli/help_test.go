@@ -96,7 +96,7 @@ func TestComplete(t *testing.T) {
 	root := newParser(new(commandLine)).Model.Node
 	for line, want := range map[string]string{
 		"":                              "",
-		"riskprop se":                   "server-config server",
+		"riskprop se":                   "server server-config",
 		"riskprop -q key ":              "show export import",
 		"riskprop help log re":          "restore retire",
 		"riskprop log backup --k":       "--keep",

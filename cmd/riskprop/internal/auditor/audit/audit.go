@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"runtime/debug"
+	"slices"
 
 	"github.com/rs/zerolog"
 
@@ -23,8 +24,9 @@ import (
 
 // Options say what to audit, and how to show it.
 type Options struct {
-	File       []string      `placeholder:"FILE" help:"Audit a file from riskprop audit export, offline. Several files are read together: the key generation may be in another one."`
-	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no --file."`
+	Evidence   []string      `arg:"" optional:"" name:"file" help:"Files from riskprop audit export or demo --evidence, to audit offline."`
+	File       []string      `placeholder:"FILE" help:"The same as the argument."`
+	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no file."`
 	Month      flags.Month   `placeholder:"MONTH" help:"The month, such as 2026-11 or last: its latest attempt that has begun."`
 	Session    flags.Session `placeholder:"FILE|ID" help:"The session: its file, or its id (default: all in the files)."`
 	Follow     bool          `help:"Wait until the session has ended, and show its rounds as they go by."`
@@ -45,10 +47,12 @@ type Options struct {
 	flags.Lag
 }
 
+func (o Options) files() []string { return slices.Concat(o.Evidence, o.File) }
+
 // options returns the flags as the library takes them.
 func (o Options) options() verify.Options {
 	return verify.Options{
-		Files:      o.File,
+		Files:      o.files(),
 		Config:     o.Config,
 		Session:    string(o.Session),
 		Month:      string(o.Month),
@@ -70,7 +74,7 @@ func (o *Options) Validate() error {
 		return err
 	}
 	others := o.As + o.Grant + o.Config + o.Consortium + string(o.Session) + string(o.Month) + o.HTML
-	if o.Compare != "" && (len(o.File) != 1 || others != "") {
+	if o.Compare != "" && (len(o.files()) != 1 || others != "") {
 		return errors.New("--compare needs one --file, and goes with no other option but --json")
 	}
 	return nil
@@ -79,7 +83,7 @@ func (o *Options) Validate() error {
 // Run audits sessions and shows the report.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	if o.Compare != "" {
-		c, err := verify.Compare(ctx, o.File[0], o.Compare, u.Hooks(logger))
+		c, err := verify.Compare(ctx, o.files()[0], o.Compare, u.Hooks(logger))
 		if c == nil {
 			return err
 		}
@@ -104,7 +108,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 			return err
 		}
 	}
-	return cmp.Or(show(u, o.JSON, report, report.Text(o.All || verbose(logger))), verdict)
+	return cmp.Or(show(u, o.JSON, report, report.Text(o.All || u.Verbose())), verdict)
 }
 
 // watch runs an audit, and shows its replay in a view.
@@ -146,8 +150,6 @@ func show(u *ui.UI, asJSON bool, result any, text string) error {
 	u.Text(text)
 	return nil
 }
-
-func verbose(logger zerolog.Logger) bool { return logger.GetLevel() < zerolog.WarnLevel }
 
 // manyAccounts is the number of accounts of all members from which on the garbage collector runs
 // earlier. Most of the memory is then packed scores, which hold no pointers, so that this takes

@@ -71,7 +71,7 @@ func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 			return err
 		}
 	}
-	if err := o.show(u, list, o.All || verbose(logger)); err != nil || !o.Strict {
+	if err := o.show(u, list, o.All || u.Verbose()); err != nil || !o.Strict {
 		return err
 	}
 	return list.Register.Err()

@@ -31,11 +31,23 @@ import (
 
 // Options name the data to look at.
 type Options struct {
-	Data    flags.Folder  `placeholder:"DIR" xor:"data" required:"" help:"Folder of a bank, which has the bank's name, or a folder with one for each of several banks."`
-	Config  string        `placeholder:"FILE" xor:"data" required:"" help:"Configuration of a member, in place of --data: says where its data are, and who takes part."`
+	Dir     flags.Folder  `arg:"" optional:"" help:"Folder of a bank, which has the bank's name, or a folder with one for each of several banks."`
+	Data    flags.Folder  `placeholder:"DIR" xor:"data" help:"The same as the argument."`
+	Config  string        `placeholder:"FILE" xor:"data" help:"Configuration of a member, in place of the folder: says where its data are, and who takes part."`
 	Session string        `placeholder:"FILE" help:"Parameters of a propagation (default: those of demo)."`
-	With    []config.Name `placeholder:"BANK,…" help:"Other banks that take part (default: all that have a folder beside it in --data, or else all that the transactions name)."`
+	With    []config.Name `placeholder:"BANK,…" help:"Other banks that take part (default: all that have a folder beside it, or else all that the transactions name)."`
 	ui.Format
+}
+
+// Validate returns an error unless the data are named exactly once.
+func (o Options) Validate() error {
+	switch flagged := o.Data != "" || o.Config != ""; {
+	case o.Dir == "" && !flagged:
+		return errors.New("missing flags: name a folder, or give --data or --config")
+	case o.Dir != "" && flagged:
+		return errors.New("the folder takes the place of --data and --config: leave them out")
+	}
+	return nil
 }
 
 // bank is a bank whose data are looked at.
@@ -50,6 +62,7 @@ type bank struct {
 
 // Run looks at the data. It returns an error if they cannot be used.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
+	o.Data = cmp.Or(o.Data, o.Dir)
 	terms, err := termsOf(u, o.Session)
 	if err != nil {
 		return err

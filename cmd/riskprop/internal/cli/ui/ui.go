@@ -33,7 +33,8 @@ type UI struct {
 	log            atomic.Pointer[zerolog.Logger] // see LogWith; nil: text for people
 	json           atomic.Bool                    // see OnlyJSON
 
-	quiet, muted bool      // see Quiet
+	quiet, muted bool // see Quiet
+	verbose      bool
 	collected    *[]string // see Collect
 
 	mu       sync.Mutex
@@ -92,6 +93,12 @@ func (u *UI) Quiet(storyIsAnswer bool) {
 		u.story = io.Discard
 	}
 }
+
+// SetVerbose records --verbose. Call it before the command runs.
+func (u *UI) SetVerbose(verbose bool) { u.verbose = verbose }
+
+// Verbose reports whether the user wants details, such as the things that have not changed.
+func (u *UI) Verbose() bool { return u.verbose }
 
 // Say adds a line to the story.
 func (u *UI) Say(format string, args ...any) {

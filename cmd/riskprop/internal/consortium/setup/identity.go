@@ -2,6 +2,7 @@ package setup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	_ "embed"
@@ -22,7 +23,7 @@ import (
 // IdentityOptions are those of the command init.
 type IdentityOptions struct {
 	Name           config.Name  `arg:"" help:"Name of the party in its consortium: letters, digits, - or _."`
-	Dir            flags.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing."`
+	Dir            flags.Folder `placeholder:"DIR" help:"Folder for the files; created if missing (default: the party's name)."`
 	Role           string       `default:"member" enum:"member,auditor,operator" help:"member, auditor or operator."`
 	Passphrase     bool         `xor:"passphrase" help:"Ask at the terminal for a passphrase, and encrypt the identity with it."`
 	PassphraseFile string       `xor:"passphrase" placeholder:"FILE" help:"Take the passphrase from the first line of a file of mode 0600."`
@@ -41,7 +42,8 @@ var configTemplate string
 // Run makes the identity of a party in a folder: the secret file, and the public one, which
 // it prints. A new party also gets a configuration, unless the folder has one.
 func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
-	dir, name := string(c.Dir), string(c.Name)
+	name := string(c.Name)
+	dir := cmp.Or(string(c.Dir), name)
 	secret, public := filepath.Join(dir, identityFile), name+".pub.yaml"
 	if err := unused(dir, identityFile, public); err != nil {
 		return err

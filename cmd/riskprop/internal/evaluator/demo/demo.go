@@ -42,7 +42,7 @@ type DemoOptions struct {
 // PlainOptions are those of the command plain.
 type PlainOptions struct {
 	Data flags.Folder `required:"" placeholder:"DIR" help:"Folder with a folder for each bank."`
-	Out  flags.Folder `required:"" placeholder:"DIR" help:"New folder for the results."`
+	Out  flags.Folder `placeholder:"DIR" help:"New folder for the results (default: plain, where they replace those before)."`
 	Shared
 }
 
@@ -105,7 +105,8 @@ func (o DemoOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 
 // Run computes on the pooled data what demo computes under encryption, after the same checks.
 func (o PlainOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return o.run(ctx, u, riskprop.Local{Plaintext: true, Hooks: u.Hooks(logger)}, string(o.Data), o.Out.Results(""))
+	return o.run(ctx, u, riskprop.Local{Plaintext: true, Hooks: u.Hooks(logger)},
+		string(o.Data), o.Out.Results("plain"))
 }
 
 func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data string, out disk.Output) error {

@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/alecthomas/kong"
+)
+
+// shortFlags has the short form of a flag, in every command that has the flag.
+var shortFlags = map[string]rune{"config": 'c', "out": 'o'}
+
+func addShortFlags(k *kong.Kong) error {
+	for _, command := range k.Model.Leaves(false) {
+		for _, flag := range command.Flags {
+			if short, ok := shortFlags[flag.Name]; ok {
+				flag.Short = short
+			}
+		}
+	}
+	return nil
+}
+
+// guessedCommands has advice for commands that people know from other tools. The parser suggests
+// only similar spellings.
+var guessedCommands = map[string]string{
+	"run":    "riskprop demo runs all banks, and riskprop party runs one",
+	"verify": "riskprop audit verifies a session, and riskprop check a bank's data",
+	"keygen": "riskprop init creates a party's own keys, and riskprop party generates the joint key in each session",
+}
+
+// usageError adds advice to the parser's error about a command line, which has at least one word.
+func usageError(args []string, err error) error {
+	if advice, ok := guessedCommands[args[0]]; ok {
+		return fmt.Errorf("there is no command %s: %s", args[0], advice)
+	}
+	command := "riskprop"
+	parse, ok := errors.AsType[*kong.ParseError](err)
+	if ok && parse.Context != nil && parse.Context.Selected() != nil {
+		command = parse.Context.Selected().FullPath()
+	}
+	return fmt.Errorf("%w (see %s --help)", err, command)
+}
