@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -140,8 +141,7 @@ func aliceExport(all []transfer) []byte {
 }
 
 func bobExport(all []transfer) []byte {
-	text := []byte("Umsätze aller Konten, 26.09.2026 bis 05.01.2027\n\nBuchungstag;Konto;Gegenkonto;" +
-		"Buchungstext;Betrag;Soll/Haben\n")
+	text := []byte("Buchungstag;Konto;Gegenkonto;Buchungstext;Betrag;Soll/Haben\n")
 	four, thousands := regexp.MustCompile(`.{4}`), regexp.MustCompile(`\B\d{3},`)
 	entry := func(date time.Time, own, other holder, kind string, cents int, side string) {
 		text = fmt.Appendf(text, "%s;%s;%s;%s;%s;%s\n", date.Format("02.01.06"), own.iban(),
@@ -185,7 +185,22 @@ func charlieExport(all []transfer) (rows []warehouseRow) {
 
 func TestExportsAreWhatTheGeneratorMakes(t *testing.T) {
 	all := transfers(t)
-	want := map[string][]byte{"alice/export/payments.csv": aliceExport(all), "bob/export/statements.csv": bobExport(all)}
+	checkExports(t, "export", "Umsätze aller Konten, 26.09.2026 bis 05.01.2027\n\n", all)
+	for month := time.October; month <= time.December; month++ {
+		first := time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC)
+		from, to := first.AddDate(0, 0, -5), first.AddDate(0, 1, 4) // with the margin
+		outside := func(p transfer) bool { return p.sent.Before(from.AddDate(0, 0, -1)) || p.sent.After(to) }
+		checkExports(t, first.Format("months/2006-01"), "", slices.DeleteFunc(slices.Clone(all), outside))
+	}
+}
+
+// checkExports compares a folder of each bank with its export of some transfers. The title stands
+// above bob's table.
+func checkExports(t *testing.T, folder, title string, all []transfer) {
+	want := map[string][]byte{
+		filepath.Join("alice", folder, "payments.csv"): aliceExport(all),
+		filepath.Join("bob", folder, "statements.csv"): append([]byte(title), bobExport(all)...),
+	}
 	for i, f := range Story() {
 		text := []string{"IBAN,Risk score\n", "Konto,Risiko\n", "iban,aml_score\n"}[i]
 		for _, row := range records(t, f.Accounts) {
@@ -194,10 +209,13 @@ func TestExportsAreWhatTheGeneratorMakes(t *testing.T) {
 		if i == bob {
 			text = strings.NewReplacer(",", ";", ".", ",").Replace(text)
 		}
-		want[f.Bank+"/export/customers.csv"] = []byte(text)
+		want[filepath.Join(f.Bank, folder, "customers.csv")] = []byte(text)
 	}
 	for name, data := range want {
 		if *update {
+			if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+				t.Fatal(err)
+			}
 			if err := os.WriteFile(name, data, 0o644); err != nil {
 				t.Fatal(err)
 			}
@@ -206,7 +224,7 @@ func TestExportsAreWhatTheGeneratorMakes(t *testing.T) {
 			t.Errorf("%s differs from the generated file (%v): run go test -update", name, err)
 		}
 	}
-	const name = "charlie/export/payments.parquet" // its bytes depend on the library's version, its rows do not
+	name := filepath.Join("charlie", folder, "payments.parquet") // only its rows are the same with every library
 	if *update {
 		if err := parquet.WriteFile(name, charlieExport(all), parquet.Compression(&parquet.Snappy)); err != nil {
 			t.Fatal(err)
