@@ -39,8 +39,8 @@ const (
 //go:embed config.yaml.tmpl
 var configTemplate string
 
-// Run makes the identity of a party in a folder: the secret file, and the public one, which
-// it prints. A new party also gets a configuration, unless the folder has one.
+// Run makes the identity of a party in a folder: the secret file, and the public one.
+// A new party also gets a configuration, unless the folder has one.
 func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	name := string(c.Name)
 	dir := cmp.Or(string(c.Dir), name)
@@ -79,13 +79,17 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := disk.CreateAll(dir, files); err != nil {
 		return err
 	}
-	u.Note("wrote %s, the secret of %s: nobody else may ever read it, and if it is lost without a backup, "+
-		"it cannot be restored", secret, name)
-	u.Note("wrote %s, which is public: send it to the operator", report["public"])
-	if path, written := report["config"]; written {
-		u.Note("wrote %s, which riskprop join completes, or riskprop invite at the operator", path)
+	u.Note("wrote %s, the secret of %s: give it to nobody, and keep a backup, since it cannot be restored",
+		secret, name)
+	if id.Role == config.Operator {
+		u.Note("next, collect the other parties' public files, and give them to riskprop invite with %s",
+			report["public"])
+	} else {
+		u.Note("next, send %s to the operator, and accept its invitation with riskprop join", report["public"])
 	}
-	u.Answer("%s", strings.TrimSuffix(string(text), "\n"))
+	if !u.Live() || u.Verbose() { // scripts take the public file from standard output
+		u.Answer("%s", strings.TrimSuffix(string(text), "\n"))
+	}
 	return u.Report(report)
 }
 

@@ -67,7 +67,9 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := j.review(ctx); err != nil {
 		return err
 	}
-	o.warnOfTemplate(u, v)
+	if o.Session != "" || o.Version != 0 || u.Verbose() {
+		o.warnOfTemplate(u, v)
+	}
 	o.warnOfRepeat(u, p.Invitation)
 	o.sayIfExpired(u, v)
 	var accounts string
@@ -89,10 +91,12 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := j.accept(); err != nil {
 		return err
 	}
-	sayEdition(u, v)
-	u.Say("Wrote %s, which has no secret. Send it to every party, and tell each the full digest or this "+
-		"fingerprint another way, such as by telephone:", j.report.Invitation)
+	u.Say("Wrote %s (edition %d), which has no secret. Send it to every party, and tell each the full digest or "+
+		"this fingerprint another way, such as by telephone:", j.report.Invitation, edition(v))
 	u.Answer("%s", v.Fingerprint())
+	if p.Invitation == nil {
+		u.Say("Next, create the log with riskprop log create.")
+	}
 	changed := p.Invitation != nil && p.Invitation.Digest() != v.Digest() &&
 		(len(o.Files) == 1 || p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint())
 	if changed {

@@ -64,8 +64,7 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := j.accept(); err != nil {
 		return err
 	}
-	sayEdition(u, v)
-	u.Say("%s has joined. Every party must have the fingerprint %s.", p.Name, v.Fingerprint())
+	u.Say("%s has joined edition %d. Every party must have the fingerprint %s.", p.Name, edition(v), v.Fingerprint())
 	if j.party.Monthly != nil {
 		if err := j.startFiles(ctx); err != nil {
 			return err
@@ -140,7 +139,7 @@ func (j *joining) review(ctx context.Context) error {
 		changes = []string{"Nothing changes."}
 	}
 	j.Say("%s", strings.Join(changes, "\n"))
-	j.report.sayTerms(j.UI)
+	sayTerms(j.UI, v, j.party.Invitation)
 	for _, w := range warnings {
 		j.Warn("%s, %s", w.Phrase(), w.Detail)
 	}
@@ -281,9 +280,8 @@ func (j *joining) withoutRates(draft []byte, month string) []byte {
 	return draftedRates.ReplaceAll(draft, []byte("# Amounts are converted at the rates of the invitation.\n"))
 }
 
-// sayEdition prints the number by which status and monthly name an invitation.
-func sayEdition(u *ui.UI, v *config.Invitation) {
-	if terms, err := v.Terms("last"); err == nil { // the number is the same for every month
-		u.Say("This is edition %d of the invitation.", terms.Edition)
-	}
+// edition returns the number by which status and monthly name an invitation.
+func edition(v *config.Invitation) int {
+	terms, _ := v.Terms("last") // a valid month, and the number is the same for all
+	return terms.Edition
 }

@@ -115,10 +115,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 		another = " With --home it is another folder."
 	}
 	u.Say("Each server looks for its files in %s, and keeps its store there.%s", home, another)
-	u.Say("Each server has %s beside its own file. When members or keys change, --accounts conf writes it anew: "+
-		"send SIGHUP to the servers then, twice to a stock nats-server.", accountsFile)
-	u.Say("Each server is started with riskprop server --config FILE, or by nats-server -c FILE. " +
-		"For riskprop invite, or the parties' configurations:")
+	u.Say("Next, start each with riskprop server -c FILE or nats-server -c FILE, and give riskprop invite these:")
 	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
 	c.sayNext(u)
 	if store := filepath.Join(home, "store-1"); c.Servers > 1 {
@@ -142,12 +139,10 @@ func (c *ServerOptions) sayNext(u *ui.UI) {
 		u.Say("those behind a firewall that passes only HTTPS use these servers instead:")
 		u.Say("  servers: [%s]", strings.Join(c.websockets(), ", "))
 	}
-	if c.MonitorPort != 0 {
-		u.Say("and those on a server's own machine, so that riskprop doctor can look at its disk:")
+	if c.MonitorPort != 0 && u.Verbose() {
+		u.Say("On a server's own machine, this line in config.yaml lets riskprop doctor look at its disk:")
 		u.Say("  monitor: [http://127.0.0.1:%d]", c.MonitorPort)
 	}
-	u.Say("When the servers are running, the operator creates the log with riskprop log create, " +
-		"or moves one with log restore.")
 	if c.DevCA {
 		u.Warn("certificates made with --dev-ca are for development: they expire in a year and cannot be renewed")
 	} else {

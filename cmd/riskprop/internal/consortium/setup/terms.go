@@ -13,27 +13,53 @@ import (
 	"riskprop/party/human"
 )
 
-const withoutCeilings = "the banks have no ceilings of their own, so one can get more of its real accounts' scores " +
-	"by announcing made-up accounts"
+const withoutCeilings = "the banks have no ceilings on their numbers of accounts, so a bank can get more joint " +
+	"scores by adding made-up accounts"
 
-// sayTerms says who can decrypt, who may be missing, and how many scores each bank can get.
-func (r joinReport) sayTerms(u *ui.UI) {
-	for _, t := range r.Thresholds {
-		u.Say("%s, any %d of the members %s can decrypt together.",
-			human.Capitalize(t.Phrase()), t.Threshold+1, human.List(t.Members))
+// mainTerm is one of the main terms of some months, as the rest of a sentence that names them.
+type mainTerm struct {
+	config.Months
+	text string
+}
+
+// mainTerms says who can decrypt, who may be missing, and how many scores each bank can get.
+func mainTerms(v *config.Invitation) (terms []mainTerm) {
+	for _, t := range v.Thresholds() {
+		text := fmt.Sprintf("any %d of the members %s can decrypt together.", t.Threshold+1, human.List(t.Members))
+		terms = append(terms, mainTerm{t.Months, text})
 	}
-	for _, a := range r.Absences {
-		u.Say("%s.", human.Capitalize(a.Describe()))
+	for _, a := range v.Absences() {
+		terms = append(terms, mainTerm{a.Months, strings.TrimPrefix(a.Describe(), a.Phrase()+", ") + "."})
 	}
-	for _, c := range r.Ceilings {
+	for _, c := range v.Ceilings() {
+		text := "these ceilings apply:"
 		if len(c.Banks) == 0 {
-			u.Say("%s, %s.", human.Capitalize(c.Phrase()), withoutCeilings)
-			continue
+			text = withoutCeilings + "."
 		}
-		u.Say("%s, these ceilings apply:", human.Capitalize(c.Phrase()))
 		for _, b := range c.Banks {
-			u.Say("  %-12s at most %s, and so %s in a run",
+			text += fmt.Sprintf("\n  %-12s at most %s, and so %s in a run",
 				b.Name, human.Count(b.Accounts, "account"), human.Count(b.Scores, "joint score"))
+		}
+		terms = append(terms, mainTerm{c.Months, text})
+	}
+	return terms
+}
+
+// restates reports whether an accepted term says the same about all of t's months.
+func (t mainTerm) restates(accepted mainTerm) bool {
+	endsWithin := accepted.Until == "" || t.Until != "" && t.Until <= accepted.Until
+	return t.text == accepted.text && accepted.From <= t.From && endsWithin
+}
+
+// sayTerms prints the main terms that the accepted invitation lacks, or all with --verbose.
+func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
+	var known []mainTerm
+	if accepted != nil && !u.Verbose() {
+		known = mainTerms(accepted)
+	}
+	for _, t := range mainTerms(offered) {
+		if !slices.ContainsFunc(known, t.restates) {
+			u.Say("%s, %s", human.Capitalize(t.Phrase()), t.text)
 		}
 	}
 }
@@ -56,11 +82,11 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 			"add max_runs: 1, or upgrade with --format 2")
 	}
 	if m, _ := t.Session.Propagation(); t.Session.Ceilings == nil && m.AlertShare+m.OpenShare > 0 {
-		remedy := "give max_accounts in the template a number for each member, as in docs/invitations.md"
+		remedy := "give max_accounts a number for each member, as in docs/invitations.md"
 		if t.Version < 2 {
 			remedy = "upgrade with --format 2, and " + remedy
 		}
-		u.Warn("%s: %s", withoutCeilings, remedy)
+		u.Warn("the template has no ceilings: %s", remedy)
 	}
 	if m, _ := t.Session.Propagation(); m.Neighbourhood && t.Session.MeanScore == 0 {
 		remedy := "add mean_score: 0.01 to the template"
