@@ -215,7 +215,7 @@ func TestTrialOnACluster(t *testing.T) {
 	}
 	said := s.run("riskprop demo --setup trial --key-bits 512")
 	leader, err := strconv.Atoi(captures(`replicas: 3, led by n(\d)`,
-		s.run("riskprop log create -c trial/operator"))[0])
+		s.run("riskprop log create -v -c trial/operator"))[0])
 	clitest.Check(t, err)
 	s.start(captures(`(?m)^  (riskprop log watch .*)`, said)[0])
 

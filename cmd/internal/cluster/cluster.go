@@ -130,7 +130,8 @@ func (c *Cluster) Run(ctx context.Context, args ...string) (string, error) {
 // Stream runs the subcommand stream, which creates the log or describes it, and returns what it
 // printed.
 func (c *Cluster) Stream(ctx context.Context) (string, error) {
-	return c.Run(ctx, "log", "create", "--config", c.Path("nats", operator+".yaml"), "--quota", fmt.Sprint(c.Quota))
+	return c.Run(ctx, "log", "create", "--verbose", "--config", c.Path("nats", operator+".yaml"),
+		"--quota", fmt.Sprint(c.Quota))
 }
 
 // CreateLog creates the log, for which the servers must have elected their leaders.

@@ -271,7 +271,10 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		time.Sleep(200 * time.Millisecond) // new replicas take a moment to report, which is worth no warning
 		states, err = jet.Check(ctx, s.connection, log)
 	}
-	describe(s.UI, log, states)
+	warnOfStreams(s.UI, states)
+	if s.Verbose() {
+		describe(s.UI, log, states)
+	}
 	if err != nil {
 		return err
 	}
@@ -295,6 +298,9 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		}
 	}
 	s.Say("%s the log %s; its settings are right.", did, log.Name)
+	if did != "Found" {
+		sayCapacity(s.UI, log, states)
+	}
 	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, strings.ToLower(did)), sizesOf(states)
 	return nil
 }
@@ -327,42 +333,4 @@ func quotaOf(log jet.LogConfig, states []jet.StreamState) int64 {
 		return quota
 	}
 	return log.NewQuota
-}
-
-// describe says how much each member has written, and who leads the log.
-func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
-	byName := make(map[string]jet.StreamState)
-	behind := 0
-	for _, s := range states {
-		byName[s.Name] = s
-		if s.Behind > 0 {
-			behind++
-		}
-		if s.AlmostFull() && s.Member == "" {
-			u.Warn("the common stream is nearly full, and all members wait when it is: %s", logspec.EnlargeCommon)
-		} else if s.AlmostFull() {
-			u.Warn("%s has used most of its quota, and waits when that is used up: "+
-				"raise it with --quota, or begin a new log", s.Member)
-		}
-	}
-	for _, name := range log.Members {
-		u.Say("%-12s heads: %s; parts: %s",
-			name, filled(byName[jet.HeadsStream(log.Name, name)]), filled(byName[jet.PartsStream(log.Name, name)]))
-	}
-	if common, there := byName[log.Name]; there {
-		u.Say("%-12s replicas: %d, led by %s", log.Name, common.Replicas, common.Leader)
-	}
-	if behind > 0 {
-		u.Warn("%d of %d streams are not on all servers: start the server that is missing, "+
-			"or wait until it has caught up. Until then no other one may fail", behind, len(states))
-	}
-}
-
-// filled says how much a stream has of what it may have.
-func filled(s jet.StreamState) string {
-	text := fmt.Sprintf("%d, %s", s.Messages, human.Size(int64(s.Bytes)))
-	if s.Quota > 0 {
-		text += " of " + human.Size(s.Quota)
-	}
-	return text
 }

@@ -128,7 +128,7 @@ func (s *site) apply(ctx context.Context, log logspec.Log, repair bool) error {
 		s.log.Quota = cmp.Or(s.log.Quota, max(log.NewQuota, quotaOf(s.log, log.Stored.Streams)))
 	}
 	err := s.prepare(ctx, repair)
-	if err == nil && log.Stored != nil && log.Open != nil {
+	if err == nil && log.Stored != nil && log.Open != nil && s.Verbose() {
 		s.Say("It keeps its quota until %s is past its deadline, or the banks have announced their results.",
 			log.Open[len(log.Open)-1])
 	}

@@ -35,7 +35,7 @@ func TestServerAndStream(t *testing.T) {
 	if got := s.run("server", "--config=servers/nats-1.conf"); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "in use") {
 		t.Errorf("a second server: %+v", got)
 	}
-	if got := s.mustRun("log", "create", "--config=operator.yaml"); !strings.Contains(got, "RISK         replicas: 1, led by nats-1\n") ||
+	if got := s.mustRun("log", "create", "-v", "--config=operator.yaml"); !strings.Contains(got, "RISK         replicas: 1, led by nats-1\n") ||
 		!strings.Contains(got, "charlie      heads: 0, 0 B of 67.1 MB; parts: 0, 0 B of 1.00 GB\n") || !strings.Contains(got, "Created the log RISK; its settings are right.") {
 		t.Error(got)
 	}
@@ -51,7 +51,10 @@ func TestServerAndStream(t *testing.T) {
 	if data, err := s.openAs("alice").Get(t.Context(), subject); err != nil || string(data) != "x" {
 		t.Errorf("Get = %q, %v", data, err)
 	}
-	if got := s.mustRun("log", "create", "--config=operator.yaml"); !strings.Contains(got, "heads: 1, ") || !strings.Contains(got, "Found the log RISK") {
+	if got := s.mustRun("log", "create", "--config=operator.yaml"); strings.Count(got, "\n") != 1 {
+		t.Errorf("an unchanged log takes more than a line: %s", got)
+	}
+	if got := s.mustRun("log", "create", "-v", "--config=operator.yaml"); !strings.Contains(got, "heads: 1, ") || !strings.Contains(got, "Found the log RISK") {
 		t.Error(got)
 	}
 	if err := os.Remove(s.path("operator/identity.yaml")); err != nil {
@@ -76,7 +79,7 @@ func TestThreeServers(t *testing.T) {
 		clitest.Serve(t, s.path(fmt.Sprintf("servers/nats-%d.conf", i)))
 	}
 	early.Wait()
-	if created.Status != cli.StatusOK || !strings.Contains(created.Stdout, "replicas: 3, led by nats-") {
+	if created.Status != cli.StatusOK || !strings.Contains(created.Stdout, "on 3 servers") {
 		t.Errorf("%+v", created)
 	}
 	s.withoutReplicas("alice")

@@ -1,0 +1,61 @@
+package logadmin
+
+import (
+	"fmt"
+
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/human"
+)
+
+// sayCapacity prints the quota and the replicas of a log that exists.
+func sayCapacity(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
+	if quota := quotaOf(log, states); quota > 0 {
+		u.Say("Each member can store %s, on %s.", human.Size(quota), human.Count(states[0].Replicas, "server"))
+	}
+}
+
+// warnOfStreams warns of streams that are nearly full, or not on all servers.
+func warnOfStreams(u *ui.UI, states []jet.StreamState) {
+	behind := 0
+	for _, s := range states {
+		if s.Behind > 0 {
+			behind++
+		}
+		if s.AlmostFull() && s.Member == "" {
+			u.Warn("the common stream is nearly full, and all members wait when it is: %s", logspec.EnlargeCommon)
+		} else if s.AlmostFull() {
+			u.Warn("%s has used most of its quota, and waits when that is used up: "+
+				"raise it with --quota, or begin a new log", s.Member)
+		}
+	}
+	if behind > 0 {
+		u.Warn("%d of %d streams are not on all servers: start the server that is missing, "+
+			"or wait until it has caught up. Until then no other one may fail", behind, len(states))
+	}
+}
+
+// describe says how much each member has written, and who leads the log.
+func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
+	byName := make(map[string]jet.StreamState)
+	for _, s := range states {
+		byName[s.Name] = s
+	}
+	for _, name := range log.Members {
+		u.Say("%-12s heads: %s; parts: %s",
+			name, filled(byName[jet.HeadsStream(log.Name, name)]), filled(byName[jet.PartsStream(log.Name, name)]))
+	}
+	if common, there := byName[log.Name]; there {
+		u.Say("%-12s replicas: %d, led by %s", log.Name, common.Replicas, common.Leader)
+	}
+}
+
+// filled says how much a stream has of what it may have.
+func filled(s jet.StreamState) string {
+	text := fmt.Sprintf("%d, %s", s.Messages, human.Size(int64(s.Bytes)))
+	if s.Quota > 0 {
+		text += " of " + human.Size(s.Quota)
+	}
+	return text
+}
