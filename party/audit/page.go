@@ -62,7 +62,7 @@ func (r *Report) headline() string {
 
 // sentence is the verdict without what the headline says.
 func (r *Report) sentence() string {
-	return human.Capitalize(strings.TrimSuffix(strings.TrimPrefix(r.Verdict, "It holds: "), ".")) + "."
+	return human.Capitalize(strings.TrimSuffix(strings.TrimPrefix(r.Verdict, holdsPrefix), ".")) + "."
 }
 
 // names lists the sessions.

@@ -10,11 +10,27 @@ import (
 	"riskprop/schema"
 )
 
-// Conclusion returns the lines with which [Report.Text] begins: the verdict, deviations from the
-// invitation, and warnings.
+// Conclusion returns the verdict, the deviations and the warnings, for the end of a replay.
 func (r *Report) Conclusion() string {
+	if rest, verified := strings.CutPrefix(r.Verdict, holdsPrefix); verified {
+		return r.lead("Verified: " + rest)
+	}
+	return r.lead(r.Verdict)
+}
+
+// Summary is like [Report.Text] without the tables of rounds.
+func (r *Report) Summary() string {
+	text := r.lead(r.Verdict) + "\n"
+	for _, s := range r.Sessions {
+		text += s.heading() + "\n"
+	}
+	return text + strings.Join(r.notes(), "\n") + "\n"
+}
+
+// lead returns a verdict with the deviations and the warnings.
+func (r *Report) lead(verdict string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s.\n", strings.TrimSuffix(r.Verdict, "."))
+	fmt.Fprintf(&b, "%s.\n", strings.TrimSuffix(verdict, "."))
 	for _, line := range r.deviations() {
 		fmt.Fprintln(&b, line)
 	}
@@ -29,13 +45,11 @@ func (r *Report) Conclusion() string {
 // row for every round. Released fixtures pin its wording.
 func (r *Report) Text(all bool) string {
 	var b strings.Builder
-	b.WriteString(r.Conclusion())
+	b.WriteString(r.lead(r.Verdict))
 	for _, s := range r.Sessions {
-		fmt.Fprintf(&b, "\n%s of %s", human.Capitalize(s.title()), human.List(s.members))
+		fmt.Fprintf(&b, "\n%s\n", s.heading())
 		if !s.Began.IsZero() {
-			fmt.Fprintf(&b, ", %s: %s\n\n%s", prose.Timestamp(s.Began), s.Outcome, s.status.Table(all))
-		} else {
-			b.WriteString("\n")
+			b.WriteString("\n" + s.status.Table(all))
 		}
 	}
 	b.WriteString("\n")
@@ -53,6 +67,15 @@ func (r *Report) Text(all bool) string {
 		fmt.Fprintf(&b, "%s\n\n", line)
 	}
 	return strings.TrimSuffix(b.String(), "\n")
+}
+
+// heading names a session and its members, and says when it began and how it ended.
+func (s *Session) heading() string {
+	text := human.Capitalize(s.title()) + " of " + human.List(s.members)
+	if s.Began.IsZero() {
+		return text
+	}
+	return fmt.Sprintf("%s, %s: %s", text, prose.Timestamp(s.Began), s.Outcome)
 }
 
 // notes are what a person should look at next.

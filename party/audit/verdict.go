@@ -88,7 +88,7 @@ func (r *Report) verdict() string {
 	if len(names) > 1 {
 		verb = "are"
 	}
-	text := fmt.Sprintf("It holds: %s %s complete and unchanged", human.List(names), verb)
+	text := holdsPrefix + fmt.Sprintf("%s %s complete and unchanged", human.List(names), verb)
 	if s := r.replayed(); s != nil && s.Bank.compared() {
 		text += fmt.Sprintf(". %s has exactly the scores that the session gave %s, from the data in %s",
 			s.Bank.Scores.File, s.Bank.Party, s.Bank.Data)
@@ -100,6 +100,10 @@ func (r *Report) verdict() string {
 	}
 	return text
 }
+
+// holdsPrefix begins the verdict on verified sessions. The JSON and the fixtures of every release
+// have these words, so scripts may look for them.
+const holdsPrefix = "It holds: "
 
 // failedOpening reports whether the replay has found that the shares of the alerts give no result.
 // A bank may have stored scores all the same, from a part of the shares.

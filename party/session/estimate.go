@@ -70,7 +70,7 @@ func estimateKey(s Status, rest []string) *Estimate {
 // estimateSearch says how many attempts at a modulus have failed. How many more it takes is random.
 func estimateSearch(s Status) *Estimate {
 	e, failed := &Estimate{}, s.failedAttempts()
-	e.Note = "How many attempts it takes to find a modulus is random."
+	e.Note = "How many batches of candidates it takes to find a modulus is random."
 	if len(failed) == 0 {
 		e.Note += " None has ended yet."
 	} else {

@@ -47,7 +47,7 @@ func (s Status) table(all, describe bool) string {
 	}
 	add("what", "round", "name", "bytes", "took", "spread", "sent by")
 	for _, g := range s.groups(all) {
-		add(g.rounds[0].plan.About.Summary, g.cells()...)
+		add(g.rounds[0].plan.About.Summary, g.cells(describe)...)
 	}
 	return table.String()
 }
@@ -83,7 +83,7 @@ func (s Status) groups(all bool) []group {
 }
 
 // cells returns the row of a group: sums over its rounds, but the largest spread.
-func (g group) cells() []string {
+func (g group) cells(describe bool) []string {
 	first, last := g.rounds[0], g.rounds[len(g.rounds)-1]
 	number, name := fmt.Sprint(first.Round), first.Name
 	var bytes int64
@@ -101,7 +101,10 @@ func (g group) cells() []string {
 	if len(g.rounds) > 1 {
 		number = fmt.Sprintf("%d-%d", first.Round, last.Round)
 		name = fmt.Sprintf("%s to %s", first.Name, last.Name)
-		if g.kind == failedAttempt {
+		switch {
+		case g.kind == failedAttempt && describe:
+			name = "rejected candidates"
+		case g.kind == failedAttempt: // released audit reports pin these words
 			name = human.Count(attempts, failedAttempt)
 		}
 		name += ": " + human.Count(len(g.rounds), "round")

@@ -108,7 +108,11 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 			return err
 		}
 	}
-	return cmp.Or(show(u, o.JSON, report, report.Text(o.All || u.Verbose())), verdict)
+	text := report.Summary()
+	if o.All || u.Verbose() {
+		text = report.Text(true)
+	}
+	return cmp.Or(show(u, o.JSON, report, text), verdict)
 }
 
 // watch runs an audit, and shows its replay in a view.

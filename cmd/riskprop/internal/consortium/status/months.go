@@ -182,7 +182,7 @@ func (r *run) writeMonth(s session.Status) error {
 			session.Status
 			Month month.View `json:"month"`
 		}{s, m.View})
-	case m.Progress == nil:
+	case m.Progress == nil, m.Phase == month.PhaseDone && outcome(s) == nil && r.Session == "" && !r.All:
 		r.screen.UI.Text(monthText(m.View, true))
 	default:
 		r.screen.UI.Text(monthText(m.View, true) + "\n" + s.Text(r.All))

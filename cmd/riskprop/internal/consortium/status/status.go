@@ -44,7 +44,7 @@ type Options struct {
 	Config  string        `required:"" placeholder:"FILE" help:"Configuration of a member, the auditor or the operator."`
 	Month   flags.Month   `xor:"session" placeholder:"MONTH" help:"Show this month, such as 2026-11 or last, with its attempts and rounds (default: all open months)."`
 	Session flags.Session `xor:"session" placeholder:"FILE|ID" help:"Show this session: its file, or its id once it has begun."`
-	All     bool          `help:"A line for every round, also where many of a kind have ended."`
+	All     bool          `help:"A line for every round, also of a month that is done."`
 	Watch   bool          `xor:"json" help:"Go on until interrupted, or until the named month or session has ended."`
 	ui.Format
 	flags.Lag

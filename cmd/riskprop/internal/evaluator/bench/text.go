@@ -126,7 +126,7 @@ func (b *bench) showKeys() {
 		if len(k.Runs) > 1 {
 			number = fmt.Sprintf(" %d", i+1)
 		}
-		b.ui.Say("Key%s: %.2f s, attempts %d, candidates %d, tested %d; peak memory %s.",
+		b.ui.Say("Key%s: %.2f s, batches %d, candidates %d, tested %d; peak memory %s.",
 			number, run.Seconds, run.Attempts, run.Candidates, run.Tested, human.Size(slices.Max(run.Peaks)))
 	}
 	if q := k.Seconds; q != nil {
