@@ -49,7 +49,7 @@ func (r *Result) explainScore(a Account) string {
 	self, own := "retained from its initial score", "from other accounts of "
 	if a.neighbourhood {
 		text += fmt.Sprintf("Its initial score q = %.4f and the risk of its neighbourhood g = %.4f "+
-			"give the priority %s, which score and rank follow.\n", a.Initial, a.G, priority(a))
+			"give the priority %s. A higher priority means a higher score and rank.\n", a.Initial, a.G, priority(a))
 		if r.hubReason(a) != "" {
 			factor := r.network.hubs.Factor(int(a.number))
 			text += fmt.Sprintf("Without the hub limit, g would be %.4f. All parts of g include the factor %.4g.\n",

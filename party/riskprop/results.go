@@ -13,6 +13,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/internal/monthreport"
 	"riskprop/party/internal/notify"
 	"riskprop/party/ledger"
@@ -123,8 +124,10 @@ func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matchin
 	rules := propagate.Rules(manifest)
 	r.outcome.Matching = analysis.Matches(rules, m)
 	for _, p := range r.outcome.Matching {
-		r.Notify(Info, "Unmatched with %s: %s (of %d edges, %d only here, %d only there, %d with different amounts)",
-			p.Bank, p.Shares(), p.Edges, p.OnlyHere, p.OnlyThere, p.AmountsDiffer)
+		if p.OnlyHere+p.OnlyThere+p.AmountsDiffer > 0 {
+			r.Notify(Info, "Unmatched with %s: %s (of %d edges, %d only here, %d only there, %d with different amounts)",
+				p.Bank, p.Shares(), p.Edges, p.OnlyHere, p.OnlyThere, p.AmountsDiffer)
+		}
 		if !rules.Reconcile && p.AmountsDiffer <= p.Agreed {
 			continue // reportPayments warns of unmatched edges
 		}
@@ -157,11 +160,11 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 			continue
 		}
 		r.outcome.Alerts = &count
-		r.Notify(Info, "Joint scores: %d, of at most %d. All other accounts have their scores alone.",
-			count.Released, count.Budget)
+		r.Notify(Info, "%s got a joint score, and the terms allow %d. The others are scored from the bank's own data.",
+			human.Count(count.Released, "account"), count.Budget)
 		if count.Tied > 0 {
-			r.Notify(Warning, "closed accounts that score as high as the last one opened: %d. "+
-				"Chance decided between them; a larger alert_share would open more", count.Tied)
+			r.Notify(Warning, "%s tied with the lowest joint score, and lost the draw for one: "+
+				"a larger alert_share would give more accounts a joint score", human.Count(count.Tied, "account"))
 		}
 	}
 	if began := done.Report.HubLimit; m.Neighbourhood && began != r.Config.HubLimit {
@@ -170,25 +173,31 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	r.reportPayments(m, done.Report.Peers)
 	r.reportMembers(done.Report)
 	r.outcome.Single = &done.Report.SingleSource
-	source := "payer"
-	if m.Neighbourhood {
-		source = "counterparty"
-	}
-	caveat := ""
-	if m.AlertShare > 0 {
-		caveat = " if opened"
-	}
-	r.Notify(Info, "Accounts with a single %s at another bank, whose score theirs may reveal%s: %d",
-		source, caveat, done.Report.SingleSource)
+	r.reportSingleSources(m, done.Report.SingleSource)
 	if incomplete != nil {
 		return fmt.Errorf("%w, and start the party again: it finds the scores on the log", incomplete)
 	}
 	if r.Config.Scores != "" {
 		r.outcome.Scores = r.output.Path(r.session.ID, config.ScoresFile)
 		_ = os.Remove(r.output.Path(r.session.ID, unrankedFile)) // rarely there, and in nobody's way
+	}
+	if r.Config.Scores != "" && r.labels == nil { // monthly names the report when the month is done
 		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
 	}
 	return nil
+}
+
+// reportSingleSources says how many accounts could reveal the score of one foreign account.
+func (r *run) reportSingleSources(m schema.PropagateManifest, accounts int) {
+	if accounts == 0 {
+		return
+	}
+	source := "payer"
+	if m.Neighbourhood {
+		source = "counterparty"
+	}
+	r.Notify(Info, "Accounts with a single %s at another bank: %d. A joint score of one can reveal that %[1]s's score.",
+		source, accounts)
 }
 
 // reportPayments says which payments were left out.

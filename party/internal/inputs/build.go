@@ -14,6 +14,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/export"
+	"riskprop/party/human"
 	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/notify"
 	"riskprop/party/internal/step"
@@ -174,11 +175,11 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (a
 		return nil, fmt.Errorf("%s maps a label, which monthly does not read: remove it, and put the labels into %s",
 			c.Monthly.Mapping, c.Monthly.Labels)
 	}
-	compared := "It is compared with no earlier month."
+	compared := "There is no previous month to compare it with."
 	if previous != "" {
-		compared = fmt.Sprintf("Alarms against the month before: %d.", len(reply.Alarms))
+		compared = "The comparison with the previous month raised " + human.Count(len(reply.Alarms), "alarm") + "."
 	}
-	b.Notifier.Notify(client.Info, "Prepared %s: %d of %d rows count. %s", month, reply.Kept, reply.Read, compared)
+	b.Notifier.Notify(client.Info, "Prepared %s: kept %d of %d rows. %s", month, reply.Kept, reply.Read, compared)
 	for _, message := range reply.Alarms {
 		alarms = append(alarms, alarm.NewExport(message))
 	}

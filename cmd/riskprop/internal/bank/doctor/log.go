@@ -11,6 +11,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/engine/headorder"
+	"riskprop/cmd/riskprop/internal/engine/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
@@ -308,6 +309,10 @@ func (l *logCheck) checkSkew() {
 
 // checkPeers says when every other member last began a session or ran its doctor.
 func (l *logCheck) checkPeers() {
+	if len(l.peers) == 0 && logspec.Several(l.party, l.now()) {
+		l.ok("peers", "no other member has written to this period's log yet")
+		return
+	}
 	if len(l.peers) == 0 {
 		l.warn("peers", "run this again after another member has run its doctor; if one has, compare with it "+
 			"the fingerprint of the consortium, the servers and the name of the log",

@@ -131,7 +131,7 @@ func (m *metrics) addJobs(count func() riskprop.Jobs) {
 	}
 	counter("jobs_remote_total", "Jobs whose answer came from a worker.",
 		func() float64 { return float64(count().Remote) })
-	counter("jobs_repeated_total", "Attempts without a usable answer.",
+	counter("jobs_repeated_total", "Jobs without a usable answer.",
 		func() float64 { return float64(count().Repeated) })
 	counter("jobs_local_total", "Jobs that the party has computed itself.",
 		func() float64 { return float64(count().Local) })

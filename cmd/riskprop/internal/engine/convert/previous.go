@@ -121,8 +121,11 @@ func (r *Record) compare(before *Record) {
 		days := float64(max(len(r.Daily), len(before.Daily)-3))
 		was, is := before.covered(), r.covered()
 		if days-is > 1.5*(float64(len(before.Daily))-was)+2+days*days/max(days, floats.Sum(before.Daily)) {
-			r.raise("days", was, is, "days covered",
-				"the export lacks a file, sheet or partition, or is of another month, or day and month are swapped")
+			cause := "the export lacks a file, sheet or partition, or is of another month, or day and month are swapped"
+			if is >= was { // not always, since an acceptance holds only for the same words
+				cause += fmt.Sprintf(" (this month has %d days, and last month had %d)", len(r.Daily), len(before.Daily))
+			}
+			r.raise("days", was, is, "days covered", cause)
 		}
 	}
 	const amounts = "amounts are in another unit or currency, debits and credits are mixed up, or a payday is missing"

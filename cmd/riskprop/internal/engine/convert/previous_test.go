@@ -93,6 +93,7 @@ func TestFaultsShowAgainstLastMonth(t *testing.T) {
 		{"two holidays", "", "", func(e *entry) bool { return e.date.Day() != 25 && e.date.Day() != 26 }},
 		{"a part is lost", "rows", "file", func(*entry) bool { return r.IntN(2) == 0 }},
 		{"a week is lost", "days", "partition", func(e *entry) bool { return e.date.Day() < 26 }},
+		{"as many days as February", "days", "31 days", func(e *entry) bool { return e.date.Day() <= 28 }},
 		{"filtered", "rows", "skip", func(e *entry) bool {
 			if r.IntN(2) == 0 {
 				e.kind = "void"
