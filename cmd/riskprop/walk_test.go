@@ -5,7 +5,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"testing"
 
@@ -15,21 +14,20 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestWalkthrough runs the commands of docs/walkthrough.md, and compares the scores with the page.
+// TestWalkthrough runs the commands of docs/data.md, and compares the scores with the page.
 func TestWalkthrough(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	const page = "docs/walkthrough.md"
-	work := filepath.Join(runPages(t, "", page), "trial", "walk")
-	top, err := os.ReadFile(filepath.Join(work, "path.csv"))
-	ibans := func(text []byte) []string {
-		return slices.Sorted(slices.Values(regexp.MustCompile(`(NL|DE)\w{16,}`).FindAllString(string(text), -1)))
-	}
-	if err != nil || len(ibans(top)) != 7 || !slices.Equal(ibans(top), ibans([]byte(readPage(t, page)))) {
+	const page = "docs/data.md"
+	work := filepath.Join(runPages(t, "", page), "trial")
+	top, err := os.ReadFile(filepath.Join(work, "top.csv"))
+	const row = `(?m)^(\w+,0\.\d+,0\.\d{4})\d*$` // an account and its scores, the final one to four decimals
+	rows := captures(row, string(top))
+	if err != nil || len(rows) != 7 || !slices.Equal(rows, captures(row, readPage(t, page))) {
 		t.Errorf("the highest scores are not those of the page: %v\n%s", err, top)
 	}
 	for _, bank := range []string{"alice", "bob", "charlie"} {
-		got, err := analysis.ReadScores(filepath.Join(work, "banks", bank, "scores", "trial", config.ScoresFile))
+		got, err := analysis.ReadScores(filepath.Join(work, "scores", bank, config.ScoresFile))
 		clean, other := analysis.ReadScores(filepath.Join("../../exampledata", bank, "expected.csv"))
 		if err := errors.Join(err, other); err != nil || len(got) != len(clean) {
 			t.Fatalf("%s: %d scores, %v", bank, len(got), err)
