@@ -95,7 +95,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		"this fingerprint another way, such as by telephone:", j.report.Invitation, edition(v))
 	u.Answer("%s", v.Fingerprint())
 	if p.Invitation == nil {
-		u.Say("Next, create the log with riskprop log create.")
+		u.Note("next, create the log with riskprop log create")
 	}
 	changed := p.Invitation != nil && p.Invitation.Digest() != v.Digest() &&
 		(len(o.Files) == 1 || p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint())

@@ -241,11 +241,11 @@ func (j *joining) startFiles(ctx context.Context) error {
 			m.Mapping)
 		return nil
 	}
-	if len(months) > 1 {
+	if len(months) > 1 { // earlier months may have other layouts, or rare rows such as reversals
 		all, err := j.suggest(ctx, months...)
 		if err != nil {
 			j.Warn("the draft may lack the layouts of earlier months")
-		} else if bytes.Contains(all, []byte("\nsources:\n")) {
+		} else {
 			draft, from = all, m.Exports
 		}
 	}
