@@ -234,13 +234,11 @@ func owners() map[string]string {
 	}
 }
 
-// topLevel are the names that the module's root may hold, beside hidden ones and the profiles and
-// binaries of go test.
+// topLevel are the names that the module's root may hold, beside hidden and ignored ones.
 func topLevel() []string {
 	return []string{
 		"bus", "cmd", "configs", "crypto", "docs", "exampledata", "party", "schema",
 		"go.mod", "go.sum", "CHANGELOG.md", "LICENSE", "README.md",
-		"scores", "trial", "riskprop", // written by the demo and by go build; see .gitignore
 	}
 }
 
@@ -464,9 +462,13 @@ func TestTopLevel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	ignored := strings.Fields(".* " + readPage(t, ".gitignore")) // such as what the README's commands write
 	for _, entry := range entries {
 		name := entry.Name()
-		passing := strings.HasPrefix(name, ".") || strings.HasSuffix(name, ".test") || strings.HasSuffix(name, ".out")
+		passing := slices.ContainsFunc(ignored, func(pattern string) bool {
+			matched, _ := filepath.Match(strings.Trim(pattern, "/"), name) // a bad pattern matches nothing
+			return matched
+		})
 		if !passing && !slices.Contains(topLevel(), name) {
 			t.Errorf("%s does not belong to the top level", name)
 		}
