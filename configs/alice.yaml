@@ -11,4 +11,4 @@ data: data/alice                    # accounts.csv and transactions.csv
 scores: scores/alice                # results go to scores/alice/<session>/scores.csv
 hub_limit: 100                      # the method neighbourhood lowers the scores of accounts with more counterparties
 keys: keys/alice                    # only for sessions of version 2: imported backups of key shares
-# Behind a firewall (wss://, proxy), see docs/network.md; on a provider's servers (creds), docs/nats.md.
+# Behind a firewall (wss://, proxy) or on a provider's servers (creds), see docs/nats.md.

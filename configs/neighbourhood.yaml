@@ -8,7 +8,7 @@ deadline: 20d after MONTH
 start_by: 10d after MONTH            # from the 11th, monthly goes on without late banks, if the threshold can spare them
 key_bits: 2048
 method: neighbourhood                # risk spreads to payers and payees; the data have one period
-mean_score: 0.01                     # every bank scales its initial scores to this mean: see docs/scale.md
+mean_score: 0.01                     # every bank scales its initial scores to this mean: see docs/learning.md
 min_amount: 10                       # smaller edges carry no score, so a cent does not buy a look at an account
                                      # It is in the currency unit of the data: 10 suits euros or dollars
 alert_share: 0.02                    # each bank gets scores for at most 2 % of its accounts: those that rank first jointly

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -308,6 +309,37 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 	if count < 100 {
 		t.Errorf("only %d links were found", count)
+	}
+}
+
+// TestMessagesLeadSomewhere: a page that a message, a template or a shipped file names exists.
+func TestMessagesLeadSomewhere(t *testing.T) {
+	long.NoRace(t)
+	t.Parallel()
+	root := os.DirFS(moduleRoot(t))
+	count := 0
+	check := func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || strings.Contains(path, "/testdata/") || filepath.Ext(path) == ".test" {
+			return err
+		}
+		for _, link := range captures(`(docs/\w+\.md(?:#[\w-]+)?)`, readPage(t, path)) {
+			count++
+			page, anchor, _ := strings.Cut(link, "#")
+			if _, err := fs.Stat(root, page); err != nil {
+				t.Errorf("%s: there is no %s", path, page)
+			} else if anchor != "" && !slices.Contains(anchors(prose(t, page)), anchor) {
+				t.Errorf("%s: %s: there is no such heading", path, link)
+			}
+		}
+		return nil
+	}
+	for _, folder := range []string{"bus", "cmd/riskprop/internal", "configs", "party"} {
+		if err := fs.WalkDir(root, folder, check); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if count < 50 {
+		t.Errorf("only %d references were found", count)
 	}
 }
 

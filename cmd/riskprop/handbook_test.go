@@ -39,7 +39,7 @@ func TestHandbookOnStockServer(t *testing.T) {
 func TestEarlierHandbook(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	root := runPages(t, "", "docs/earlier.md")
+	root := runPages(t, "", "docs/versions.md")
 	for _, file := range []string{"scores/alice/run-2026-q4/scores.csv", "alice-keys.age", "accepted-invitation.txt"} {
 		if _, err := os.Stat(filepath.Join(root, "by-hand", file)); err != nil {
 			t.Error(err)
@@ -54,17 +54,18 @@ func checkStory(t *testing.T, root string, files ...string) {
 		"alice/scores/neighbourhood-2026-10/cases.csv": "reported", // rebuilt with the outcomes
 		"alice/data/2026-11/alice/monthly.json":        `"2026-10": 5`,
 		"alice/data/2026-11/alice/accounts.csv":        "id,risk_score\n", // October's reports give no private 1
+		"bob/mapping.yaml":                             "[Storno]",        // which only October has
 		"alice/config.yaml":                            "reports: hidden",
 		"bob/scores/neighbourhood-2026-12/run.json":    `"dave"`,
 		"dave/scores/neighbourhood-2026-12/scores.csv": "NL13DAVE0000000001",
 	} {
-		text, err := os.ReadFile(filepath.Join(root, "trial", file))
+		text, err := os.ReadFile(filepath.Join(root, "tutorial", file))
 		if err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %s: %v\n%s", file, want, err, text)
 		}
 	}
 	for _, file := range files {
-		if _, err := os.Stat(filepath.Join(root, "trial", file)); err != nil {
+		if _, err := os.Stat(filepath.Join(root, "tutorial", file)); err != nil {
 			t.Error(err)
 		}
 	}

@@ -117,11 +117,12 @@ func TestTrialOfTheReadme(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	block := codeBlocks(pageSection(t, "README.md", "### Three parties on your NATS server"), "sh")[0]
-	lines := captures(`(?m)^([^#\n]*[^#\s])`, block)
+	lines := captures(`(?m)^([^#&\n]*[^#&\s])`, block)
 	if len(lines) != 4 {
 		t.Fatalf("the README has the commands %q", lines)
 	}
-	server, setup, alice, audit := lines[0], lines[1], lines[2], lines[3]
+	const server, audit = "nats-server -js", "riskprop audit -c trial/auditor"
+	setup, alice := lines[0], lines[3]
 	port := clitest.FreePorts(t, 1)
 	s := newTerminal(t, fmt.Sprint("NATS_URL=127.0.0.1:", port))
 	s.start(fmt.Sprint(server, " -a 127.0.0.1 -p ", port))
@@ -136,8 +137,8 @@ func TestTrialOfTheReadme(t *testing.T) {
 		clitest.Check(t, cmd.Start())
 		followers = append(followers, cmd)
 	}
-	bob := s.start(strings.Replace(alice, "alice", "bob", 1))
-	charlie := s.start(strings.Replace(alice, "alice", "charlie", 1))
+	bob := s.start(lines[1])
+	charlie := s.start(lines[2])
 	clitest.Check(t, s.startParty(alice).Process.Kill())
 	s.run("cp -r trial/alice 'other place'")
 	s.run("rm -r trial/alice")

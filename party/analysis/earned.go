@@ -25,7 +25,7 @@ const (
 )
 
 // Earned has the outcomes of the alerts of the joint and of the local ranking. It names no account.
-// docs/pilot.md has the rules.
+// docs/evaluation.md has the rules.
 type Earned struct {
 	Months []EarnedMonth `json:"months"` // the oldest first, up to that of the result
 	Total  Tallies       `json:"total"`  // each account counts once

@@ -12,7 +12,7 @@ import (
 	"riskprop/party/internal/register"
 )
 
-// Register compares each month of an invitation with the sessions that took place. docs/register.md
+// Register compares each month of an invitation with the sessions that took place. docs/audit.md
 // describes its JSON. It is exported for riskprop's own commands.
 type Register struct {
 	Version    int       `json:"version"`

@@ -92,7 +92,7 @@ func TestUnheard(t *testing.T) {
 	}
 }
 
-// The figures are those of docs/absence.md.
+// The figures are those of docs/monthly.md.
 func TestHeartbeatsSlowDown(t *testing.T) {
 	fold := sparing("a ready")
 	beats := 0

@@ -40,7 +40,7 @@ type Replay struct {
 	Released   map[string]int `json:"released,omitempty"`
 }
 
-// Heads is an open file of saved heads. docs/register.md describes its format.
+// Heads is an open file of saved heads. Its format is in party/PROTOCOL.md, section 7.5.
 type Heads struct {
 	Summary
 	Records *archive.Log

@@ -20,7 +20,7 @@
 //
 // # Rules
 //
-// docs/data.md has the rules.
+// docs/data.md and docs/formats.md have the rules.
 // Ids other than IBANs stay as they are, with their zeros. All payments of the same
 // two accounts, period and kind are added up. Payments of an account to itself, of an amount of 0,
 // and of cash that is paid out change no score and are left out. Cash that is paid in becomes own

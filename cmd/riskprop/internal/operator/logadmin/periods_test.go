@@ -270,6 +270,9 @@ func TestDoctorOfThePeriods(t *testing.T) {
 		p.must(json.Unmarshal([]byte(p.run("doctor", "--config="+name+".yaml", "--json").Stdout), &r))
 		var got []string
 		for _, f := range r.Findings {
+			if f.Check == "peers" && f.Verdict != "ok" {
+				t.Errorf("%s doubts a new period's empty log: %s", name, f.Detail)
+			}
 			if f.Check == "log" && strings.Contains(f.Detail, log) {
 				got = append(got, f.Verdict)
 			}
@@ -291,7 +294,7 @@ func TestCreateNamesTheMonthThatKeepsAQuota(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
 	p := newPeriods(t)
-	if got := p.mustRun("log", "create", "--config=oscar.yaml"); !strings.Contains(got, "until "+p.month) {
+	if got := p.mustRun("log", "create", "-v", "--config=oscar.yaml"); !strings.Contains(got, "until "+p.month) {
 		t.Error(got)
 	}
 }

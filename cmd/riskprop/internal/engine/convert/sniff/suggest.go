@@ -47,7 +47,7 @@ func SuggestMapping(paths []string, own string) (string, error) {
 func (d *draft) single(own string) {
 	d.addf("# A mapping for %s, from %d of its rows. Check the lines marked UNSURE.",
 		ledger.Quote(filepath.Base(d.paths[0])), d.rows)
-	d.addf("# All keys are explained in docs/data.md.")
+	d.addf("# All keys are explained in docs/formats.md.")
 	if name := preset.Fitting(d.header); name != "" {
 		d.addf("# The header fits --from %s, which needs no mapping.", name)
 	}

@@ -89,7 +89,7 @@ func (d *draft) cashOrCards(kinds *profile) {
 	case use == forSpending || use == forIncome:
 		d.add("# cash: all", "the rows name no other party, and are not taken for cash")
 	default:
-		d.add("cash: all", "credits are taken for cash deposits; for withdrawals or cards, see docs/sources.md")
+		d.add("cash: all", "credits are taken for cash deposits; for withdrawals or cards, see docs/data.md")
 	}
 }
 
