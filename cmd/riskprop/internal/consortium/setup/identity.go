@@ -82,12 +82,14 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Note("wrote %s, the secret of %s: give it to nobody, and keep a backup, since it cannot be restored",
 		secret, name)
 	if id.Role == config.Operator {
-		u.Note("next, collect the other parties' public files, and give them to riskprop invite with %s",
+		u.Note("next, collect the other parties' public files, and give them with %s to riskprop server-config "+
+			"and riskprop invite",
 			report["public"])
 	} else {
 		u.Note("next, send %s to the operator, and accept its invitation with riskprop join", report["public"])
 	}
 	if !u.Live() || u.Verbose() { // scripts take the public file from standard output
+		u.Note("the public file reads:")
 		u.Answer("%s", strings.TrimSuffix(string(text), "\n"))
 	}
 	return u.Report(report)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
@@ -94,9 +95,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("Wrote %s (edition %d), which has no secret. Send it to every party, and tell each the full digest or "+
 		"this fingerprint another way, such as by telephone:", j.report.Invitation, edition(v))
 	u.Answer("%s", v.Fingerprint())
-	if p.Invitation == nil {
-		u.Note("next, create the log with riskprop log create")
-	}
+	o.advise(u, p.Invitation, v)
 	changed := p.Invitation != nil && p.Invitation.Digest() != v.Digest() &&
 		(len(o.Files) == 1 || p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint())
 	if changed {
@@ -110,6 +109,30 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		warnOfLeavers(u, v)
 	}
 	return u.Report(j.report)
+}
+
+// advise names the operator's next step, or what the call has left unchanged against expectation.
+func (o InviteOptions) advise(u *ui.UI, before, after *config.Invitation) {
+	switch {
+	case before == nil:
+		u.Note("next, create the log with riskprop log create")
+	case o.Repeat != "":
+		if o.Session == "" {
+			u.Note("the repeat keeps the settings that its month had: for others, repeat with --session")
+		}
+		u.Note("next, run riskprop log create, which makes room for the repeat")
+	case before.Digest() == after.Digest() && o.Session+o.Codes+o.Accounts == "" && o.Files == nil:
+		u.Note("to apply an edited file, name it with --session or --codes")
+	case o.From == "" && (o.Session+o.Codes != "" || len(o.Files) > 1):
+		last, err := after.Terms("last")
+		if err != nil || last.Consortium == nil {
+			return
+		}
+		if deadline := last.Session.Deadline; deadline.IsZero() || time.Now().Before(deadline) {
+			u.Note("%s keeps its terms: to change them too, invite again with --from %[1]s, "+
+				"or with --repeat %[1]s if it has run", last.Month)
+		}
+	}
 }
 
 // amend applies an amendment and the public files to the accepted invitation, which may be nil.
