@@ -192,8 +192,13 @@ func (a account) checkStorage(added int64) error {
 	if added <= 0 || a.Limits.MaxStore <= 0 || need <= a.Limits.MaxStore {
 		return nil
 	}
-	p := exceeded(codeAccountFull, "%d bytes of storage, and needs %d for the quotas", a.Limits.MaxStore, need)
-	p.Remedy += smallerQuota
+	const mb = 1_000_000
+	p := exceeded(codeAccountFull, "%d MB of storage, and needs %d MB", a.Limits.MaxStore/mb, (need+mb-1)/mb)
+	if a.ReservedStore >= mb {
+		p.Cause += fmt.Sprintf(", of which its present streams reserve %d MB", a.ReservedStore/mb)
+	}
+	p.Remedy += smallerQuota + fmt.Sprintf(". On every replica, an open log reserves for each member its quota "+
+		"and at least %d MB more", headsQuota/mb)
 	return p
 }
 

@@ -77,8 +77,11 @@ func (o DemoOptions) setUp(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	if o.AlertShare == nil && o.Noise == 0 && o.OpenShare == 1 {
+	switch {
+	case o.AlertShare == nil && o.Noise == 0 && o.OpenShare == 1:
 		o.AlertShare = new(trialAlertShare)
+	case o.AlertShare != nil && *o.AlertShare == 1: // all scores, which takes no comparison
+		o.AlertShare = nil
 	}
 	job := riskprop.Local{Banks: banks}
 	if _, err := o.setParameters(&job); err != nil {
@@ -178,6 +181,7 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		u.Say("Wrote %s and %s", out.Path("<bank>", analysis.CasesFile), analysis.GraphFile)
 	} else {
 		showFindings(u, in.Banks(), outcome, report)
+		u.Say("Wrote %s", out.Path("<bank>", config.ScoresFile))
 	}
 	u.Say("Wrote %s: open it in a browser", out.Path("<bank>", analysis.ReportFile))
 	if job.Evidence != "" {

@@ -98,8 +98,8 @@ func (o *operator) createLog(ctx context.Context, u *ui.UI, quota int64) error {
 	case errors.Is(err, jet.ErrDenied):
 		return fmt.Errorf("%w; docs/nats.md lists the subjects that the login needs", err)
 	case errors.Is(err, jet.ErrLimit):
-		return fmt.Errorf("%w. For a trial, only --key-bits 512 lowers the quota, and --teardown deletes an "+
-			"earlier log: docs/nats.md says what it needs", err)
+		return fmt.Errorf("the trial does not fit into the NATS account: it takes less storage with --key-bits 512, "+
+			"and riskprop demo --teardown frees that of an earlier trial.\nIn detail, %w", err)
 	case errors.Is(failed, context.DeadlineExceeded):
 		u.Warn("empty streams named %s and %[1]s-… may be left: nats stream rm removes them", log.Name)
 	}
@@ -109,7 +109,10 @@ func (o *operator) createLog(ctx context.Context, u *ui.UI, quota int64) error {
 func (t Trial) sayNext(u *ui.UI, p *plan, r report, o *operator) {
 	folder := func(name string) string { return human.ShellWord(r.Folders[name]) }
 	u.Say("Set up a trial of %s, with %s.", human.List(r.Members), p.data)
-	u.Say("Its log is %s, on %s.", r.Log, strings.Join(r.Servers, ", "))
+	if share := t.Parameters.AlertShare; share > 0 {
+		u.Say("Each bank gets joint scores for its riskiest %.4g %% of accounts; --alert-share 1 gives all.", 100*share)
+	}
+	u.Say("The log is %s, on %s.", r.Log, strings.Join(r.Servers, ", "))
 	u.Say("\nRun each bank in a terminal of its own, or copy its folder to any machine that reaches the server:")
 	for _, name := range r.Members {
 		u.Say("  riskprop party -c %s", folder(name))
@@ -128,7 +131,7 @@ func (t Trial) sayNext(u *ui.UI, p *plan, r report, o *operator) {
 	u.Say("  riskprop audit -c %s", folder(auditorName))
 	u.Say("  riskprop replay -c %s", folder(auditorName))
 	u.Say("\nAll parties share one NATS account, so each could delete the log: see docs/nats.md before using real data.")
-	u.Say("To remove the trial's streams from the server:")
+	u.Say("To remove the trial's streams from the server, after which they cannot be replayed:")
 	u.Say("  riskprop demo --teardown %s", human.ShellWord(t.Dir))
 }
 
