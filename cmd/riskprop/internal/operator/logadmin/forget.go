@@ -31,7 +31,7 @@ type ForgetOptions struct {
 // Validate refuses months that are most likely typing errors.
 func (o ForgetOptions) Validate() error {
 	switch {
-	case o.Before == "" && (len(o.Hold)+len(o.Lift) == 0 || len(o.Except) > 0):
+	case o.Before == "" && (o.Yes && len(o.Hold)+len(o.Lift) == 0 || len(o.Except) > 0):
 		return errors.New("missing flags: --before=MONTH, or else only --hold or --lift")
 	case slices.ContainsFunc(o.Hold, func(m flags.Month) bool { return slices.Contains(o.Lift, m) }):
 		return errors.New("--hold and --lift name the same month: remove one")
@@ -96,9 +96,9 @@ func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return err
 	}
 	defer func() { s.done() }()
+	dryRun := !o.Yes && (o.Before != "" || len(o.Hold)+len(o.Lift) == 0)
 	f := forgetting{site: s, ForgetOptions: o, months: config.Forgotten{Before: string(o.Before)},
-		result: forgetReport{Party: s.party.Name, DryRun: !o.Yes && o.Before != "", Held: []string{},
-			Logs: []logFate{}}}
+		result: forgetReport{Party: s.party.Name, DryRun: dryRun, Held: []string{}, Logs: []logFate{}}}
 	for _, month := range o.Except {
 		f.months.Except = append(f.months.Except, string(month))
 	}
@@ -107,6 +107,8 @@ func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return errors.Join(err, u.Report(f.result))
 	}
 	switch {
+	case o.Before == "" && len(f.result.Held) == 0:
+		u.Say("No month is on hold. With --before, this lists what can be deleted.")
 	case o.Before == "":
 	case f.result.Erasure == nil && len(f.result.Logs) == 0 && s.party.Logs(time.Now()) != nil:
 		u.Say("No log is left with a month before %s.", o.Before)

@@ -87,6 +87,6 @@ func (s *site) checkNotHeld(ctx context.Context, connected *jet.Log, name string
 
 func (f *forgetting) sayHolds() {
 	if len(f.result.Held) > 0 {
-		f.Say("Held until riskprop forget --lift: %s.", human.List(f.result.Held))
+		f.Say("On hold: %s. A hold lasts until riskprop forget --lift.", human.List(f.result.Held))
 	}
 }

@@ -39,7 +39,8 @@ func TestHoldAtABank(t *testing.T) {
 	for range 2 {
 		p.wantHolds("alice", cli.StatusOK, both, before, "--yes")
 	}
-	for _, wrong := range [][]string{{}, {"--lift=2020-05", before}, {"--hold=2020-05", "--lift=2020-05"}} {
+	p.wantHolds("alice", cli.StatusOK, both)
+	for _, wrong := range [][]string{{"--yes"}, {"--lift=2020-05", before}, {"--hold=2020-05", "--lift=2020-05"}} {
 		p.wantHolds("alice", cli.StatusUsage, nil, wrong...)
 	}
 	p.wantHolds("alice", cli.StatusFailed, append(both, "2021-06"), "--hold=2020-04,2021-06") // one is forgotten

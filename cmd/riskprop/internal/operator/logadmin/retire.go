@@ -35,7 +35,8 @@ func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	return onSite(u, logger, c.Config, func(s *site) error {
 		if c.Log == s.log.Name {
 			return fmt.Errorf("%s names %s as the present log: "+
-				"begin a new one first, and write its name into the configuration, under log", c.Config, c.Log)
+				"begin a new one first, with riskprop invite --log or under log in the configuration. To delete the "+
+				"last log, see docs/retention.md#ending-a-consortium", c.Config, c.Log)
 		}
 		last := dates.LastMonth(time.Now())
 		if s.party.LogOf(last) == c.Log {
