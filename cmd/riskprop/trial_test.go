@@ -167,6 +167,7 @@ func TestTrialOfTheReadme(t *testing.T) {
 	for _, command := range []string{"status", "doctor", "check", "audit --as bob", "audit export --file bob.rplog"} {
 		s.run("riskprop " + command + " -c trial/bob")
 	}
+	s.run("riskprop explain NL-BOB-0001 -c trial/bob")
 	teardown := captures(`(?m)^  (riskprop demo --teardown .*)`, next)[0] + " --json"
 	for _, deleted := range []string{`"deleted":true`, `"deleted":false`} {
 		if got := s.run(teardown); !strings.Contains(got, deleted) {

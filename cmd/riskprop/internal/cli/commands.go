@@ -61,7 +61,7 @@ type commandLine struct {
 	Status  status.Options             `cmd:"" group:"run" main:"" answer:"" help:"Show the open months or a session, and who must do what."`
 	Doctor  doctor.Options             `cmd:"" group:"run" main:"" answer:"" help:"Diagnose a party's files and connection, and suggest fixes."`
 	Audit   auditCommand               `cmd:"" group:"run" main:"" help:"Verify sessions, and export them as evidence."`
-	Forget  logadmin.ForgetOptions     `cmd:"" group:"run" answer:"" help:"List the data and logs of old months; with --yes, delete them."`
+	Forget  logadmin.ForgetOptions     `cmd:"" group:"run" answer:"" help:"List or delete the data and logs of old months, or put them on legal hold."`
 	Worker  worker.Options             `cmd:"" group:"run" help:"Compute for the bank's party on another machine."`
 
 	Log logCommand `cmd:"" group:"log" help:"Create, monitor, back up, restore and delete the log."`

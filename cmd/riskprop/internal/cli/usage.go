@@ -3,8 +3,14 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"riskprop/party/human"
 )
 
 // shortFlags has the short form of a flag, in every command that has the flag.
@@ -26,6 +32,7 @@ func addShortFlags(k *kong.Kong) error {
 var guessedCommands = map[string]string{
 	"run":    "riskprop demo runs all banks, and riskprop party runs one",
 	"verify": "riskprop audit verifies a session, and riskprop check a bank's data",
+	"hold":   "riskprop forget --hold sets a legal hold",
 	"keygen": "riskprop init creates a party's own keys, and riskprop party generates the joint key in each session",
 }
 
@@ -38,6 +45,17 @@ func usageError(args []string, err error) error {
 	parse, ok := errors.AsType[*kong.ParseError](err)
 	if ok && parse.Context != nil && parse.Context.Selected() != nil {
 		command = parse.Context.Selected().FullPath()
+		err = adviseFolder(parse.Context.Selected(), err)
 	}
 	return fmt.Errorf("%w (see %s --help)", err, command)
+}
+
+// adviseFolder extends the error about a party's folder that was given without -c.
+func adviseFolder(command *kong.Node, err error) error {
+	argument, unexpected := strings.CutPrefix(err.Error(), "unexpected argument ")
+	takesConfig := slices.ContainsFunc(command.Flags, func(f *kong.Flag) bool { return f.Name == "config" })
+	if _, missing := os.Stat(filepath.Join(argument, defaultConfig)); !unexpected || !takesConfig || missing != nil {
+		return err
+	}
+	return fmt.Errorf("%w: write -c %s", err, human.ShellWord(argument))
 }

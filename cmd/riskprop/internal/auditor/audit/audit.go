@@ -6,8 +6,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"os"
 	"runtime/debug"
 	"slices"
+	"strings"
 
 	"github.com/rs/zerolog"
 
@@ -70,8 +73,13 @@ func (o Options) options() verify.Options {
 
 // Validate returns an error if the options do not go together.
 func (o *Options) Validate() error {
-	if err := o.options().Validate(); err != nil {
+	if err := cmp.Or(refuseFolders(o.Evidence), o.options().Validate()); err != nil {
 		return err
+	}
+	for _, file := range o.Evidence {
+		if _, err := os.Stat(file); err != nil && !strings.ContainsAny(file, `./\`) {
+			return fmt.Errorf("%s is neither a file nor one of the commands sessions, export and grant", file)
+		}
 	}
 	others := o.As + o.Grant + o.Config + o.Consortium + string(o.Session) + string(o.Month) + o.HTML
 	if o.Compare != "" && (len(o.files()) != 1 || others != "") {

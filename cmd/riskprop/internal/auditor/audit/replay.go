@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/rs/zerolog"
 
@@ -41,10 +42,8 @@ func (o ReplayOptions) asAudit() Options {
 
 // Validate is called by the parser of the command line.
 func (o ReplayOptions) Validate() error {
-	for _, file := range o.File {
-		if info, err := os.Stat(file); err == nil && info.IsDir() {
-			return fmt.Errorf("%s is a folder: if it is a party's, write -c %s", file, human.ShellWord(file))
-		}
+	if err := refuseFolders(o.File); err != nil {
+		return err
 	}
 	switch {
 	case o.File == nil && o.Config == "":
@@ -99,4 +98,19 @@ func (o ReplayOptions) view(u *ui.UI) rounds.View {
 		return rounds.NewList(u)
 	}
 	return rounds.NewOverview(u)
+}
+
+// refuseFolders returns an error if one of the arguments, which are evidence files, is a folder.
+func refuseFolders(files []string) error {
+	for _, file := range files {
+		if info, err := os.Stat(file); err != nil || !info.IsDir() {
+			continue
+		}
+		party := filepath.Join(file, "auditor") // as in a trial
+		if _, err := os.Stat(party); err != nil {
+			party = file
+		}
+		return fmt.Errorf("%s is a folder: to read the log as a party, write -c %s", file, human.ShellWord(party))
+	}
+	return nil
 }

@@ -58,10 +58,14 @@ func Find(dir string) (string, Banks, error) {
 		}
 		banks[entry.Name()] = riskprop.Dir(path)
 	}
+	if len(banks) == 0 {
+		return "", nil, fmt.Errorf("%s holds 0 banks (no folder): give every bank a folder with %s and %s; "+
+			"riskprop prepare makes these from other tables", dir, config.AccountsFile, config.TransactionsFile)
+	}
 	if n := len(banks); n < schema.MinMembers || n > schema.MaxMembers {
 		return "", nil, fmt.Errorf("%s holds %d banks (%s), but a consortium has %d to %d: "+
 			"with fewer, every bank could subtract its own scores; give every bank a folder with %s and %s",
-			dir, n, cmp.Or(strings.Join(slices.Sorted(maps.Keys(banks)), ", "), "no folder"),
+			dir, n, strings.Join(slices.Sorted(maps.Keys(banks)), ", "),
 			schema.MinMembers, schema.MaxMembers, config.AccountsFile, config.TransactionsFile)
 	}
 	return dir, banks, nil

@@ -19,7 +19,7 @@ import (
 // storedRun has the flags that name a run and its data.
 type storedRun struct {
 	Month  string       `placeholder:"2026-11" help:"The month whose latest finished run to use, or last; in place of --data and --scores."`
-	Config string       `placeholder:"FILE" help:"With --month: the bank's configuration (default: config.yaml)."`
+	Config string       `placeholder:"FILE" help:"The bank's configuration, for --month or for the run of a trial (default: config.yaml)."`
 	Data   flags.Folder `placeholder:"DIR" help:"Folder of the bank's data, as they were in the run, and of labels.csv with the outcomes so far (default: the one that the run has used)."`
 	Scores flags.Folder `placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or that scores.csv."`
 
@@ -29,8 +29,8 @@ type storedRun struct {
 // Validate refuses flags that do not name exactly one run.
 func (s storedRun) Validate() error {
 	switch {
-	case s.Month == "" && s.Scores == "":
-		return errors.New("missing flags: --month or --scores")
+	case s.Month == "" && s.Scores == "" && s.configuredRun() == "":
+		return errors.New("missing flags: name a run with --month, such as --month last, or its folder with --scores")
 	case s.Month != "" && (s.Data != "" || s.Scores != ""):
 		return errors.New("--month takes the place of --data and --scores: leave them out")
 	}
@@ -47,8 +47,24 @@ func (s storedRun) party() (*config.Party, error) {
 	return p, err
 }
 
+// configuredRun returns the folder of the run that the configuration names, as a trial's does, or "".
+func (s storedRun) configuredRun() flags.Folder {
+	p, err := s.party()
+	if err != nil || p.Session == "" || p.Scores == "" {
+		return ""
+	}
+	session, err := config.LoadSession(p.Session)
+	if err != nil {
+		return ""
+	}
+	return flags.Folder(p.Store().RunDir(session.ID))
+}
+
 // resolve sets Data and Scores, from the month or the run that is named.
 func (s *storedRun) resolve() error {
+	if s.Month == "" && s.Scores == "" {
+		s.Scores = s.configuredRun()
+	}
 	if s.Month == "" && s.Data == "" {
 		data, err := analysis.DataFolder(string(s.Scores))
 		s.Data = flags.Folder(data)
