@@ -117,7 +117,7 @@ func (r *Result) explainNeighbourhood(a Account) string {
 			prose.Percent(c.Share), contribution(c))
 	}
 	inside := *cmp.Or(others(list).Contribution, new(0.0))
-	text := t.String() + fmt.Sprintf("\nWeights follow the roots of the amounts. "+
+	text := t.String() + fmt.Sprintf("\nA weight grows with the square root of the amount. "+
 		"Scores that never left %s add %.4f to g.",
 		r.Run.Bank, inside)
 	rest := "comes from other banks"

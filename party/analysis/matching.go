@@ -124,7 +124,7 @@ func CheckMembers(l *ledger.Ledger, members []string) error {
 	}
 	if idle := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return active[name] }); len(idle) > 0 {
 		return fmt.Errorf("%s has no payment with %s: check how the data name each member "+
-			"(banks in the mapping of prepare)", l.Bank, human.List(idle))
+			"(banks in the invitation's codes, which the operator sets, or in the mapping)", l.Bank, human.List(idle))
 	}
 	return nil
 }

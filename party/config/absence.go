@@ -85,7 +85,7 @@ func (a MonthlyAbsence) Describe() string {
 			human.Count(a.Spare, "bank"), a.StartBy)
 	}
 	if a.PossibleSpare == 0 {
-		return fmt.Sprintf("%s, %s; a consortium of this size can spare no more", a.Phrase(), rule)
+		return fmt.Sprintf("%s, %s; only a larger consortium could spare more", a.Phrase(), rule)
 	}
 	return fmt.Sprintf("%s, %s; %d could be missing if the terms had %s", a.Phrase(), rule, a.PossibleSpare, a.needs)
 }

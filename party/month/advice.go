@@ -56,8 +56,8 @@ func (f *Fold) advise(v *View, now int64) {
 		case allReady && (b.Standing == Ready || b.Standing == Noted):
 			b.Action = "has not confirmed the start" + ifEnded
 		case b.Standing == Behind && !f.terms.Owns(f.Last(b.Name).Session): // joining writes no event
-			b.Action = fmt.Sprintf("has not announced this run: it must call riskprop monthly with edition %d of "+
-				"the invitation, or tell the operator if it has forgotten the month", v.Edition)
+			b.Action = fmt.Sprintf("has not announced this run: it must join edition %d if it has not yet, and call "+
+				"riskprop monthly, or tell the operator if it has deleted the month's data", v.Edition)
 		default:
 			b.Action = action(*b, v.Edition)
 		}

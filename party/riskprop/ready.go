@@ -62,7 +62,7 @@ func (r *run) sayCanTakePart() {
 	if !r.session.Deadline.IsZero() {
 		until = ", deadline " + r.session.Deadline.Format(human.Time)
 	}
-	r.Notify(Info, "%s can take part in %s %s%s.", r.Config.Name, r.session.Kind, r.session.ID, until)
+	r.Notify(Info, "%s can take part in the session %s%s.", r.Config.Name, r.session.ID, until)
 }
 
 // announce writes the note that this member is ready, and returns its manifest.

@@ -160,7 +160,7 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 			continue
 		}
 		r.outcome.Alerts = &count
-		r.Notify(Info, "%s got a joint score, and the terms allow %d. The others are scored from the bank's own data.",
+		r.Notify(Info, "%s got a joint score, and the terms allow %d. Any others are scored from the bank's own data.",
 			human.Count(count.Released, "account"), count.Budget)
 		if count.Tied > 0 {
 			r.Notify(Warning, "%s tied with the lowest joint score, and lost the draw for one: "+
@@ -203,7 +203,10 @@ func (r *run) reportSingleSources(m schema.PropagateManifest, accounts int) {
 // reportPayments says which payments were left out.
 func (r *run) reportPayments(m schema.PropagateManifest, peers []propagate.PeerCounts) {
 	why := "with a kind of leave_out"
-	if m.MinAmount > 0 {
+	switch {
+	case len(m.LeaveOut) == 0:
+		why = "below min_amount"
+	case m.MinAmount > 0:
 		why = "below min_amount, or " + why
 	}
 	for _, a := range peers {

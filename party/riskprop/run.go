@@ -289,8 +289,8 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	}
 	machine.Software = config.Build()
 	r.Logger.Info().Str("version", machine.Software).Str("consortium", r.Consortium.Fingerprint()).Msg("start")
-	r.Notify(Info, "%s takes part in %s %s with %s.",
-		r.Config.Name, r.session.Kind, r.session.ID, strings.Join(r.others(), ", "))
+	r.Notify(Info, "%s takes part in the session %s with %s.",
+		r.Config.Name, r.session.ID, strings.Join(r.others(), ", "))
 	if guarded.watermark.StartRound() >= 0 {
 		r.Notify(Info, "It has taken part before, and resumes from the log.")
 	}

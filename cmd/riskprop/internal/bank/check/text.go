@@ -43,6 +43,8 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 	if t.OwnKey() {
 		u.Say("That includes the search for the session's key: %s written on average, and over %s in one run of 100.",
 			human.Size(int64(f.Cost.Key)), human.Size(int64(f.Cost.KeyHigh)))
+	} else {
+		u.Say("Generating the key writes more: give a consortium's session file as --session to include that.")
 	}
 	u.Say("Of what it reads, %s are for an average key.", human.Size(int64(f.Cost.KeyRead)))
 	if f.Cost.Guessed {

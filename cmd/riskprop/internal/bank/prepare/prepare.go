@@ -23,7 +23,7 @@ import (
 
 // Options are those of the command prepare.
 type Options struct {
-	From        string       `placeholder:"PRESET" xor:"map" required:"" help:"Data set whose files these are: ${presets}."`
+	From        string       `placeholder:"PRESET" xor:"map" required:"" help:"Data set whose files these are: ${presets}. reference is the format of TNO's library."`
 	Map         string       `placeholder:"FILE" xor:"map" required:"" help:"Description of your own tables, in place of --from."`
 	Suggest     bool         `xor:"map,out,json" required:"" help:"Print a mapping for a table to start from, and write nothing."`
 	Out         flags.Folder `xor:"out" required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`

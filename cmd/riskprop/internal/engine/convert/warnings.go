@@ -242,7 +242,8 @@ func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable) {
 		}
 	}
 	if len(unknown) > 0 {
-		out.warn("IBANs with the bank codes %s count as outside the consortium: list those of members under banks",
+		out.warn("IBANs with the bank codes %s count as outside the consortium: list those of members under banks "+
+			"in the mapping, or have the operator add them to the invitation's codes",
 			ledger.QuoteAll(slices.Sorted(maps.Keys(unknown))))
 	}
 	if count > 0 {
