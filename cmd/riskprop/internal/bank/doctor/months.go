@@ -139,7 +139,8 @@ func (c *checker) checkSessions(ctx context.Context, handle *jet.Log) {
 	for i, loss := range losses {
 		remedy := ""
 		if i == len(losses)-1 {
-			remedy = "keep these files and any exports, tell the auditor, and ask the operator for a later backup"
+			remedy = "keep these files and any exports, tell the auditor, and ask the operator for a later backup. " +
+				"But if this folder was restored from before a riskprop forget, repeat that call"
 		}
 		c.warn("sessions", remedy, "%s", loss)
 	}

@@ -96,4 +96,12 @@ func TestRegisterAcrossLogs(t *testing.T) {
 	expectLoss("bob", true)
 	register(cli.StatusEnded, "bob", "", "done heads", "lost log")
 	run(cli.StatusOK, "bob", "audit sessions")
+
+	// A bank that has its results knows that no call of monthly brings the session back.
+	for _, command := range []string{"status", "status --month last"} {
+		if got := run(cli.StatusOK, "alice", command).Stdout; strings.Contains(got, "must call") ||
+			!strings.Contains(got, "--repeat "+month(1)) {
+			t.Errorf("%s: %s", command, got)
+		}
+	}
 }

@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 
 	"riskprop/bus"
@@ -10,10 +11,13 @@ import (
 )
 
 // withForgotten replaces the advice for awaited banks that no longer run a month. The reader knows
-// its own forgotten months. Of the other banks, it knows only who has released the log.
+// its own forgotten and finished months. Of the other banks, it knows only who has released the log.
 func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (month.View, error) {
 	if v.Phase != month.PhaseWaiting {
 		return v, nil
+	}
+	if _, scores, err := r.party.Results(v.Month); err == nil && filepath.Base(scores) == v.Session {
+		return r.asLost(v), nil
 	}
 	released, err := r.released(ctx, log, v.Month)
 	forgotten, _ := r.party.Forgotten() // monthly and doctor report the error
@@ -29,6 +33,17 @@ func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (mon
 		}
 	}
 	return v, err
+}
+
+// asLost replaces the advice for a month whose session the reader has finished, and the log lacks.
+func (r *run) asLost(v month.View) month.View {
+	v.Banks = slices.Clone(v.Banks)
+	for i := range v.Banks {
+		v.Banks[i].Action = ""
+	}
+	v.Action = "the log has lost this session, as after a restore. The results of " + r.party.Name + " stay valid. " +
+		"For a run that can be audited, the operator must run riskprop invite --repeat " + v.Month
+	return v
 }
 
 // released returns the banks that have consented to the deletion of a month's log, and have
