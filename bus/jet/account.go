@@ -168,7 +168,7 @@ func (o *operator) admit(ctx context.Context) error {
 	if common := find(have, o.want.Name); common != nil {
 		consumers = common.State.Consumers
 	}
-	errs := []error{o.account.checkStorage(added)}
+	errs := []error{o.checkStorage(added, len(have) == 0)}
 	if limits.MaxStreams > 0 && streams > max(limits.MaxStreams, o.account.Streams) {
 		errs = append(errs, exceeded(codeMaxStreams, "%d streams, and needs %d", limits.MaxStreams, streams))
 	}
@@ -186,19 +186,30 @@ func exceeded[N int | int64](code jetstream.ErrorCode, format string, limit, nee
 		accountLimits[code].remedy, ErrLimit)
 }
 
-// checkStorage fails if the account cannot reserve some more bytes.
-func (a account) checkStorage(added int64) error {
-	need := int64(a.ReservedStore) + added
-	if added <= 0 || a.Limits.MaxStore <= 0 || need <= a.Limits.MaxStore {
+// checkStorage fails if the account cannot reserve some more bytes. For a new log, the remedy names
+// a quota that fits.
+func (o *operator) checkStorage(added int64, isNew bool) error {
+	const mb = 1_000_000
+	limit, reserved := o.account.Limits.MaxStore, int64(o.account.ReservedStore)
+	need := reserved + added
+	if added <= 0 || limit <= 0 || need <= limit {
 		return nil
 	}
-	const mb = 1_000_000
-	p := exceeded(codeAccountFull, "%d MB of storage, and needs %d MB", a.Limits.MaxStore/mb, (need+mb-1)/mb)
-	if a.ReservedStore >= mb {
-		p.Cause += fmt.Sprintf(", of which its present streams reserve %d MB", a.ReservedStore/mb)
+	p := exceeded(codeAccountFull, "%d bytes of storage, and needs %d", limit, need)
+	p.Cause += fmt.Sprintf(" (%d MB, of which its present streams reserve %d MB)", (need+mb-1)/mb, reserved/mb)
+	parts := o.parts("")
+	if !isNew || parts.MaxBytes <= 0 || len(o.want.Members) == 0 {
+		p.Remedy += smallerQuota
+		return p
 	}
-	p.Remedy += smallerQuota + fmt.Sprintf(". On every replica, an open log reserves for each member its quota "+
-		"and at least %d MB more", headsQuota/mb)
+	copies := int64(len(o.want.Members)) * (o.account.reservation(parts) / parts.MaxBytes)
+	quota := parts.MaxBytes - (need-limit+copies-1)/copies
+	switch hundredths := quota / (10 * mb); {
+	case hundredths > 0:
+		p.Remedy += fmt.Sprintf(", or choose a smaller quota (riskprop log create --quota %g)", float64(hundredths)/100)
+	case o.heads("").MaxBytes > headsQuota: // the heads would shrink too
+		p.Remedy += smallerQuota
+	}
 	return p
 }
 

@@ -197,3 +197,20 @@ func TestConnectionLimits(t *testing.T) {
 		})
 	}
 }
+
+// The quota that a refusal suggests is accepted.
+func TestSuggestedQuotaFits(t *testing.T) {
+	t.Parallel()
+	h := newHosted(t, 1, "max_file: 500000000")
+	cfg := jet.LogConfig{Name: "R", Members: []string{"alice", "bob"}, Quota: 1e9}
+	err := jet.Prepare(t.Context(), h.operator(), cfg)
+	if err == nil || !strings.Contains(err.Error(), "--quota 0.18)") {
+		t.Fatal(err)
+	}
+	cfg.Quota = 0.19e9
+	wantLimit(t, jet.Prepare(t.Context(), h.operator(), cfg), "max_file")
+	cfg.Quota = 0.18e9
+	if err := jet.Prepare(t.Context(), h.operator(), cfg); err != nil {
+		t.Error(err)
+	}
+}

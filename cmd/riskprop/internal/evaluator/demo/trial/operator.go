@@ -43,8 +43,8 @@ func connect(ctx context.Context, u *ui.UI, dir string) (*operator, error) {
 	o := &operator{party: c.Config, consortium: c.Consortium}
 	if p := o.party; !p.SharedAccount || p.Invitation != nil || !strings.HasPrefix(p.Log, logPrefix) {
 		c.Wipe()
-		return nil, fmt.Errorf("%s is not from riskprop demo --setup: a consortium deletes a log with "+
-			"riskprop log retire", file)
+		return nil, fmt.Errorf("%s is not from riskprop demo --setup: to delete a consortium's logs, see "+
+			"docs/retention.md", file)
 	}
 	credentials, err := client.Credentials(c.Config, c.Identity)
 	if err == nil {

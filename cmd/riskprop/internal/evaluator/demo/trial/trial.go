@@ -98,8 +98,8 @@ func (o *operator) createLog(ctx context.Context, u *ui.UI, quota int64) error {
 	case errors.Is(err, jet.ErrDenied):
 		return fmt.Errorf("%w; docs/nats.md lists the subjects that the login needs", err)
 	case errors.Is(err, jet.ErrLimit):
-		return fmt.Errorf("the trial does not fit into the NATS account: it takes less storage with --key-bits 512, "+
-			"and riskprop demo --teardown frees that of an earlier trial.\nIn detail, %w", err)
+		return fmt.Errorf("the trial does not fit into the NATS account: remove any earlier one with riskprop demo "+
+			"--teardown, or use --key-bits 512 if you have not.\nIn detail, %w", err)
 	case errors.Is(failed, context.DeadlineExceeded):
 		u.Warn("empty streams named %s and %[1]s-… may be left: nats stream rm removes them", log.Name)
 	}
