@@ -28,6 +28,7 @@ type InviteOptions struct {
 	Repeat   string   `placeholder:"2026-11" help:"Let this month run once more; files that are given apply to it alone."`
 	Version  int      `name:"format" placeholder:"N" help:"Version of the invitation: at first 2, or 1 for riskprop 0.3.0."`
 	Accounts string   `placeholder:"DIR" help:"Also replace accounts.conf in this folder from server-config."`
+	DryRun   bool     `help:"Show what would change, and write nothing."`
 
 	SharedAccount *bool `negatable:"" help:"All parties use one NATS account, in which each can block or delete the log."`
 	AllowNonTLS   bool  `name:"allow-non-tls" help:"Accept nats:// for the other machines of --server, on a private network."`
@@ -73,6 +74,10 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	o.warnOfRepeat(u, p.Invitation)
 	o.sayIfExpired(u, v)
+	o.sayUnchanged(u, p.Invitation, v)
+	if o.DryRun {
+		return u.Report(j.report)
+	}
 	var accounts string
 	if o.Accounts != "" {
 		if accounts, err = renderAccounts(u, v, o.Accounts); err != nil {
@@ -95,7 +100,9 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("Wrote %s (edition %d), which has no secret. Send it to every party, and tell each the full digest or "+
 		"this fingerprint another way, such as by telephone:", j.report.Invitation, edition(v))
 	u.Answer("%s", v.Fingerprint())
-	o.advise(u, p.Invitation, v)
+	if p.Invitation == nil || o.Repeat != "" {
+		u.Note("next, run riskprop log create")
+	}
 	changed := p.Invitation != nil && p.Invitation.Digest() != v.Digest() &&
 		(len(o.Files) == 1 || p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint())
 	if changed {
@@ -111,16 +118,14 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(j.report)
 }
 
-// advise names the operator's next step, or what the call has left unchanged against expectation.
-func (o InviteOptions) advise(u *ui.UI, before, after *config.Invitation) {
+// sayUnchanged names what the operator may expect the call to change, though it does not.
+func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) {
 	switch {
 	case before == nil:
-		u.Note("next, create the log with riskprop log create")
 	case o.Repeat != "":
 		if o.Session == "" {
-			u.Note("the repeat keeps the settings that its month had: for others, repeat with --session")
+			u.Note("without --session, the repeat keeps the settings that its month had")
 		}
-		u.Note("next, run riskprop log create, which makes room for the repeat")
 	case before.Digest() == after.Digest() && o.Session+o.Codes+o.Accounts == "" && o.Files == nil:
 		u.Note("to apply an edited file, name it with --session or --codes")
 	case o.From == "" && (o.Session+o.Codes != "" || len(o.Files) > 1):
@@ -129,7 +134,7 @@ func (o InviteOptions) advise(u *ui.UI, before, after *config.Invitation) {
 			return
 		}
 		if deadline := last.Session.Deadline; deadline.IsZero() || time.Now().Before(deadline) {
-			u.Note("%s keeps its terms: to change them too, invite again with --from %[1]s, "+
+			u.Note("%s keeps its terms: to change them too, run this same command with --from %[1]s, "+
 				"or with --repeat %[1]s if it has run", last.Month)
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/export"
 )
 
@@ -221,7 +222,7 @@ func (j *joining) startFiles(ctx context.Context) error {
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !config.IsMonth(e.Name()) })
 	if len(entries) == 0 {
 		j.Say("Put a month's export into a folder such as %s, and run this command again: it then drafts %s.",
-			filepath.Join(m.Exports, "2026-11"), m.Mapping)
+			filepath.Join(m.Exports, dates.LastMonth(time.Now())), m.Mapping)
 		return nil
 	}
 	const history = 13 // the months that monthly reads

@@ -115,7 +115,8 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 		another = " With --home it is another folder."
 	}
 	u.Say("Each server looks for its files in %s, and keeps its store there.%s", home, another)
-	u.Say("Next, start each with riskprop server -c FILE or nats-server -c FILE, and give riskprop invite these:")
+	u.Say("Next, start each with riskprop server -c FILE or nats-server -c FILE, and give riskprop invite " +
+		"these as --server and --ca:")
 	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
 	c.sayNext(u)
 	if store := filepath.Join(home, "store-1"); c.Servers > 1 {
