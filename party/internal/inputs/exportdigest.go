@@ -74,7 +74,7 @@ func (e *Exports) digestWithMapping(month store.Month, dir string, files []expor
 	}
 	mapping, err := config.LoadMap(e.config.Monthly.Mapping)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%w: draft it with riskprop prepare --suggest --bank %s %s", err, e.config.Name, dir)
+		return "", fmt.Errorf("%w: run riskprop join again, which drafts it from %s", err, dir)
 	}
 	if err != nil {
 		return "", err
