@@ -428,7 +428,8 @@ func TestBankNames(t *testing.T) {
 // TestWhoseAccounts: a table of accounts that names no banks needs --bank.
 func TestWhoseAccounts(t *testing.T) {
 	options := Options{From: "reference", Out: "out", Banks: 3, Files: []string{"testdata/nodes_local0.csv", "testdata/transactions_local0_period0.csv"}}
-	runWith(t, options).wantProblem(t, "testdata/nodes_local0.csv: the table does not say whose accounts these are: name the bank with --bank; nothing was written")
+	runWith(t, options).wantProblem(t, "testdata/nodes_local0.csv: the table does not say whose accounts these are: "+
+		"give one bank's files in each call, and name it with --bank; nothing was written")
 }
 
 // TestNothingOverwritten: a bank's folder that is there stays as it is.

@@ -47,7 +47,8 @@ func checkTable(row *cursor, banks *bankTable, log Logger) error {
 	l := row.layout
 	// ListBank is the same column as SourceBank.
 	if banks.own == "" && (!row.has(columns.SourceBank) && banks.dealt == 0 || l.Transactions.Account != "") {
-		return fmt.Errorf("%s: the table does not say whose accounts these are: name the bank with --bank", row.Name)
+		return fmt.Errorf("%s: the table does not say whose accounts these are: "+
+			"give one bank's files in each call, and name it with --bank", row.Name)
 	}
 	if !row.ByName() && l.Header == nil && row.Header[0] != "column 1" && row.Format != tables.Parquet {
 		log.Say("%s is taken for a header. If it is data, write header: false in the mapping.", row.place())
