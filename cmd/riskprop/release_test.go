@@ -45,6 +45,7 @@ func TestReleases(t *testing.T) {
 		makeRelease(t, releases+"/make.txtar", folder, folder, 1_200_000)
 		makeRelease(t, releases+"/make6.txtar", folder, folder+"/invited", 2_400_000)
 		makeRelease(t, releases+"/makemonths.txtar", folder, folder+"/months", 4_000_000)
+		makeRelease(t, releases+"/makeshared.txtar", folder, folder+"/shared", 2_500_000)
 	}
 	folders, err := filepath.Glob(releases + "/v*")
 	if err != nil || len(folders) == 0 {
@@ -62,6 +63,9 @@ func TestReleases(t *testing.T) {
 			}
 			if _, err := os.Stat(folder + "/months"); err == nil { // from 0.4.0 on
 				scripts = append(scripts, releases+"/readmonths.txtar")
+			}
+			if _, err := os.Stat(folder + "/shared"); err == nil { // from 0.5.0 on
+				scripts = append(scripts, releases+"/readshared.txtar")
 			}
 			if long.Sampled() && *release == "" {
 				// The scripts for the protocols open encrypted files, which take a second each.
@@ -94,7 +98,7 @@ func makeRelease(t *testing.T, script, release, made string, maxBytes int64) {
 		})
 	}
 	for t.Run("make", write) && folderSize(t, made) > maxBytes {
-		t.Log("the files are too large: making them again")
+		t.Logf("the files take %d bytes, and may take %d: making them again", folderSize(t, made), maxBytes)
 	}
 }
 

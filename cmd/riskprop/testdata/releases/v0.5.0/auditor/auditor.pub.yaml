@@ -1,0 +1,4 @@
+version: 1
+name: auditor
+role: auditor
+nkey: UDZ3KVA67FVUXFIMF7TQI6W7MKKIRKER4NSV7727RC5MWMOW4FXMSBSX

@@ -1,0 +1,4 @@
+version: 1
+name: auditor
+role: auditor
+nkey: UAO7O5UOKJVHJ2X5IRZ2KKR7V5XLA5WDJ3QVTKPLU2VMZR6TGEJHHFSC

@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UCQCUVE6VZM3BOCNCAG5YYN7IANBLLTMQHOFOHQZRBW2ZZPUVPCWLAO2

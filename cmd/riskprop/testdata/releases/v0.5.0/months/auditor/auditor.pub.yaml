@@ -1,0 +1,4 @@
+version: 1
+name: auditor
+role: auditor
+nkey: UBIDGIVTRURF72PO5HRH3NNG2ZJ2OIICDQSNFK4DG6MUF2A3SVTR4FDX

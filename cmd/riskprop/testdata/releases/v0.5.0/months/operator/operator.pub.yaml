@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UDPJTGF7QVIGJTDVVA5EVLWPSRELDN45OHQ3CB2WKVS7OGNIS6HSBROL

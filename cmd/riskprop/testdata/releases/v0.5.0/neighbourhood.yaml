@@ -1,0 +1,9 @@
+version: 2
+kind: propagate
+session: neighbourhood-MONTH
+key_session: keys5
+method: neighbourhood
+covers: MONTH
+min_amount: 10
+noise: 0.05
+open_share: 50%

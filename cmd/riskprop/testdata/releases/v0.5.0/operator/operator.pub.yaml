@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UCVPJXOY2U3CQMZEW6GHTFA5NIB2DUWCL4HONNHSEZQSYX3PV5KYCPAN

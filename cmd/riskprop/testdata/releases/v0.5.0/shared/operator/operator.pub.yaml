@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UDAF4DB6CN65MVWXFERU3IF26KYNXKLUG3KED5WQVC66H4KG7K742IV3

@@ -1,0 +1,4 @@
+version: 1
+name: auditor
+role: auditor
+nkey: UCJUJGAVHY6PLFRNEKEQ2ZZ3CIXFNUITWPMVRWA4PHHKHO62SEI5GRHM

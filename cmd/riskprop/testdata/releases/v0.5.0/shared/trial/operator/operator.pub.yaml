@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UBW5HOWHZDOCRYK2O655Z4HK2GWOXFVDKBMI35Z34SXRD4FYGEUHKU3N
