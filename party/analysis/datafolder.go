@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"riskprop/party/human"
+	"riskprop/party/internal/store"
 )
 
 // DataFolder returns the folder of the data that a stored run has used, for [Read]. It takes the
@@ -20,7 +21,7 @@ func DataFolder(scores string) (string, error) {
 	if run.DataFolder == "" {
 		return "", fmt.Errorf("the run in %s does not record where its data are: name them with --data", dir)
 	}
-	data := filepath.Join(dir, filepath.FromSlash(run.DataFolder))
+	data := store.KeptFor(filepath.Join(dir, filepath.FromSlash(run.DataFolder)), run.Session)
 	if _, err := os.Stat(data); errors.Is(err, os.ErrNotExist) {
 		return "", fmt.Errorf("the data of the run in %s are not in %s: name them with --data",
 			dir, human.Printable(data))

@@ -54,7 +54,9 @@ func (b Bank) ByMonth() bool { return len(b.dataParts()) > 1 }
 func (b Bank) DataDir(m Month) string { return filepath.Clean(strings.Join(b.dataParts(), string(m))) }
 
 // KeptDir returns the folder to which a month's data move when those of a session are set aside.
-func (b Bank) KeptDir(m Month, session string) string { return b.DataDir(m) + "." + session }
+func (b Bank) KeptDir(m Month, session string) string { return keptDir(b.DataDir(m), session) }
+
+func keptDir(dir, session string) string { return dir + "." + session }
 
 // SessionData returns the folder with the data that a session of a month has read, or will read.
 func (b Bank) SessionData(m Month, session string) (string, error) {
@@ -64,10 +66,16 @@ func (b Bank) SessionData(m Month, session string) (string, error) {
 	case m == "":
 		return "", fmt.Errorf("data is %s, and the session %s has no month: give its file a line such as "+
 			"covers: 2026-11, or name a folder without %s", b.Data, session, placeholder)
-	case schema.ValidateSession(session) == nil && Exists(b.KeptDir(m, session)):
-		return b.KeptDir(m, session), nil
 	}
-	return b.DataDir(m), nil
+	return KeptFor(b.DataDir(m), session), nil
+}
+
+// KeptFor returns the folder in which a month's data were set aside for a session, or else dir.
+func KeptFor(dir, session string) string {
+	if kept := keptDir(dir, session); schema.ValidateSession(session) == nil && Exists(kept) {
+		return kept
+	}
+	return dir
 }
 
 // Months returns the months after which something is named in the folder of all data, oldest first.

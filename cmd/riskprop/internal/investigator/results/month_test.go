@@ -88,7 +88,7 @@ func TestMonthNamesTheLatestFinishedRun(t *testing.T) {
 	run(t, 0, "request --data example/charlie --scores plain/charlie --case 1 --all --out asked")
 	for _, command := range []string{"report", "explain NL-BOB-0008", "request --case 1 --out again",
 		"request read asked/charlie-to-bob.csv"} {
-		for flags, status := range map[string]int{"": 2, " --data d": 2, " --scores s": 2, " --month last --data d": 2,
+		for flags, status := range map[string]int{"": 2, " --data d": 2, " --scores s": 1, " --month last --data d": 2,
 			" --month 11": 1, " --month 2020-01": 1, " --month 2026-11 -c missing": 1, " --month 2026-11": 0} {
 			run(t, status, command+flags)
 		}
