@@ -75,7 +75,13 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	o.warnOfRepeat(u, p.Invitation)
 	o.sayIfExpired(u, v)
 	o.sayUnchanged(u, p.Invitation, v)
+	changed := p.Invitation != nil && p.Invitation.Digest() != v.Digest() &&
+		(len(o.Files) == 1 || p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint())
+	if changed || o.Accounts != "" || o.Repeat != "" {
+		warnOfLeavers(u, v)
+	}
 	if o.DryRun {
+		u.Say("This was a dry run: nothing was written.")
 		return u.Report(j.report)
 	}
 	var accounts string
@@ -103,17 +109,12 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if p.Invitation == nil || o.Repeat != "" {
 		u.Note("next, run riskprop log create")
 	}
-	changed := p.Invitation != nil && p.Invitation.Digest() != v.Digest() &&
-		(len(o.Files) == 1 || p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint())
 	if changed {
 		admit := "give the servers the accounts.conf that --accounts writes, send them SIGHUP,"
 		if *cmp.Or(o.SharedAccount, &p.SharedAccount) {
 			admit = "give new ones a login to the shared account, replace any that a former one knows,"
 		}
 		u.Say("The parties have changed: %s and run riskprop log create.", admit)
-	}
-	if changed || o.Accounts != "" || o.Repeat != "" {
-		warnOfLeavers(u, v)
 	}
 	return u.Report(j.report)
 }
@@ -126,8 +127,10 @@ func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) 
 		if o.Session == "" {
 			u.Note("without --session, the repeat keeps the settings that its month had")
 		}
-	case before.Digest() == after.Digest() && o.Session+o.Codes+o.Accounts == "" && o.Files == nil:
-		u.Note("to apply an edited file, name it with --session or --codes")
+	case before.Digest() == after.Digest():
+		if o.Session+o.Codes+o.Accounts == "" && o.Files == nil {
+			u.Note("to apply an edited file, name it with --session or --codes")
+		}
 	case o.From == "" && (o.Session+o.Codes != "" || len(o.Files) > 1):
 		last, err := after.Terms("last")
 		if err != nil || last.Consortium == nil {

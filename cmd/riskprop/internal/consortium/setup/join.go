@@ -141,7 +141,9 @@ func (j *joining) review(ctx context.Context) error {
 	}
 	j.Say("%s", strings.Join(changes, "\n"))
 	sayTerms(j.UI, v, j.party.Invitation)
-	warnOfTerms(j.UI, warnings)
+	for _, w := range warnings {
+		j.Warn("%s, %s", w.Phrase(), w.Detail)
+	}
 	if own := j.party.Monthly; own != nil && !own.Learn && v.Learns() {
 		j.Note("The method neighbourhood finds most with a model of your past reports: for one, write learn: true "+
 			"and reports: hidden under monthly in %s. Until then, the scores of the mapping are used.", j.file)

@@ -64,16 +64,6 @@ func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
 	}
 }
 
-// warnOfTerms prints what gets weaker. The warning of a repeat covers its session's new name.
-func warnOfTerms(u *ui.UI, warnings []config.TermWarning) {
-	for _, w := range warnings {
-		repeats := func(other config.TermWarning) bool { return other.Term == "repeat" && other.Months == w.Months }
-		if w.Term != "session" || !slices.ContainsFunc(warnings, repeats) {
-			u.Warn("%s, %s", w.Phrase(), w.Detail)
-		}
-	}
-}
-
 // warnOfTemplate tells the operator what the template lacks in the first month of a change.
 func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 	t, err := v.Terms(cmp.Or(o.From, o.Repeat, dates.Month(time.Now())))
