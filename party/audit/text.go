@@ -21,9 +21,6 @@ func (r *Report) Conclusion() string {
 // Summary is like [Report.Text] without the tables of rounds.
 func (r *Report) Summary() string {
 	text := r.lead(r.Verdict) + "\n"
-	if strings.HasPrefix(r.Verdict, holdsPrefix) { // which does not say what "it" is
-		text = r.headline() + ".\n" + text
-	}
 	for _, s := range r.Sessions {
 		text += s.heading() + "\n"
 	}

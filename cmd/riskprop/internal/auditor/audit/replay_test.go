@@ -55,7 +55,7 @@ func TestReplayHasTheVerdictOfTheAudit(t *testing.T) {
 		root + "missing": cli.StatusFailed,
 	} {
 		audited := clitest.Run(t, "audit", "--file", file)
-		verdict, _, _ := strings.Cut(audited.Stdout, "\n")
+		verdict, _, _ := strings.Cut(strings.TrimPrefix(audited.Stdout, "It holds: "), "\n")
 		for _, view := range []string{"--quiet", "--all", "--round=0", "--json"} {
 			got := clitest.Run(t, "replay", file, view)
 			said := view == "--json" || strings.Contains(got.Stdout, verdict)
