@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -19,8 +20,8 @@ var shortFlags = map[string]rune{"config": 'c', "out": 'o'}
 func addShortFlags(k *kong.Kong) error {
 	for _, command := range k.Model.Leaves(false) {
 		for _, flag := range command.Flags {
-			if short, ok := shortFlags[flag.Name]; ok {
-				flag.Short = short
+			for _, name := range append([]string{flag.Name}, flag.Aliases...) {
+				flag.Short = cmp.Or(flag.Short, shortFlags[name])
 			}
 		}
 	}
