@@ -18,7 +18,7 @@ import (
 func TestSpoiledMonth(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	repair := codeBlocks(pageSection(t, "docs/versions.md", "## Repeating a month by hand"), "yaml")
+	repair := codeBlocks(pageSection(t, "docs/versions.md", "### Repeating a month by hand"), "yaml")
 	if len(repair) == 0 {
 		t.Fatal("the page has no settings")
 	}

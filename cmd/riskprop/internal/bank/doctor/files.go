@@ -107,7 +107,8 @@ func (c *checker) checkData() {
 	}
 	if m := c.party.Monthly; m != nil {
 		if _, err := config.LoadMap(m.Mapping); err != nil {
-			c.warn("mapping", "correct the mapping; riskprop join drafts a missing one once an export is there", "%v", err)
+			c.warn("mapping", "correct the mapping; riskprop join drafts a missing one once an export is there",
+				"%v", err)
 		}
 		for _, warning := range (config.LabelSource{Path: m.Labels}).Ignored(filepath.Dir(m.Labels)) {
 			c.warn("data", "check whether this is intended", "%s", warning)

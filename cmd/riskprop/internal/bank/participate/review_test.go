@@ -110,7 +110,7 @@ func TestCommandsStateTheSessionsThreshold(t *testing.T) {
 		t.Errorf("no warning: %+v", joined)
 	}
 	for _, call := range [][]string{
-		{"operator", "invite"}, {"alice", "doctor"},
+		{"operator", "invite", "--verbose"}, {"alice", "doctor"},
 		{"bob", "join", l.path(sentInvitation), "--fingerprint", want.Digest},
 	} {
 		text := l.ask(call[0], call[1:]...).Stdout

@@ -193,7 +193,7 @@ func TestRestoredSettings(t *testing.T) {
 		if c.create != "" {
 			s.mustRun("log", "create", "--config=operator.yaml", c.create)
 		}
-		got := s.mustRun("log", "restore", "--config=operator.yaml", "--from=backups")
+		got := s.mustRun("log", "restore", "-v", "--config=operator.yaml", "--from=backups")
 		for _, member := range []string{"alice", "dave", "charlie"} {
 			if !regexp.MustCompile("(?m)^" + member + " .* of " + c.want + "$").MatchString(got) {
 				t.Errorf("log create %s: %s has no quota of %s in %s", c.create, member, c.want, got)
