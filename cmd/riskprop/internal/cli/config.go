@@ -20,7 +20,8 @@ const configVariable = "RISKPROP_CONFIG"
 // defaultConfig, as init writes it, stands in for the variable if the current folder has it.
 const defaultConfig = "config.yaml"
 
-// describeConfig lets a party's --config take the party's folder, and names the variable in its help.
+// describeConfig lets a party's --config take the party's folder, and names the variable in its
+// help.
 func describeConfig(k *kong.Kong) error {
 	for _, command := range k.Model.Leaves(false) {
 		for _, flag := range command.Flags {

@@ -28,8 +28,8 @@ func epilogue(command *kong.Node) string {
 	return strings.TrimSpace(section)
 }
 
-// printHelp prints kong's help and then the epilogue, whose lines kong would reflow. The help of the
-// program itself lists only the main commands.
+// printHelp prints kong's help and then the epilogue, whose lines kong would reflow. The help of
+// the program itself lists only the main commands.
 func printHelp(options kong.HelpOptions, c *kong.Context) error {
 	text := epilogue(cmp.Or(c.Selected(), c.Model.Node))
 	if c.Selected() == nil {

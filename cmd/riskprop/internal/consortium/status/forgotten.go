@@ -11,7 +11,8 @@ import (
 )
 
 // withForgotten replaces the advice for awaited banks that no longer run a month. The reader knows
-// its own forgotten and finished months. Of the other banks, it knows only who has released the log.
+// its own forgotten and finished months. Of the other banks, it knows only who has released
+// the log.
 func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (month.View, error) {
 	if v.Phase != month.PhaseWaiting {
 		return v, nil

@@ -47,7 +47,8 @@ func (s storedRun) party() (*config.Party, error) {
 	return p, err
 }
 
-// configuredRun returns the folder of the run that the configuration names, as a trial's does, or "".
+// configuredRun returns the folder of the run that the configuration names, as a trial's does.
+// Otherwise it returns "".
 func (s storedRun) configuredRun() flags.Folder {
 	p, err := s.party()
 	if err != nil || p.Session == "" || p.Scores == "" {
