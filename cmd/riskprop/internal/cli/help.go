@@ -31,15 +31,14 @@ func epilogue(command *kong.Node) string {
 // printHelp prints kong's help and then the epilogue, whose lines kong would reflow. The help of
 // the program itself lists only the main commands.
 func printHelp(options kong.HelpOptions, c *kong.Context) error {
-	text := epilogue(cmp.Or(c.Selected(), c.Model.Node))
-	if c.Selected() == nil {
-		all := c.Model.Children
-		defer func() { c.Model.Children = all }()
-		c.Model.Children = slices.DeleteFunc(slices.Clone(all), func(n *kong.Node) bool { return !n.Tag.Has("main") })
-		options.NoExpandSubcommands = true
-		text = `Start with "riskprop demo". "riskprop help --all" lists all commands.`
+	if command := c.Selected(); command != nil {
+		return writeHelp(options, c, epilogue(command))
 	}
-	return writeHelp(options, c, text)
+	all := c.Model.Children
+	defer func() { c.Model.Children = all }()
+	c.Model.Children = slices.DeleteFunc(slices.Clone(all), func(n *kong.Node) bool { return !n.Tag.Has("main") })
+	options.NoExpandSubcommands = true
+	return writeHelp(options, c, `Start with "riskprop demo". "riskprop help --all" lists all commands.`)
 }
 
 func writeHelp(options kong.HelpOptions, c *kong.Context, epilogue string) error {

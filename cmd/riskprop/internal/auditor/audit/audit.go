@@ -116,11 +116,10 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 			return err
 		}
 	}
-	text := report.Summary()
 	if o.All || u.Verbose() {
-		text = report.Text(true)
+		return cmp.Or(show(u, o.JSON, report, report.Text(true)), verdict)
 	}
-	return cmp.Or(show(u, o.JSON, report, text), verdict)
+	return cmp.Or(show(u, o.JSON, report, report.Summary()), verdict)
 }
 
 // watch runs an audit, and shows its replay in a view.
