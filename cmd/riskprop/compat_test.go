@@ -46,7 +46,12 @@ func TestCompat(t *testing.T) {
 	scripts := testscript.Params{Files: []string{"testdata/compat/release.txtar"}}
 	// The month's events came with forget. Release 0.3.0 has neither.
 	events := exec.Command(link, "forget", "--help").Run() == nil
-	scripts.Condition = clitest.Conditions(map[string]bool{"protocol5": five, "events": events})
+	// Shared accounts and trials came with replay, in release 0.5.0.
+	shared := exec.Command(link, "replay", "--help").Run() == nil
+	if shared {
+		scripts.Files = append(scripts.Files, "testdata/compat/trial.txtar")
+	}
+	scripts.Condition = clitest.Conditions(map[string]bool{"protocol5": five, "events": events, "shared": shared})
 	same := "extends"
 	if five {
 		scripts.Files = append(scripts.Files, "testdata/compat/protocol5.txtar")
