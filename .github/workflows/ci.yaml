@@ -36,7 +36,7 @@ jobs:
       - run: git config --global --add safe.directory '*'
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # its latest patch release; go.mod names the first
       - uses: mamba-org/setup-micromamba@v2
         if: matrix.stage == 'release' || matrix.stage == 'test' || matrix.stage == 'configs'
         with:
