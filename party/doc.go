@@ -69,9 +69,9 @@
 //   - [riskprop/bus/disk] writes files atomically, [riskprop/party/human] formats values, and
 //     [riskprop/party/parallel] spreads loops over the processors.
 //   - [riskprop/party/partytest], [riskprop/party/partytest/testbed],
-//     [riskprop/party/partytest/long], [riskprop/bus/bustest], [riskprop/bus/linktest],
-//     [riskprop/bus/serverconf/servertest] and [riskprop/crypto/paillier/pailliertest] support
-//     tests.
+//     [riskprop/party/partytest/long], [riskprop/party/partytest/hermetic], [riskprop/bus/bustest],
+//     [riskprop/bus/linktest], [riskprop/bus/serverconf/servertest] and
+//     [riskprop/crypto/paillier/pailliertest] support tests.
 //
 // # Terms
 //

@@ -9,11 +9,12 @@ import (
 	"go/types"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"riskprop/party/partytest/hermetic"
 )
 
 // What could make two runs of a party differ. It is forbidden in schema, crypto and the rounds.
@@ -89,7 +90,7 @@ func list(t *testing.T) listed {
 	args := []string{"list", "-export", "-deps", "-f", format, "riskprop/schema", "riskprop/crypto/...",
 		"riskprop/party", "riskprop/party/keygen", "riskprop/party/propagate", "riskprop/party/ledger/...", "riskprop/party/plain",
 		"time", "math/rand/v2", "crypto/rand", "maps", "sync", "os", "runtime", "crypto/ed25519", "strconv"}
-	command := exec.Command("go", args...)
+	command := hermetic.Go(args...)
 	command.Stderr = os.Stderr
 	out, err := command.Output()
 	if err != nil {

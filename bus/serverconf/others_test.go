@@ -17,6 +17,7 @@ import (
 	"riskprop/bus/natsserver"
 	"riskprop/bus/serverconf"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/hermetic"
 	"riskprop/party/partytest/long"
 )
 
@@ -118,9 +119,12 @@ func newOperatorMode(t *testing.T) *operatorMode {
 	t.Helper()
 	o := &operatorMode{t, t.TempDir(), os.Environ()}
 	if _, err := exec.LookPath("nsc"); err != nil {
-		o.env = append(o.env, "GOBIN="+o.dir)
-		o.run("go install -gcflags='github.com/...=-N -l -dwarf=false' -ldflags='-s -w' " +
+		install := hermetic.Go("install", "-gcflags=github.com/...=-N -l -dwarf=false", "-ldflags=-s -w",
 			"github.com/nats-io/nsc/v2@v2.15.0")
+		install.Env = append(install.Env, "GOBIN="+o.dir)
+		if out, err := install.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
 	}
 	o.env = append(o.env, "PATH="+os.Getenv("PATH")+":"+o.dir,
 		"HOME="+o.dir, "NSC_HOME="+o.dir, "NKEYS_PATH="+o.dir, "XDG_CONFIG_HOME="+o.dir, "XDG_DATA_HOME="+o.dir)

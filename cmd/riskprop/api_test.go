@@ -8,13 +8,13 @@ import (
 	"go/types"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/partytest/hermetic"
 	"riskprop/party/partytest/long"
 )
 
@@ -111,7 +111,7 @@ func listedNames(t *testing.T) map[string]string {
 
 // loadPackages reads the compiler's export data, which go test has left in the build cache.
 func loadPackages(t *testing.T, paths []string) (packages []*types.Package) {
-	list := exec.Command("go", append([]string{"list", "-export", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)...)
+	list := hermetic.Go(append([]string{"list", "-export", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)...)
 	list.Stderr = t.Output()
 	out, err := list.Output()
 	clitest.Check(t, err)

@@ -86,8 +86,9 @@ func arrows() []row {
 		{"party/internal/alarm", pure, "", std},
 		{"party/internal/step", pure, "schema party/month party/internal/alarm", std},
 
-		// Which tests run.
-		{"party/partytest/long", shell, "", std},
+		// Which tests run, and in which environment.
+		{"party/partytest/long", shell, "party/partytest/hermetic", std},
+		{"party/partytest/hermetic", shell, "", std},
 
 		// Where a party meets the log.
 		{"party/node", shell, "party schema bus", zerolog},

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/partytest/hermetic"
 	"riskprop/party/partytest/long"
 )
 
@@ -21,9 +22,9 @@ func natsCLI(t *testing.T) string {
 		return path
 	}
 	dir := t.TempDir()
-	install := exec.CommandContext(t.Context(), "go", "install", "-gcflags=github.com/...=-N -l -dwarf=false",
+	install := hermetic.Go("install", "-gcflags=github.com/...=-N -l -dwarf=false",
 		"-ldflags=-s -w", "github.com/nats-io/natscli/nats@v0.5.0")
-	install.Env = append(os.Environ(), "GOBIN="+dir)
+	install.Env = append(install.Env, "GOBIN="+dir)
 	if out, err := install.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

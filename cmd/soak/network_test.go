@@ -3,12 +3,12 @@ package main
 import (
 	"context"
 	"flag"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"riskprop/bus/linktest"
+	"riskprop/party/partytest/hermetic"
 )
 
 var (
@@ -19,7 +19,7 @@ var (
 func buildRiskprop(t testing.TB) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "riskprop")
-	if out, err := exec.Command("go", "build", "-o", binary, "../riskprop").CombinedOutput(); err != nil {
+	if out, err := hermetic.Go("build", "-o", binary, "../riskprop").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return binary

@@ -13,6 +13,7 @@ import (
 
 	"riskprop/cmd/internal/cluster"
 	"riskprop/exampledata"
+	"riskprop/party/partytest/hermetic"
 	"riskprop/party/propagate"
 )
 
@@ -28,6 +29,7 @@ var (
 func output(b *testing.B, dir, name string, args ...string) []byte {
 	b.Helper()
 	cmd := exec.Command(name, args...)
+	cmd.Env = hermetic.Go().Env // go and git need the user's settings
 	cmd.Dir = dir
 	out, err := cmd.Output()
 	if exit, ok := err.(*exec.ExitError); ok {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"riskprop/party/config"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // TestCredentialsWithJWT checks that a party logs in with the JWT that its configuration names, as it

@@ -23,8 +23,6 @@ import (
 )
 
 func TestEnvironmentProxy(t *testing.T) {
-	t.Setenv("https_proxy", "")
-	t.Setenv("no_proxy", "")
 	for _, c := range []struct{ proxy, except, server, want string }{
 		{"", "", "a.example:443", "direct"},
 		{"u:s3cret@p:3128", "b.example", "a.example:443", "http://u:s3cret@p:3128"},

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	_ "riskprop/party/partytest/hermetic"
 )
 
 func must(t *testing.T, err error) {

@@ -17,6 +17,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/node"
+	_ "riskprop/party/partytest/hermetic"
 	"riskprop/schema"
 )
 

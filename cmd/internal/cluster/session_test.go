@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"riskprop/party/partytest/hermetic"
 	"riskprop/party/partytest/long"
 )
 
@@ -59,7 +60,7 @@ func TestRun(t *testing.T) {
 func TestCluster(t *testing.T) {
 	long.Test(t)
 	binary := filepath.Join(t.TempDir(), "riskprop")
-	if out, err := exec.Command("go", "build", "-o", binary, "../../riskprop").CombinedOutput(); err != nil {
+	if out, err := hermetic.Go("build", "-o", binary, "../../riskprop").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	config := Config{Binary: binary, Dir: t.TempDir(), Banks: banks(), ServerCount: 1}

@@ -10,6 +10,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 const month = "2025-01"

@@ -13,6 +13,7 @@ import (
 	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/internal/evidence"
+	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/internal/notify"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // The digests are those of release 0.3.0, which are stored in monthly.json. They never change.

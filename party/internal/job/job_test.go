@@ -15,6 +15,7 @@ import (
 	"riskprop/crypto/paillier"
 	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // recorder computes jobs, checks that the answers pass, and keeps the jobs.

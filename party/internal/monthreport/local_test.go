@@ -7,6 +7,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // A member that keeps changing its state cannot make a bank rewrite its local report each time.

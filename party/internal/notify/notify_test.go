@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"riskprop/party/client"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 func TestOnlyDetailedMessagesNameAccounts(t *testing.T) {

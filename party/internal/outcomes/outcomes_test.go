@@ -12,6 +12,7 @@ import (
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // TestVersionsOfTheLabels has one call read each version of a file. A line ? is damaged.

@@ -11,6 +11,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/store"
+	_ "riskprop/party/partytest/hermetic"
 	"riskprop/schema"
 )
 

@@ -28,6 +28,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/job"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // bank has the files of a workers' server, which can be started with several configurations.

@@ -8,6 +8,8 @@ package long
 import (
 	"os"
 	"testing"
+
+	_ "riskprop/party/partytest/hermetic" // most tests get their isolation through this import
 )
 
 // Enabled reports whether slow tests run in full.

@@ -36,7 +36,6 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	t.Helper()
-	t.Setenv("NO_PROXY", "*")
 	return &site{Site: testbed.NewSite(t), now: time.Now, timeout: 30 * time.Second, free: 1 << 40}
 }
 

@@ -269,7 +269,7 @@ func TestMonthlyAlarm(t *testing.T) {
 // A bank without reports gets a model from another bank's experience file.
 func TestMonthlyUsesExperience(t *testing.T) {
 	long.NoRace(t)
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Setenv("HOME", t.TempDir())
 	l := newLeague(t)
 	const accounts = "alice/data/2025-03/alice/accounts.csv"
 	l.edit("alice/config.yaml", "learn: false", "learn: true")

@@ -1,9 +1,10 @@
 package clitest
 
 import (
-	"os/exec"
 	"strings"
 	"testing"
+
+	"riskprop/party/partytest/hermetic"
 )
 
 // StockServer is the package of the unmodified nats-server.
@@ -16,7 +17,7 @@ func Build(t testing.TB, path string) string {
 	var out []byte
 	var err error
 	for range 2 { // the run that links uses a temporary copy
-		if out, err = exec.Command("go", "run", "-exec", "echo", path).Output(); err != nil {
+		if out, err = hermetic.Go("run", "-exec", "echo", path).Output(); err != nil {
 			t.Fatalf("%s: %v", path, err)
 		}
 	}

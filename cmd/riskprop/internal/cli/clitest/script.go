@@ -35,6 +35,7 @@ func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env
 	}
 	scripts.Setup = func(env *testscript.Env) error {
 		env.Setenv("TMPDIR", env.WorkDir+"/tmp")
+		env.Setenv("HOME", env.WorkDir+"/home")
 		env.Setenv("GOGC", os.Getenv("GOGC"))
 		env.Setenv("EXAMPLE", root+"exampledata")
 		if err := os.Mkdir(env.WorkDir+"/tmp", 0o700); err != nil || setup == nil {

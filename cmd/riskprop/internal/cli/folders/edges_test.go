@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 func TestEdgesCountOnce(t *testing.T) {

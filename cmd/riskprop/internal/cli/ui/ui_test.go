@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"riskprop/party/client"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // TestStreams: what goes where, with --json and without.

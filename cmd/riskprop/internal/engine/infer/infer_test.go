@@ -14,6 +14,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/plain"
 	"riskprop/schema"
 )

@@ -11,6 +11,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/month"
+	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/partytest/testbed"
 )
 

@@ -11,6 +11,7 @@ import (
 	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // In these tests any three of five parties can decrypt.

@@ -3,6 +3,8 @@ package server
 import (
 	"runtime/debug"
 	"testing"
+
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // TestLimitMemory: a server of a larger consortium may use more memory, and an operator has the last

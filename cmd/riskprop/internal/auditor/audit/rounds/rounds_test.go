@@ -10,6 +10,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party"
 	"riskprop/party/audit"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // Text that a bank or a server has chosen cannot control the terminal, or begin a line of its own.

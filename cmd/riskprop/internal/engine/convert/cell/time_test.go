@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"riskprop/party/config"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 func TestDayOf(t *testing.T) {
