@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -138,7 +139,8 @@ func TestNothingBreaksDeterminism(t *testing.T) {
 		}
 	}
 	for _, e := range exceptions() {
-		if !used[e] {
+		otherArch := e.where == "crypto/modular/internal/avx2 " && runtime.GOARCH != "amd64"
+		if !used[e] && !otherArch {
 			t.Errorf("nothing needs the exception for %s: %s (%s)", e.where, e.rule, e.reason)
 		}
 	}

@@ -145,11 +145,15 @@ func TestTar(t *testing.T) {
 	if got := strings.Fields(run("tzf", path)); !reflect.DeepEqual(got, names) {
 		t.Errorf("tar lists %q", got)
 	}
-	if got := run("tzvf", path); !strings.Contains(got, " 2026-03-01 09:30 "+names[2]) {
-		t.Errorf("tar lists\n%s", got)
-	}
 	folder := t.TempDir()
 	run("xzf", path, "-C", folder)
+	head, err := os.Stat(filepath.Join(folder, names[2]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := head.ModTime().UTC().Format("2006-01-02 15:04"); got != "2026-03-01 09:30" {
+		t.Errorf("tar extracts the modification time %s", got)
+	}
 	for i, r := range c.records {
 		if !bytes.Equal(bytesOf(t, filepath.Join(folder, names[i+2])), r.Data) {
 			t.Errorf("tar extracts other bytes for %s", names[i+2])

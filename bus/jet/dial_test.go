@@ -84,7 +84,7 @@ func TestDialExplainsErrors(t *testing.T) {
 		"another host name":   {alice, strings.Replace(url, "127.0.0.1", "localhost", 1), jet.ErrCertificate},
 		"unknown key":         {unknown, url, jet.ErrNotAdmitted},
 		"nobody there":        {alice, closed, jet.ErrUnreachable},
-		"no such host":        {alice, "tls://host.invalid:4222", jet.ErrUnreachable},
+		"no such host":        {alice, "tls://host..invalid:4222", jet.ErrUnreachable}, // without a DNS query
 		"it hangs up":         {alice, hasty, jet.ErrUnreachable},
 		"it says nothing":     {alice, mute, jet.ErrUnreachable},
 		"it has no TLS":       {alice, strings.Replace(plain.URLs()[0], "nats:", "tls:", 1), jet.ErrNoTLS},

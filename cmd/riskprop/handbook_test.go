@@ -74,7 +74,7 @@ func checkStory(t *testing.T, root string, files ...string) {
 // shellPrelude makes bash behave as a reader does, who waits for a server to reload before typing
 // the next command, and sees every process that fails. The wait of bash reports only the last one.
 const shellPrelude = `set -euxo pipefail
-shopt -s inherit_errexit
+shopt -s inherit_errexit || set -o posix # macOS has bash 3.2, where POSIX mode has the same effect
 trap 'builtin kill $(jobs -p) || true; builtin wait' EXIT
 wait() {
 	local pid
@@ -138,7 +138,7 @@ server-config*--servers*) set -- "$@" --port %[2]d --monitor-port %[5]d --route-
 server-config*) set -- "$@" --port %[2]d --monitor-port %[3]d --route-port %[4]d ;;
 server) set -- server --port %[2]d ;;
 demo*) set -- "$@" --key-bits 512 ;;
-server*) exec %[7]s "${@:2}" &>>"$SERVER_LOG" ;;
+server*) exec %[7]s "${@:2}" >>"$SERVER_LOG" 2>&1 ;;
 esac
 exec %[1]q "$@"
 `, binary, port, port+1, port+2, port+3, port+6, server)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
@@ -37,7 +39,11 @@ func unitCommand(t *testing.T, dir, setting, instance, now, exitStatus string) b
 	t.Helper()
 	script := submatch(t, serviceFile, `^`+setting+`=-?/bin/sh -c '([^']*)'$`)
 	script = strings.NewReplacer("\\\n", " ", "%%", "%", "$$", "$", "%i", instance).Replace(script)
-	cmd := exec.Command("/bin/sh", "-c", fmt.Sprintf(`date() { command date -d %q "$@"; }; %s`, now, script))
+	clock, err := time.Parse("2006-01-02 15:04", now)
+	clitest.Check(t, err)
+	// Only GNU date has -d, so a function substitutes the fields of the format.
+	date := `date() { echo "$1" | sed '` + clock.Format("s/^+//; s/%Y/2006/; s/%m/01/; s/%d/02/; s/%H/15/") + `'; }; `
+	cmd := exec.Command("/bin/sh", "-c", date+script)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "EXIT_STATUS="+exitStatus)
 	out, err := cmd.CombinedOutput()
 	if len(out) > 0 || cmd.ProcessState == nil {
@@ -74,7 +80,7 @@ func TestServiceStartsUntilTheSessionHasEnded(t *testing.T) {
 		if started {
 			unitCommand(t, dir, "ExecStartPre", step.instance, step.start, "")
 		}
-		unitCommand(t, dir, "ExecStopPost", step.instance, step.stop, step.exitStatus)
+		unitCommand(t, dir, "ExecStopPost", step.instance, cmp.Or(step.stop, step.start), step.exitStatus)
 	}
 }
 

@@ -60,7 +60,8 @@ func networkx(t *testing.T, r *Result) (g loadedGraph) {
 	c := exec.CommandContext(t.Context(), python, "-I", "-X", "utf8", "-c", loadGraph)
 	c.Stdin, c.Stderr = &graph, &messages
 	out, err := c.Output()
-	if c.ProcessState == nil || strings.Contains(messages.String(), "No module named 'networkx'") {
+	// The interpreter may be missing too, or a stub that always fails, as on macOS.
+	if err != nil && exec.Command(python, "-I", "-c", "import networkx").Run() != nil {
 		pagetest.Missing(t, "python3-networkx", err)
 	}
 	if err := cmp.Or(err, json.Unmarshal(out, &g)); err != nil || messages.Len() > 0 {

@@ -218,6 +218,7 @@ func TestFiles(t *testing.T) {
 	}
 	check(os.Chmod("writable", 0o777))
 	check(os.Chmod("open", 0o755))
+	check(os.Chown("group", -1, os.Getgid())) // on macOS, a new folder inherits its parent's group
 	check(os.Chmod("group", os.ModeSetgid|0o750))
 	s.Write("group/.riskprop-group-readable", "")
 	check(os.Chmod("file", 0o644))
@@ -252,7 +253,7 @@ func TestFiles(t *testing.T) {
 		"ca: broken.yaml":                  {"ca FAILED contains no PEM certificate"},
 		"ca: alice":                        {"ca FAILED not a regular file"},
 		"servers: [tls://127.0.0.1:1]":     {"tcp FAILED refused"},
-		"servers: [tls://no.invalid:42]":   {"name FAILED no.invalid"},
+		"servers: [tls://no..invalid:42]":  {"name FAILED no..invalid"}, // fails without a DNS query
 	} {
 		t.Run(field, func(t *testing.T) {
 			s.T = t

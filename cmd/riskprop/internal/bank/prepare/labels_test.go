@@ -17,7 +17,8 @@ import (
 )
 
 func TestLabelsInTables(t *testing.T) {
-	dir := t.TempDir()
+	dir, err := filepath.EvalSymlinks(t.TempDir()) // LabelsOf reports resolved paths
+	clitest.Check(t, err)
 	path := func(name string) string { return filepath.Join(dir, name) }
 	write := func(name, text string) { clitest.Check(t, os.WriteFile(path(name), []byte(text), 0o600)) }
 	want := func(line, ignored int) {
