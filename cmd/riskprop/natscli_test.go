@@ -101,7 +101,7 @@ func TestNATSCLI(t *testing.T) {
 			riskprop invite -c operator --session %[2]q/neighbourhood.yaml --codes %[2]q/codes.yaml \
 				--server tls://127.0.0.1:4222 --ca nats/ca.pem */*.pub.yaml`, port, configs)))
 		server := s.start("riskprop server --config nats/nats-1.conf")
-		s.run("riskprop log create -c operator")
+		s.run("riskprop log create -c operator --quota 0.01")
 		s.run(script(block(t, "nkey gen")))
 		s.run("riskprop invite -c operator --accounts nats") // which keeps the viewer
 		clitest.Check(t, server.Process.Signal(syscall.SIGHUP))

@@ -138,6 +138,7 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	conf, old := strings.CutPrefix(args[0], "old:") // see TestCompat
+	setMaxStore(ts, conf)
 	cmd := program(ctx, ts, "server", "--config", conf)
 	if old {
 		cmd.Path = ts.Getenv("OLD")
@@ -186,6 +187,16 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 	if err := until("Ready on "); err != nil {
 		ts.Check(errors.Join(err, e.stop()))
 	}
+}
+
+// setMaxStore adds [clitest.MaxStore] to a server configuration that has no storage limit.
+func setMaxStore(ts *testscript.TestScript, conf string) {
+	text, err := os.ReadFile(ts.MkAbs(conf))
+	if err != nil || bytes.Contains(text, []byte("max_file_store")) {
+		return // the server reports a file that it cannot read
+	}
+	text = bytes.Replace(text, []byte("store_dir:"), []byte("max_file_store: "+clitest.MaxStore+"\nstore_dir:"), 1)
+	ts.Check(os.WriteFile(ts.MkAbs(conf), text, 0o600))
 }
 
 // reload has the server read its files again.

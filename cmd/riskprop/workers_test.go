@@ -33,7 +33,7 @@ type site struct {
 
 func newSite(tb testing.TB, keyBits, accounts int) *site {
 	c, err := cluster.New(tb.Context(), cluster.Config{Binary: build(tb), Dir: tb.TempDir(),
-		Banks: []string{"alice", "bob", "charlie"}, ServerCount: 1, Quota: 10})
+		Banks: []string{"alice", "bob", "charlie"}, ServerCount: 1, Quota: 0.1 + float64(accounts*keyBits)/20e6})
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -63,7 +63,8 @@ func startSoak(t *testing.T) *soak {
 	binary := buildRiskprop(t)
 	// Keys of 512 bits are found in seconds. The opening waits for all members: the bytes of the
 	// log would depend on who is excluded.
-	s, err := newSoak(t.Context(), options{Riskprop: binary, Dir: t.TempDir(), KeyBits: 512, Accounts: 60, Grace: time.Hour})
+	s, err := newSoak(t.Context(), options{Riskprop: binary, Dir: t.TempDir(), KeyBits: 512, Accounts: 60,
+		Grace: time.Hour, Quota: 0.25})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,7 +47,7 @@ type options struct {
 	Grace        time.Duration `default:"1s" help:"How long the opening waits for all members once a majority has sent."`
 	Pace         time.Duration `default:"1.5s" help:"Longest pause between two kills. Raise it with --accounts."`
 	Links        bool          `default:"true" negatable:"" help:"Slow down and cut network links."`
-	Quota        int           `help:"GB that each bank may write (default: that of a new log)."`
+	Quota        float64       `help:"GB that each bank may write (default: that of a new log)."`
 	Seed         uint64        `help:"Seed of the random kills (default: the present time)."`
 	Dir          string        `placeholder:"DIR" help:"New folder for all files (default: a temporary one)."`
 }

@@ -30,6 +30,7 @@ func buildRiskprop(t testing.TB) string {
 func slowRun(t testing.TB) (took time.Duration, up, down int64) {
 	s, err := newSoak(t.Context(), options{
 		Riskprop: buildRiskprop(t), Dir: t.TempDir(), KeyBits: 512, Accounts: *slowAccounts, Grace: time.Minute, Links: true,
+		Quota: 0.1 + float64(*slowAccounts)/500_000,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -65,6 +65,7 @@ func New(t testing.TB, servers int, tls bool, members ...string) *Site {
 	must(t, err)
 	for i := range servers {
 		n := serverconf.Server{Host: host, StoreDir: s.path("store-" + strconv.Itoa(i))}
+		n.MaxStore = 100e9 // nominal, so that quotas fit on any disk
 		if servers > 1 {
 			n.Port, n.RoutePort = port+2*i, port+2*i+1
 		}

@@ -26,7 +26,7 @@ type Config struct {
 	Dir         string   // folder for all files; it must exist
 	Banks       []string // names of the members, at least three
 	ServerCount int      // 1, or 3, of which one may fail
-	Quota       int      // GB that each member may write; 0: the default of a new log
+	Quota       float64  // GB that each member may write; 0: the default of a new log
 	Network     Network  // nil: all connections are direct
 }
 

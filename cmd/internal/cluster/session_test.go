@@ -63,7 +63,7 @@ func TestCluster(t *testing.T) {
 	if out, err := hermetic.Go("build", "-o", binary, "../../riskprop").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	config := Config{Binary: binary, Dir: t.TempDir(), Banks: banks(), ServerCount: 1}
+	config := Config{Binary: binary, Dir: t.TempDir(), Banks: banks(), ServerCount: 1, Quota: 0.1}
 	c, err := New(t.Context(), config)
 	if err != nil {
 		t.Fatal(err)

@@ -54,6 +54,7 @@ func NewSiteIn(t *testing.T, dir string) *Site {
 	c := &Site{T: t, IDs: make(map[string]*config.Identity), Consortium: consortium, Host: "127.0.0.1",
 		Born: time.Now(), dir: dir}
 	c.Hub = serverconf.Config{Servers: []serverconf.Server{{Host: "127.0.0.1", StoreDir: c.Path("store")}}}
+	c.Hub.Servers[0].MaxStore = 100e9 // nominal, so that quotas fit on any disk
 	for _, id := range ids {
 		c.IDs[id.Name] = id
 		key := serverconf.User{Name: id.Name, NKey: id.Public().NKey}

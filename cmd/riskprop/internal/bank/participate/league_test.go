@@ -68,7 +68,7 @@ func foundLeague(t *testing.T, members []string, template string, flags ...strin
 		l.write(name+"/mapping.yaml", leagueMapping)
 	}
 	clitest.MustRun(t, append([]string{"server-config", "--out", l.path("nats"), "--dev-ca", "--monitor-port=0",
-		fmt.Sprint("--port=", port)}, l.publics(members...)...)...)
+		fmt.Sprint("--port=", port), "--max-store", clitest.MaxStore}, l.publics(members...)...)...)
 	l.write("template.yaml", template)
 	flags = append(flags, "--session", l.path("template.yaml"), "--ca", l.path("nats/ca.pem"),
 		fmt.Sprint("--server=tls://127.0.0.1:", port))

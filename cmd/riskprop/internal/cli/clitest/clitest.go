@@ -27,6 +27,10 @@ func Main(m *testing.M) {
 	testscript.Main(m, map[string]func(){"riskprop": cli.Main})
 }
 
+// MaxStore is the storage limit of the tests' servers. Streams reserve gigabytes that no test writes,
+// so the default limit, which follows the free space, would make tests fail on a small disk.
+const MaxStore = "100GB"
+
 // Outcome is what a command leaves.
 type Outcome struct {
 	Status         int

@@ -131,7 +131,7 @@ func (b *bench) startCluster(ctx context.Context) (*cluster.Cluster, error) {
 		return nil, fmt.Errorf("where is this program: %w", err)
 	}
 	return cluster.New(ctx, cluster.Config{
-		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: b.plan.quota})
+		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: float64(b.plan.quota)})
 }
 
 // generateKeys generates all keys. The last one is used.

@@ -84,7 +84,8 @@ func newConsortium(t *testing.T, n int) folder {
 	f.write("consortium.yaml", f.mustRun(args...))
 	port := clitest.FreePorts(t, 3*n)
 	out := f.mustRun("server-config", "--consortium=consortium.yaml", "--out=servers", "--dev-ca", fmt.Sprint("--servers=", n),
-		fmt.Sprint("--port=", port), fmt.Sprint("--route-port=", port+n), fmt.Sprint("--monitor-port=", port+2*n))
+		fmt.Sprint("--port=", port), fmt.Sprint("--route-port=", port+n), fmt.Sprint("--monitor-port=", port+2*n),
+		"--max-store="+clitest.MaxStore)
 	addresses := regexp.MustCompile(`servers: \[.*\]`).FindString(out)
 	for _, name := range []string{"operator", "alice"} {
 		f.write(name+".yaml", fmt.Sprintf("version: 1\nname: %[1]s\nidentity: %[1]s/identity.yaml\n"+
