@@ -12,6 +12,11 @@ import (
 // checkPrivate returns an error if other users than the owner have access to a file.
 func checkPrivate(info os.FileInfo) error {
 	owner, known := info.Sys().(*syscall.Stat_t)
+	// macOS reports mode 0660 for an anonymous pipe, although no other user can open it. Unlike a
+	// named pipe, it is on no device.
+	if known && info.Mode().Type() == fs.ModeNamedPipe && owner.Dev == 0 {
+		return nil
+	}
 	return checkMode(info.Mode().Perm(), known && owner.Uid == 0 && os.Geteuid() != 0)
 }
 
