@@ -50,7 +50,7 @@ func Restore(
 	}
 	for _, s := range streams {
 		if err := o.restore(ctx, s, func(bytes int64) { progress(s.Name, bytes) }); err != nil {
-			return fmt.Errorf("restore the stream %s: %w", s.Name, err)
+			return fmt.Errorf("restore the stream %s: %w", s.Name, o.explainStorage(err, ""))
 		}
 	}
 	err = o.each(ctx, cfg.Name, func(ctx context.Context) error {

@@ -91,7 +91,8 @@ func (s StreamState) AlmostFull() bool {
 // So it also adds a member to a log that is in use, and changes the quotas and the number of
 // replicas. It takes nothing away: a member that is not listed any more keeps its streams. The
 // error wraps a *ConfigError for each stream and consumer that the server does not let it correct.
-// It wraps [ErrLimit] if the account is too small. Only the operator can call Prepare.
+// It wraps [ErrLimit] if the account is too small, and [syscall.ENOSPC] if the servers cannot
+// reserve the quotas. Only the operator can call Prepare.
 func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -115,7 +116,7 @@ func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	for _, want := range append(wanted, o.common()) {
 		err := o.each(ctx, want.Name, func(ctx context.Context) error { return o.prepareStream(ctx, want) })
 		if err != nil {
-			return err
+			return o.explainStorage(err, smallerQuota)
 		}
 	}
 	for _, reader := range cfg.readers() {

@@ -262,7 +262,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	if did != "Found" || repair && !jet.InCluster(s.connection) {
 		log.NewQuota = quotaOf(log, states)
 		if err := jet.Prepare(ctx, s.connection, log); err != nil {
-			return err
+			return s.addStorageLimits(ctx, err)
 		}
 	}
 	states, err = jet.Check(ctx, s.connection, log)

@@ -190,6 +190,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 		return unchanged(err)
 	}
 	if err != nil { // not wrapped: an interrupt would be reported as if nothing had been written
+		err = s.addStorageLimits(ctx, err)
 		return fmt.Errorf("the log %s was not restored to the end: run this command again: %v", s.log.Name, err)
 	}
 	s.Say("Restored the log %s as it was on %s.", s.log.Name, b.Time.Format(human.Time))
