@@ -3,6 +3,7 @@ package cost
 import (
 	"riskprop/crypto/biprime"
 	"riskprop/crypto/ladder"
+	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -55,4 +56,19 @@ func Comparison(m schema.PropagateManifest, n, accounts int) (written, read int)
 	dealt := (n - t) * bits * (t + 1) * list
 	broadcast := n * (flagRounds*list + bits*planes*ladder.Size(m.Budget(accounts)))
 	return dealt + (n-t)*products*list + broadcast, dealt + min(n-t, 2*t+1)*products*list + n*broadcast
+}
+
+// Quota returns an upper estimate of what a bank writes, rounded up to 10 MB. The search for a key
+// exceeds twice its 99th percentile in one of 10,000 runs.
+func Quota(keygen schema.KeygenManifest, m schema.PropagateManifest, ledgers []*ledger.Ledger) int64 {
+	const unit = 10_000_000
+	var accounts, edges int
+	for _, l := range ledgers {
+		accounts, edges = max(accounts, len(l.Accounts)), max(edges, l.Len())
+	}
+	_, key := Key(keygen, len(ledgers))
+	ciphertexts := accounts*(m.Iterations()*int(m.Periods)+len(ledgers)) + edges*(m.Iterations()+1)
+	comparison, _ := Comparison(m, len(ledgers), accounts)
+	size := int64(2*key+comparison) + int64(ciphertexts)*int64(keygen.KeyBits/4)
+	return (size/unit + 1) * unit
 }

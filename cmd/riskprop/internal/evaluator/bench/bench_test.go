@@ -163,8 +163,8 @@ func TestQuota(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if quota := float64(p.quota); quota < c.written || quota > 1+3*c.written {
-			t.Errorf("%+v: a quota of %d GB", c, p.quota)
+		if quota := float64(p.quota) / 1e9; quota < c.written || quota > 0.5+3*c.written {
+			t.Errorf("%+v: a quota of %d bytes", c, p.quota)
 		}
 	}
 }

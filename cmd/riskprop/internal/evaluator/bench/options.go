@@ -139,7 +139,7 @@ type plan struct {
 	banks    []string // sorted
 	terms    *terms
 	datasets []dataset // one for each propagation
-	quota    int       // of each bank on the log, in GB
+	quota    int64     // bytes that each bank may write to the log
 }
 
 // dataset describes the data of a propagation.
@@ -208,13 +208,14 @@ type terms struct {
 	AlertShare float64
 }
 
-// quota returns more GB than a bank will write. A party that has used up its quota waits for an
+// quota returns more bytes than a bank will write. A party that has used up its quota waits for an
 // operator, and there is none.
-func (o *Options) quota(p *plan) int {
+func (o *Options) quota(p *plan) int64 {
 	const tags = 128 // bytes of a transaction, of both sides together
 	banks, ciphertext := float64(o.Banks), float64(o.KeyBits)/4
 	mean, high := memory.Key(p.terms.Keygen, o.Banks)
-	bytes := float64(high + 2*mean*max(o.Repeat, len(p.datasets)))
+	keys := float64(high + 2*mean*max(o.Repeat, len(p.datasets)))
+	var bytes float64
 	for _, d := range p.datasets {
 		comparison, _ := memory.Comparison(p.terms.Propagate, o.Banks, d.Accounts/o.Banks)
 		bytes += float64(comparison)
@@ -223,8 +224,11 @@ func (o *Options) quota(p *plan) int {
 	}
 	if o.Only == onlyMonth {
 		bytes *= 2 * banks // two sessions, in which one bank has all accounts
+		keys *= 2
 	}
-	return 1 + int(math.Round(bytes/1e9))
+	bytes += keys
+	margin := min(1e9, 2*bytes+20e6) // for an unlucky key search, and for the overhead of small records
+	return int64(bytes + margin)
 }
 
 // dataset describes data with a number of accounts, and transactions in proportion.

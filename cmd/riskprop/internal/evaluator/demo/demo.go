@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/cost"
 	"riskprop/cmd/riskprop/internal/evaluator/demo/trial"
 	"riskprop/exampledata"
 	"riskprop/party/analysis"
@@ -128,7 +130,9 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 			job.Banks[bank] = onePeriod(example.(ledger.Files))
 		}
 	}
-	job.Loaded = func(ledgers []*ledger.Ledger) error {
+	var manifest schema.PropagateManifest
+	var shortage error // based on an upper estimate, so it explains a failure but prevents no run
+	job.Loaded = func(ledgers []*ledger.Ledger) (err error) {
 		for i, l := range ledgers {
 			ledgers[i] = l.Compact() // in place, so that the run and its check share one copy
 		}
@@ -140,16 +144,19 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		if err := out.Check(paths...); err != nil {
 			return err
 		}
+		if manifest, err = job.Parameters.Propagate(in.Periods()); err != nil {
+			return err
+		}
+		if !job.Plaintext {
+			size := int64(len(ledgers)) * cost.Quota(key, manifest, ledgers)
+			shortage = folders.CheckLogSpace(os.TempDir(), "TMPDIR", size)
+		}
 		showInput(u, in, job.Plaintext)
 		return nil
 	}
 	outcome, err := job.Run(ctx)
 	if err != nil {
-		return err
-	}
-	manifest, err := job.Parameters.Propagate(in.Periods())
-	if err != nil {
-		return err
+		return errors.Join(shortage, err)
 	}
 	report := &Report{
 		KeyBits: key.KeyBits, Parties: len(in.Ledgers), Threshold: key.Threshold,

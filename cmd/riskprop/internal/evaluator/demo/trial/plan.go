@@ -15,8 +15,6 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/engine/cost"
 	"riskprop/party/config"
-	"riskprop/party/ledger"
-	"riskprop/schema"
 )
 
 const (
@@ -67,7 +65,7 @@ func (t Trial) plan(log string) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.quota = quota(manifest, data.Ledgers)
+	p.quota = cost.Quota(manifest.Keygen(), manifest, data.Ledgers)
 	shared = append(shared, disk.File{Path: "consortium.yaml", Data: consortium.Marshal()})
 	for _, name := range p.parties {
 		text := render(configFile, partyFile{Name: name, Log: log, Servers: servers, CA: t.Servers.ca() != "",
@@ -147,21 +145,6 @@ func (p *plan) addIdentities() (*config.Consortium, error) {
 		publics = append(publics, public)
 	}
 	return config.NewConsortium(publics, 0)
-}
-
-// quota returns an upper estimate of what a bank writes, rounded up to 10 MB. The search for a key
-// exceeds twice its 99th percentile in one of 10,000 runs.
-func quota(m schema.PropagateManifest, ledgers []*ledger.Ledger) int64 {
-	const unit = 10_000_000
-	var accounts, edges int
-	for _, l := range ledgers {
-		accounts, edges = max(accounts, len(l.Accounts)), max(edges, l.Len())
-	}
-	_, key := cost.Key(m.Keygen(), len(ledgers))
-	ciphertexts := accounts*(m.Iterations()*int(m.Periods)+len(ledgers)) + edges*(m.Iterations()+1)
-	comparison, _ := cost.Comparison(m, len(ledgers), accounts)
-	size := int64(2*key+comparison) + int64(ciphertexts)*int64(m.KeyBits/4)
-	return (size/unit + 1) * unit
 }
 
 // wipe overwrites the files, among which are the identities.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -101,6 +102,19 @@ func TestFlagsBecomeTheSession(t *testing.T) {
 			t.Errorf("%s:\n%v, want\n%v", c.flags, got.Fields(), want.Fields())
 		}
 	}
+}
+
+// A server that is too small is reported with the trial's size, and with advice that needs no folder.
+func TestServerTooSmall(t *testing.T) {
+	serveWith(t, fmt.Sprintf("jetstream {store_dir: %q, sync_interval: always, max_file_store: 100MB}\n"+
+		"authorization {token: secret}", t.TempDir()))
+	t.Setenv("NATS_TOKEN", "secret")
+	got := setUp(t, "trial")
+	if got.Status != cli.StatusFailed || !regexp.MustCompile(` 2\d\d MB `).MatchString(got.Stderr) ||
+		strings.Contains(got.Stderr, "--quota") {
+		t.Errorf("%+v", got)
+	}
+	clitest.NothingLeft(t)
 }
 
 // A refusal names its cause and no secret, and leaves neither files nor streams: the next call
@@ -207,7 +221,7 @@ func TestTeardownIsOnlyForTrials(t *testing.T) {
 	text, err := os.ReadFile(file)
 	clitest.Check(t, err)
 	clitest.Check(t, os.WriteFile(file, []byte(strings.Replace(string(text), "TRIAL-", "RISK-", 1)), 0o600))
-	clitest.MustRun(t, "log", "create", "-c", "trial/operator")
+	clitest.MustRun(t, "log", "create", "-c", "trial/operator", "--quota=0.01")
 	for _, dir := range []string{"trial", "trial/alice", "missing"} {
 		if got := clitest.Run(t, "demo", "--teardown", dir); got.Status != cli.StatusFailed {
 			t.Errorf("%s: %+v", dir, got)
