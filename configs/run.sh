@@ -18,7 +18,7 @@ sed -i.bak "s/DEADLINE/10d after $(date -u +%Y-%m)/" ./*.yaml
 "$riskprop" server-config --consortium consortium.yaml --out nats --dev-ca ${SERVER_FLAGS:-}
 "$riskprop" server --config nats/nats-1.conf &
 trap 'kill $(jobs -p); wait' EXIT
-"$riskprop" log create --config operator.yaml
+"$riskprop" log create --config operator.yaml --quota 0.25
 "$riskprop" doctor --config alice.yaml
 parties=()
 for bank in alice bob charlie; do "$riskprop" party --config "$bank.yaml" --session run-2026-q4.yaml & parties+=($!); done

@@ -132,10 +132,11 @@ func runPages(t *testing.T, stock string, pages ...string) string {
 		server, signals = strconv.Quote(stock), "2"
 	}
 	wrapper := fmt.Sprintf(`#!/bin/bash
+store=--max-store=1500MB # the default with the 2 GB of free space that the tutorial asks for
 case "$*" in
 *--accounts*) ;;
-server-config*--servers*) set -- "$@" --port %[2]d --monitor-port %[5]d --route-port %[6]d ;;
-server-config*) set -- "$@" --port %[2]d --monitor-port %[3]d --route-port %[4]d ;;
+server-config*--servers*) set -- "$@" --port %[2]d --monitor-port %[5]d --route-port %[6]d $store ;;
+server-config*) set -- "$@" --port %[2]d --monitor-port %[3]d --route-port %[4]d $store ;;
 server) set -- server --port %[2]d ;;
 demo*) set -- "$@" --key-bits 512 ;;
 server*) exec %[7]s "${@:2}" >>"$SERVER_LOG" 2>&1 ;;
