@@ -1,4 +1,4 @@
-# Runs each stage of .ci/run as a job, and looks for known vulnerabilities.
+# Runs each stage of ".ci/run all" as a job, and looks for known vulnerabilities.
 name: CI
 
 on:
@@ -20,14 +20,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [examples, release, test, configs, compat, fuzz, race, lint, arithmetic, platforms]
+        stage: [examples, release, ordinary, test, configs, compat, fuzz, race, lint, arithmetic, platforms]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     # .ci/tools installs Debian's packages as root; on Ubuntu, Chromium would be a snap.
-    # Only buildah needs privileges, to mount.
+    # Only buildah and .ci/ordinary need privileges, to mount.
     container:
       image: buildpack-deps:bookworm
-      options: --init --shm-size 1g ${{ matrix.stage == 'configs' && '--privileged' || '' }}
+      options: --init --shm-size 1g ${{ (matrix.stage == 'configs' || matrix.stage == 'ordinary') && '--privileged' || '' }}
     steps:
       - uses: actions/checkout@v5
         with:
