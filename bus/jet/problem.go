@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -163,8 +164,8 @@ func translate(err error) error {
 		return fmt.Errorf(
 			"the cluster has no quorum: start the servers that are down, and check the routes between them: %w", err)
 	case api.ErrorCode == codeStorageFull:
-		return fmt.Errorf("the servers' storage is full: free disk space, then restart the servers, "+
-			"which read the available space only when they start: %w", err)
+		return fmt.Errorf("the servers' storage is full: %w: free disk space, then restart the servers, "+
+			"which read the available space only when they start: %w", syscall.ENOSPC, err)
 	case api.Code == http.StatusTooManyRequests:
 		return fmt.Errorf("the log is overloaded: %w", err)
 	}

@@ -10,16 +10,18 @@ import (
 // not tell its clients how much storage is available.
 func (o *operator) explainStorage(err error, alternative string) error {
 	const mb = 1_000_000
-	member := max(0, o.parts("").MaxBytes) + max(0, o.heads("").MaxBytes)
-	need := member*int64(len(o.want.Members)) + max(0, o.common().MaxBytes)
+	parts, heads := max(0, o.parts("").MaxBytes), max(0, o.heads("").MaxBytes)
+	need := (parts+heads)*int64(len(o.want.Members)) + max(0, o.common().MaxBytes)
 	if !noRoom(apiError(err)) || need == 0 {
 		return err
 	}
 	needMB := (need + mb - 1) / mb
 	freeMB := (4*needMB + 2) / 3 // by default, a server may use 75 % of the free space
-	cause := fmt.Sprintf("the servers' disks are too small for the quotas of the log %s, which need %d MB on each "+
-		"server in addition to other streams (%d MB of free disk space, with a server's default limit)",
-		o.want.Name, needMB, freeMB)
-	remedy := "restart the servers with more free space or a higher max_file_store" + alternative
+	cause := fmt.Sprintf("the servers' disks are too small for the quotas of the log %s: it needs %d MB on each "+
+		"server (for each member, a quota of %d MB and %d MB for heads), which by default takes %d MB of free space "+
+		"beyond what other streams reserve",
+		o.want.Name, needMB, parts/mb, heads/mb, freeMB)
+	remedy := "restart the servers with more free space or a higher limit " +
+		"(server-config --max-store, or max_file_store)" + alternative
 	return problem(cause, remedy, syscall.ENOSPC, err)
 }

@@ -116,7 +116,7 @@ func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	for _, want := range append(wanted, o.common()) {
 		err := o.each(ctx, want.Name, func(ctx context.Context) error { return o.prepareStream(ctx, want) })
 		if err != nil {
-			return o.explainStorage(err, smallerQuota)
+			return o.explainStorage(err, smallerQuota+"; until then, some members may have this quota and others not")
 		}
 	}
 	for _, reader := range cfg.readers() {

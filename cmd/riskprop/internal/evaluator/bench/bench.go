@@ -54,20 +54,12 @@ func (o *Options) run(ctx context.Context, u *ui.UI, logger zerolog.Logger) (*be
 		return nil, err
 	}
 	b := &bench{Options: o, plan: p, ui: u, dir: dir, report: newReport(o, p)}
-	// A cluster reserves its quotas. The embedded server reserves nothing, and may get by with less.
-	shortage := b.checkSpace()
-	if shortage != nil && o.usesCluster() {
-		return nil, errors.Join(shortage, remove())
-	}
 	if err := errors.Join(b.measure(ctx, logger), remove()); err != nil {
-		return nil, errors.Join(shortage, err)
+		return nil, err
 	}
 	b.report.Seconds = time.Since(start).Seconds()
 	return b, nil
 }
-
-// usesCluster reports whether the server and the banks run as separate processes.
-func (o *Options) usesCluster() bool { return o.Processes || o.Only == onlyMonth }
 
 // folder returns the folder for all files, and what removes it if it is a temporary one. It is
 // empty if there are no files.
@@ -79,7 +71,7 @@ func (o *Options) folder() (dir string, remove func() error, err error) {
 			dir = string(o.Keep)
 			err = os.MkdirAll(dir, 0o700)
 		}
-	case o.usesCluster():
+	case o.Processes, o.Only == onlyMonth:
 		dir, err = os.MkdirTemp("", "riskprop-bench-*")
 		remove = func() error { return os.RemoveAll(dir) }
 	}
@@ -139,17 +131,7 @@ func (b *bench) startCluster(ctx context.Context) (*cluster.Cluster, error) {
 		return nil, fmt.Errorf("where is this program: %w", err)
 	}
 	return cluster.New(ctx, cluster.Config{
-		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: float64(b.plan.quota) / 1e9})
-}
-
-// checkSpace returns an error if the banks' quotas do not fit on the disk that stores the log.
-func (b *bench) checkSpace() error {
-	const heads = 65 << 20 // each bank's stream of heads reserves 64 MiB; the rest is for its files
-	size := int64(len(b.banks)) * (b.plan.quota + heads)
-	if b.Keep != "" && b.usesCluster() {
-		return folders.CheckLogSpace(b.dir, "--keep", size)
-	}
-	return folders.CheckLogSpace(os.TempDir(), "TMPDIR", size)
+		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: b.plan.quota})
 }
 
 // generateKeys generates all keys. The last one is used.

@@ -21,8 +21,8 @@ func (s *site) addStorageLimits(ctx context.Context, err error) error {
 		storage, readErr := monitor.Read(limited, address)
 		cancel()
 		if readErr == nil {
-			err = fmt.Errorf("%w; the server at %s has %d MB in all, of which this log and other streams now "+
-				"reserve %d MB", err, address, storage.Config.Limit/1e6, storage.Quotas/1e6)
+			err = fmt.Errorf("%w; the server at %s has %d MB for all its streams",
+				err, address, storage.Config.Limit/1e6)
 		}
 	}
 	return err

@@ -98,8 +98,8 @@ func (o *operator) createLog(ctx context.Context, u *ui.UI, quota int64) error {
 	problem, explained := errors.AsType[*jet.Problem](err)
 	switch {
 	case explained && errors.Is(err, syscall.ENOSPC):
-		return fmt.Errorf("%s: remove an earlier trial with riskprop demo --teardown, use --key-bits 512, "+
-			"or restart the servers with more storage", problem.Cause)
+		return fmt.Errorf("%s: remove an earlier trial with riskprop demo --teardown, "+
+			"use --key-bits 512 if you have not, or restart the servers with more storage", problem.Cause)
 	case errors.Is(err, jet.ErrDenied):
 		return fmt.Errorf("%w; docs/nats.md lists the subjects that the login needs", err)
 	case errors.Is(err, jet.ErrLimit):
