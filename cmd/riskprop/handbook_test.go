@@ -132,7 +132,7 @@ func runPages(t *testing.T, stock string, pages ...string) string {
 		server, signals = strconv.Quote(stock), "2"
 	}
 	wrapper := fmt.Sprintf(`#!/bin/bash
-store=--max-store=1500MB # the default with the 2 GB of free space that the tutorial asks for
+store=--max-store=1500MB # the default once backups and old stores have taken half of the tutorial's 4 GB
 case "$*" in
 *--accounts*) ;;
 server-config*--servers*) set -- "$@" --port %[2]d --monitor-port %[5]d --route-port %[6]d $store ;;

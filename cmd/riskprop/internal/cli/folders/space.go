@@ -1,9 +1,14 @@
 package folders
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"os"
+	"syscall"
 
 	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/human"
 )
 
@@ -17,4 +22,22 @@ func CheckLogSpace(dir, setting string, size int64) error {
 	}
 	return fmt.Errorf("the log needs up to %s of free space in %s, but only %s is available: "+
 		"free some space, or choose a larger disk with %s", human.Size(need), dir, human.Size(free), setting)
+}
+
+// WarnOfLogSpace warns if the temporary directory may be too small for an embedded server's log.
+// size is an upper estimate and that server reserves nothing, so the run may still succeed. The
+// returned function replaces an error that the shortage explains, and passes others through.
+func WarnOfLogSpace(u *ui.UI, size int64) (explain func(error) error) {
+	shortage := CheckLogSpace(os.TempDir(), "TMPDIR", size)
+	if shortage != nil {
+		u.Warn("%v", shortage)
+	}
+	return func(err error) error {
+		// A server with a full disk either refuses writes or stops acknowledging them.
+		full := errors.Is(err, syscall.ENOSPC) || errors.Is(err, context.DeadlineExceeded)
+		if shortage != nil && full {
+			return shortage
+		}
+		return err
+	}
 }

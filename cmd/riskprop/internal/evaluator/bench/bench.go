@@ -79,9 +79,13 @@ func (o *Options) folder() (dir string, remove func() error, err error) {
 }
 
 // measure runs all sessions and completes the report.
-func (b *bench) measure(ctx context.Context, logger zerolog.Logger) error {
+func (b *bench) measure(ctx context.Context, logger zerolog.Logger) (err error) {
 	if b.Only == onlyMonth {
 		return b.measureMonth(ctx)
+	}
+	if !b.Processes {
+		explain := folders.WarnOfLogSpace(b.ui, int64(len(b.banks))*b.plan.quota)
+		defer func() { err = explain(err) }()
 	}
 	r, err := b.runner(ctx, logger)
 	if err != nil {
@@ -126,12 +130,25 @@ func (b *bench) runner(ctx context.Context, logger zerolog.Logger) (runner, erro
 
 // startCluster starts a server as a process of this program.
 func (b *bench) startCluster(ctx context.Context) (*cluster.Cluster, error) {
+	if err := b.checkSpace(); err != nil {
+		return nil, err
+	}
 	binary, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("where is this program: %w", err)
 	}
 	return cluster.New(ctx, cluster.Config{
-		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: b.plan.quota})
+		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: float64(b.plan.quota) / 1e9})
+}
+
+// checkSpace returns an error if a server in b.dir could not reserve the banks' quotas.
+func (b *bench) checkSpace() error {
+	const heads = 65 << 20 // each bank's stream of heads reserves 64 MiB; the rest is for its files
+	size := int64(len(b.banks)) * (b.plan.quota + heads)
+	if b.Keep != "" {
+		return folders.CheckLogSpace(b.dir, "--keep", size)
+	}
+	return folders.CheckLogSpace(os.TempDir(), "TMPDIR", size)
 }
 
 // generateKeys generates all keys. The last one is used.

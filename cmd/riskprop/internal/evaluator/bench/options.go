@@ -227,7 +227,7 @@ func (o *Options) quota(p *plan) int64 {
 		keys *= 2
 	}
 	bytes += keys
-	margin := min(1e9, 2*bytes+20e6) // for an unlucky key search, and for the overhead of small records
+	margin := min(1e9, bytes+20e6) // for an unlucky key search, and for the overhead of small records
 	return int64(bytes + margin)
 }
 

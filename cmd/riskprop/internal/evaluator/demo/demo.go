@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -131,7 +130,7 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		}
 	}
 	var manifest schema.PropagateManifest
-	var shortage error // based on an upper estimate, so it explains a failure but prevents no run
+	explain := func(err error) error { return err }
 	job.Loaded = func(ledgers []*ledger.Ledger) (err error) {
 		for i, l := range ledgers {
 			ledgers[i] = l.Compact() // in place, so that the run and its check share one copy
@@ -149,14 +148,14 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		}
 		if !job.Plaintext {
 			size := int64(len(ledgers)) * cost.Quota(key, manifest, ledgers)
-			shortage = folders.CheckLogSpace(os.TempDir(), "TMPDIR", size)
+			explain = folders.WarnOfLogSpace(u, size)
 		}
 		showInput(u, in, job.Plaintext)
 		return nil
 	}
 	outcome, err := job.Run(ctx)
 	if err != nil {
-		return errors.Join(shortage, err)
+		return explain(err)
 	}
 	report := &Report{
 		KeyBits: key.KeyBits, Parties: len(in.Ledgers), Threshold: key.Threshold,
