@@ -4,12 +4,23 @@ package disk
 
 import (
 	"errors"
+	"os"
+	"os/exec"
+	"slices"
 	"syscall"
 	"testing"
 )
 
 // Like a full disk, a limit of 0 on the size of files still lets empty ones be made.
 func TestCheckNoticesAFullDisk(t *testing.T) {
+	// The limit applies to the whole process, including go test's own log, so a child sets it.
+	if !slices.Contains(os.Args, "limited") {
+		out, err := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "limited").CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return
+	}
 	dir := t.TempDir()
 	var usual syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &usual); err != nil {
