@@ -90,6 +90,9 @@ func (o *operator) grow(ctx context.Context) error {
 	}
 	info := common.CachedInfo()
 	config := info.Config
+	if err := o.checkMark(config); err != nil {
+		return err
+	}
 	if isParked(config) || isForeign(config) || !stateOf("", info).AlmostFull() {
 		return nil
 	}

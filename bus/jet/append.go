@@ -36,6 +36,9 @@ func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 	if err != nil {
 		return err
 	}
+	if err := l.checkWritable(ctx); err != nil {
+		return fmt.Errorf("%s appends %s: %w", l.cfg.Party, subject, err)
+	}
 	select {
 	case l.inFlight <- struct{}{}:
 		defer func() { <-l.inFlight }()

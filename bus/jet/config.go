@@ -56,7 +56,7 @@ func (o *operator) heads(member string) jetstream.StreamConfig {
 	if quota > 0 {
 		quota = max(headsQuota, quota/headsShare)
 	}
-	c := stream(HeadsStream(o.want.Name, member), o.replicas, quota)
+	c := o.stream(HeadsStream(o.want.Name, member), quota)
 	c.Subjects = []string{HeadsPrefix + o.want.Name + ".risk.*.*.*.all." + member + ".head"}
 	c.MaxMsgSize = MaxHeadMessage
 	c.DiscardNewPerSubject = true
@@ -67,7 +67,7 @@ func (o *operator) heads(member string) jetstream.StreamConfig {
 
 // parts returns the configuration of the stream that holds all other records of a member.
 func (o *operator) parts(member string) jetstream.StreamConfig {
-	c := stream(PartsStream(o.want.Name, member), o.replicas, cmp.Or(o.want.Quota, o.want.NewQuota))
+	c := o.stream(PartsStream(o.want.Name, member), cmp.Or(o.want.Quota, o.want.NewQuota))
 	c.Subjects = []string{PartsPrefix + o.want.Name + ".risk.*.*.*.*." + member + ".*"}
 	c.MaxMsgSize = MaxPartMessage
 	c.DiscardNewPerSubject = true
@@ -82,6 +82,7 @@ func (o *operator) parts(member string) jetstream.StreamConfig {
 func (o *operator) copied(member, mark string, quota int64) jetstream.StreamConfig {
 	c := o.taking(CopyStream(o.want.Name, member, mark), HeadsStream(o.want.Name, member))
 	c.MaxBytes = max(-1, 2*quota)
+	c.Metadata = nil // a repair does not claim the log
 	return c
 }
 
@@ -99,7 +100,7 @@ func (o *operator) common() jetstream.StreamConfig {
 // taking returns the configuration of a stream that takes over the messages of others. It must not
 // refuse a second message under a subject: then it would never take over anything from there again.
 func (o *operator) taking(name string, from ...string) jetstream.StreamConfig {
-	c := stream(name, o.replicas, 0)
+	c := o.stream(name, 0)
 	for _, source := range from {
 		c.Sources = append(c.Sources, &jetstream.StreamSource{Name: source})
 	}
@@ -107,11 +108,12 @@ func (o *operator) taking(name string, from ...string) jetstream.StreamConfig {
 }
 
 // stream returns what the configurations of all streams have in common.
-func stream(name string, replicas int, quota int64) jetstream.StreamConfig {
+func (o *operator) stream(name string, quota int64) jetstream.StreamConfig {
 	return jetstream.StreamConfig{
 		Name:              name,
 		Storage:           jetstream.FileStorage,
-		Replicas:          replicas,
+		Replicas:          o.replicas,
+		Metadata:          o.want.Owner.mark(nil),
 		Retention:         jetstream.LimitsPolicy,
 		Discard:           jetstream.DiscardNew,
 		MaxMsgsPerSubject: -1,

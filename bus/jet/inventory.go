@@ -153,7 +153,7 @@ func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
 	if err != nil {
 		return err
 	}
-	return o.js.DeleteStream(ctx, name)
+	return o.deleteStream(ctx, name)
 }
 
 // WrittenSince reports whether the sender of a head on this log has later written a head to another

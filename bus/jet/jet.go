@@ -60,7 +60,8 @@
 // Package bus/serverconf lists what the members, the auditor and the operator must be permitted to
 // do, and generates a server configuration with it. In a shared account all parties use
 // [DefaultAPIPrefix], and the server restricts none of them. No function changes or deletes a
-// stream of another application, whatever its name.
+// stream of another application, whatever its name. The streams' metadata record which consortium
+// a log belongs to, see [Owner]. Call [Log.CheckOwner] before changing or deleting a log.
 //
 // A program needs only [Log], to monitor a party's connection. The rest is exported for riskprop's
 // own commands. Programs should start at [riskprop/party/riskprop].
@@ -102,6 +103,7 @@ type Config struct {
 	Auditor   bool   // the party writes nothing, and has no streams of its own
 	Operator  bool   // the party has no consumer either, and reads in the account of the streams
 	APIPrefix string // prefix of the JetStream API; DefaultAPIPrefix if empty
+	Owner     *Owner // if not nil, Append refuses another consortium's log; needs DefaultAPIPrefix
 
 	// RetryFor is how long Append and Get retry before they give up, and how long Tail waits for
 	// its first answer. Time in transit does not count. The default is 30 seconds. See Forever.
@@ -159,6 +161,7 @@ type Log struct {
 	retries  atomic.Uint64
 	outages  Outages
 	underway underway
+	writable atomic.Bool               // checkWritable has succeeded
 	single   atomic.Bool               // see Log.Unreplicated
 	heard    atomic.Pointer[time.Time] // when Tail last received something; nil if it has not
 	behind   atomic.Pointer[time.Time] // since when the common stream lacks a head of this handle; nil if it does not

@@ -121,17 +121,23 @@ type messageQuery struct {
 	LastOf string `json:"last_by_subj,omitempty"`
 }
 
-// message returns a message of the common stream, or bus.ErrNone. It ignores the headers, which are
-// the member's.
+// message returns a message of the common stream, or bus.ErrNone.
 func (l *Log) message(ctx context.Context, query messageQuery) (bus.Record, error) {
+	record, err := l.messageOf(ctx, l.cfg.Stream, query)
+	if errors.Is(err, jetstream.ErrStreamNotFound) {
+		err = problem("there is no log "+l.cfg.Stream, "run riskprop log create", err)
+	}
+	return record, err
+}
+
+// messageOf requests a head from the leader of a stream, or returns bus.ErrNone. It ignores the
+// headers, which are the member's.
+func (l *Log) messageOf(ctx context.Context, stream string, query messageQuery) (bus.Record, error) {
 	var answer struct{ Message bus.Record } // the server's keys are the names of these fields
-	call := "STREAM.MSG.GET." + l.cfg.Stream
+	call := "STREAM.MSG.GET." + stream
 	err := l.persist(ctx, func(ctx context.Context) error { return l.call(ctx, call, query, &answer) }, l.api(call))
-	switch apiError(err).ErrorCode {
-	case jetstream.JSErrCodeMessageNotFound:
+	if apiError(err).ErrorCode == jetstream.JSErrCodeMessageNotFound {
 		err = bus.ErrNone
-	case jetstream.JSErrCodeStreamNotFound:
-		err = fmt.Errorf("there is no log %s: run riskprop log create", l.cfg.Stream)
 	}
 	answer.Message.Subject = strings.TrimPrefix(answer.Message.Subject, HeadsPrefix+l.cfg.Stream+".")
 	return answer.Message, err

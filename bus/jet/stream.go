@@ -29,6 +29,7 @@ type LogConfig struct {
 	Quota    int64    // bytes that the parts of a member may take; 0: what its stream has, and NewQuota for a new one
 	NewQuota int64    // 0: no limit
 	Previous Stored   // the log whose placement a new one inherits, if any
+	Owner    *Owner   // recorded on new streams; may be nil
 
 	// RetryFor is how long to retry, because a cluster may not answer while it starts. The default
 	// is 30 seconds.
@@ -183,42 +184,6 @@ func ReadHead(ctx context.Context, nc *Conn, cfg LogConfig, subject string) (dat
 	return o.Get(ctx, subject)
 }
 
-// Delete deletes a log with everything in it, also one of an earlier version, and returns how many
-// bytes each replica had. Only the operator can do that. The error wraps bus.ErrNone if there is no
-// such log, and also [ErrIncomplete] if it has lost a stream; then nothing is deleted.
-func Delete(ctx context.Context, nc *Conn, name string) (size int64, err error) {
-	o, err := newOperator(ctx, nc, LogConfig{Name: name})
-	if err != nil {
-		return 0, err
-	}
-	streams, err := o.streams(ctx)
-	if err != nil {
-		return 0, err
-	}
-	if len(streams) == 0 {
-		return 0, fmt.Errorf("%w: there is no log %s", bus.ErrNone, name)
-	}
-	// A stream that is not listed would stay on disk. The common stream goes first, so without it
-	// this call resumes an interrupted one.
-	if common := find(streams, name); common != nil && !isParked(common.Config) {
-		if err := checkComplete(name, streams); err != nil {
-			return 0, err
-		}
-	}
-	return o.deleteStreams(ctx, streams)
-}
-
-// deleteStreams deletes streams in this order, and returns how many bytes each replica had.
-func (o *operator) deleteStreams(ctx context.Context, streams []*jetstream.StreamInfo) (size int64, err error) {
-	for _, s := range streams {
-		if err := o.js.DeleteStream(ctx, s.Config.Name); err != nil {
-			return size, fmt.Errorf("delete the stream %s: %w", s.Config.Name, translate(err))
-		}
-		size += int64(s.State.Bytes)
-	}
-	return size, nil
-}
-
 // belongs reports whether a stream is one of a log.
 func belongs(stream, log string) bool {
 	rest, ok := strings.CutPrefix(stream, log)
@@ -247,7 +212,7 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	l, err := New(ctx, nc, Config{Stream: cfg.Name, Party: "operator", RetryFor: cfg.RetryFor})
+	l, err := New(ctx, nc, Config{Stream: cfg.Name, Party: "operator", Owner: cfg.Owner, RetryFor: cfg.RetryFor})
 	if err != nil {
 		return nil, err
 	}
@@ -327,6 +292,9 @@ func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*j
 	info := s.CachedInfo()
 	if isForeign(info.Config) {
 		return nil, errForeign(want.Name)
+	}
+	if err := o.checkMark(info.Config); err != nil { // two consortia may be creating the log at once
+		return nil, err
 	}
 	if isParked(info.Config) {
 		return nil, ErrRestoring

@@ -153,12 +153,15 @@ func (o *operator) last(ctx context.Context, stream, subject string) (position, 
 // longer. If it lacks heads and has taken none for some seconds, Watch makes another server lead
 // it, which ends that. If that does not help, or there is no other server, it calls [Retake]. It
 // reports either as mended. If the account requires a size for the common stream, Watch raises it
-// before the stream is full.
+// before the stream is full. It returns early if the log is another consortium's.
 func Watch(
 	ctx context.Context, nc *Conn, cfg LogConfig, report func(all map[string]Progress, mended bool, err error),
 ) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
+		return err
+	}
+	if err := o.CheckOwner(ctx); errors.Is(err, ErrOtherOwner) { // other failures are reported below
 		return err
 	}
 	w := make(watcher)
@@ -173,6 +176,9 @@ func Watch(
 			err = errors.Join(err, o.once(ctx, o.grow))
 		} else if err != nil && !errors.Is(err, ErrIncomplete) { // a loss is an answer
 			o.noAnswer(&here, err)
+		}
+		if errors.Is(err, ErrOtherOwner) { // the log was deleted, and its name has been taken
+			return err
 		}
 		mended, failed := o.mend(ctx, w.due(time.Now(), all))
 		if ctx.Err() != nil {

@@ -36,6 +36,7 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 	}
 	handle.Stream = p.Log
 	handle.Party = id.Name
+	handle.Owner = ownerOf(p)
 	handle.Operator = id.Role == config.Operator
 	if !handle.Operator {
 		handle.APIPrefix = APIPrefix(p)
@@ -44,6 +45,9 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 	log, err := jet.New(ctx, connection, handle)
 	if err == nil && p.SharedAccount && p.Invitation == nil && !handle.Operator {
 		err = checkExists(ctx, log, p.Log)
+	}
+	if err == nil && !handle.Auditor {
+		err = checkNotForeign(ctx, log)
 	}
 	if err != nil {
 		connection.Close()

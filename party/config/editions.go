@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"slices"
 
 	"riskprop/schema"
@@ -82,4 +83,16 @@ func (v *Invitation) HasThreshold(c *Consortium) bool {
 	return slices.ContainsFunc(v.sections, func(s section) bool {
 		return s.consortium != nil && s.consortium.WithRoster(c.roster) != nil && s.consortium.Threshold == c.Threshold
 	})
+}
+
+// ID returns a digest of the first edition. It identifies the consortium, whatever later editions
+// change. It is exported for riskprop's own commands.
+func (v *Invitation) ID() string {
+	var parts [][]byte
+	for _, s := range v.sections {
+		if s.edition == 1 {
+			parts = append(parts, []byte(s.name), []byte(s.from), bytes.TrimSpace(s.data))
+		}
+	}
+	return fingerprint(schema.Digest("riskprop/v1 first edition", parts...))
 }

@@ -60,6 +60,9 @@ func (c *checker) openLine(ctx context.Context, connection *jet.Conn) (l *line, 
 	l = &line{connection: connection, idle: 3 * c.timeout}
 	handle := jet.Config{Stream: c.party.Log, Party: c.id.Name, Auditor: c.id.Role == config.Auditor,
 		APIPrefix: client.APIPrefix(c.party), RetryFor: c.timeout}
+	if c.party.SharedAccount {
+		handle.Owner = client.Owner(c.consortium)
+	}
 	if l.Log, err = jet.New(ctx, connection, handle); err != nil {
 		return nil, err
 	}

@@ -70,7 +70,7 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 		c.report("log", readServerLog, err)
 		return
 	}
-	if c.isPending(ctx, log.Log, chosen) {
+	if !c.checkOwner(ctx, log.Log) || c.isPending(ctx, log.Log, chosen) {
 		return
 	}
 	l, err := newLogCheck(c, log, func(ctx context.Context) (rights, error) { return log.Rights(ctx) })
@@ -95,6 +95,17 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 		c.warn("log", "ask the operator to run riskprop log create, which makes copies on the other servers",
 			"the log is on a single server of the cluster: if that loses its disk, the log is lost")
 	}
+}
+
+// checkOwner reports whether the consortium may use a log. If the log does not answer, the later
+// checks say why.
+func (c *checker) checkOwner(ctx context.Context, log *jet.Log) bool {
+	err := log.CheckOwner(ctx)
+	foreign := errors.Is(err, jet.ErrOtherOwner)
+	if foreign || errors.Is(err, jet.ErrTwoOwners) {
+		c.report("log", readServerLog, err)
+	}
+	return !foreign
 }
 
 // newLogCheck prepares the record.

@@ -10,6 +10,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/client"
 	"riskprop/party/human"
 )
 
@@ -17,8 +18,9 @@ import (
 func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 	p := c.party
 	var plan []logspec.Log
+	owner := client.Owner(c.consortium)
 	handle, err := jet.New(ctx, connection,
-		jet.Config{Stream: p.Log, Party: p.Name, Operator: true, RetryFor: c.timeout})
+		jet.Config{Stream: p.Log, Party: p.Name, Operator: true, Owner: owner, RetryFor: c.timeout})
 	if err == nil {
 		plan, err = logspec.NewPlanner(handle).Plan(ctx, p, c.consortium, time.Now())
 	}
@@ -28,6 +30,7 @@ func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 	}
 	for i := range plan {
 		plan[i].RetryFor = c.timeout
+		plan[i].Owner = owner
 	}
 	c.checkLimits(ctx, connection, plan)
 	var skipped []string
@@ -37,6 +40,9 @@ func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 			skipped = append(skipped, log.Name)
 		case log.State == logspec.Retired && log.Name == p.Log:
 			c.fail("log", "use another log", "the log %s was retired, as %s records", log.Name, p.HeadsFile(log.Name))
+		case log.Live() && log.Clash != nil:
+			c.report("log", readServerLog, log.Clash)
+		case log.Live() && !c.checkOwner(ctx, handle.Sibling(log.Name)):
 		case log.State == logspec.Due && log.Ahead && log.Stored == nil:
 			c.warn("log", createOrWatch, "the log %s will be needed, and does not exist yet", log.Name)
 		case log.Live():

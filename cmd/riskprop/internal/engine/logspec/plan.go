@@ -45,6 +45,7 @@ type Log struct {
 	Ahead     bool        // its period has not begun, or it waits for its turn in a backlog
 	Replaced  bool        // see config.Log
 	MaybeLost bool        // it is due and absent, and no new period explains that
+	Clash     error       // not nil if another consortium uses the name; Stored is then nil
 }
 
 // Live reports whether a log exists or must exist.

@@ -66,6 +66,10 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	if err != nil {
 		return nil, err
 	}
+	clashes := r.findClashes(ctx, p.Logs(now.Add(lead)), stored)
+	for name := range clashes {
+		delete(stored, name)
+	}
 	retired, err := retiredLogs(p, now) // after the list, since the record precedes the deletion
 	if err != nil {
 		return nil, err
@@ -87,7 +91,11 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 		f.months[log.Name] = read[at]
 	}
 	r.read = read
-	return decide(v, now, f), ctx.Err()
+	plan := decide(v, now, f)
+	for i := range plan {
+		plan[i].Clash = clashes[plan[i].Name]
+	}
+	return plan, ctx.Err()
 }
 
 // single returns the only log of a configuration. One that is picked from several of an invitation

@@ -15,7 +15,6 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/logspec"
-	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/schema"
 )
@@ -28,24 +27,6 @@ type CheckOptions struct {
 	ui.Format
 }
 
-// Earlier names the consortiums whose sessions are on the log beside those of the present one.
-type Earlier struct {
-	Files []string `name:"earlier" sep:"none" placeholder:"FILE" help:"File of an earlier consortium that has used the log as well. Can be given several times."`
-}
-
-// inspector returns an inspector for a log that these consortiums have used.
-func (e Earlier) inspector(s *site) (*inspector, error) {
-	rosters := s.rosters()
-	for _, file := range e.Files {
-		earlier, err := config.Load(file, config.ParseConsortium)
-		if err != nil {
-			return nil, err
-		}
-		rosters = append(rosters, earlier.Roster())
-	}
-	return newInspector(s.UI, &s.report, rosters), nil
-}
-
 // Run reads whole logs or backups, and checks them as an [inspector] does. The error wraps
 // [ErrDamaged] if something is wrong.
 func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
@@ -54,7 +35,7 @@ func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 
 func (o CheckOptions) checkAll(ctx context.Context, s *site) error {
 	s.report.Result = "verified"
-	if _, err := o.inspector(s); err != nil { // once, and before any wait for the servers
+	if err := o.Earlier.load(s); err != nil {
 		return err
 	}
 	logs, err := o.logs(ctx, s)
@@ -78,10 +59,7 @@ func (o CheckOptions) logs(ctx context.Context, s *site) ([]logspec.Log, error) 
 
 func (o CheckOptions) check(ctx context.Context, s *site) error {
 	s.report.Result = "verified"
-	x, err := o.inspector(s)
-	if err != nil {
-		return err
-	}
+	x := newInspector(s.UI, &s.report, s.rosters())
 	if o.From != "" {
 		b, err := s.openBackup(ctx, string(o.From))
 		if err != nil {
@@ -97,17 +75,19 @@ func (o CheckOptions) check(ctx context.Context, s *site) error {
 	return s.check(ctx, x)
 }
 
-// inspector returns a quiet inspector that knows only the rosters of the configuration.
+// inspector returns a quiet inspector.
 func (s *site) inspector() *inspector {
 	x := newInspector(s.UI, &s.report, s.rosters())
 	x.quiet = true
 	return x
 }
 
-// rosters returns the present roster, and the former ones of an invitation.
+// rosters returns the present roster, the former ones of an invitation, and those of --earlier.
 func (s *site) rosters() (rosters []*schema.Roster) {
-	for _, c := range s.consortium.All() {
-		rosters = append(rosters, c.Roster())
+	for _, file := range s.consortia() {
+		for _, c := range file.All() {
+			rosters = append(rosters, c.Roster())
+		}
 	}
 	return rosters
 }

@@ -45,6 +45,12 @@ func (f *forgetting) retireLogs(ctx context.Context) error {
 
 func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stored, fate *logFate) error {
 	retired, err := f.party.HasHeads(log.Name)
+	if err == nil && stored.Streams != nil {
+		err = f.handle.Sibling(log.Name).CheckOwner(ctx)
+	}
+	if errors.Is(err, jet.ErrOtherOwner) && (retired || log.Replaced) { // this consortium has given up the name
+		stored, err = jet.Stored{}, nil
+	}
 	hasCommon := stored.Stream(log.Name).Name != "" // it is deleted first
 	switch {
 	case err != nil:
@@ -135,6 +141,10 @@ func (f *forgetting) saveIfReleased(ctx context.Context, log config.Log, stored 
 	if fate.Awaited != nil {
 		fate.Result = fateAwaited
 		return nil
+	}
+	if len(fate.Left) == len(members) {
+		return fmt.Errorf("no bank has consented to its deletion, since none of its banks is a member now: "+
+			"have the present members and then the operator run riskprop log retire %s", log.Name)
 	}
 	return f.saveHeads(ctx, live, fate)
 }

@@ -35,6 +35,7 @@ type keeper struct {
 
 	applied   map[string]string // by log that has existed: the outline that it was last given
 	followers map[string]follower
+	claimed   *jet.Owner // the consortium for which the handle was opened
 }
 
 // follower is a running jet.Watch.
@@ -44,7 +45,7 @@ type follower struct {
 }
 
 func newKeeper(s *site) *keeper {
-	return &keeper{site: *s, watcher: newWatcher(s.UI),
+	return &keeper{site: *s, watcher: newWatcher(s.UI), claimed: s.owner(),
 		applied: make(map[string]string), followers: make(map[string]follower)}
 }
 
@@ -97,8 +98,30 @@ func (k *keeper) reload() error {
 	return nil
 }
 
+// renewClaims records changed keys on the logs that the keeper follows.
+func (k *keeper) renewClaims(ctx context.Context) error {
+	owner := k.owner()
+	sameKeys := slices.EqualFunc(owner.Keys, k.claimed.Keys, slices.Equal)
+	if sameKeys && slices.Equal(owner.Invitations, k.claimed.Invitations) {
+		return nil
+	}
+	if err := k.openHandle(ctx); err != nil {
+		return err
+	}
+	k.claimed = owner
+	for _, log := range k.logs() {
+		if _, followed := k.followers[log.Name]; followed {
+			k.on(log).claim(ctx)
+		}
+	}
+	return nil
+}
+
 // pass prepares the logs that differ from the plan.
 func (k *keeper) pass(ctx context.Context) error {
+	if err := k.renewClaims(ctx); err != nil {
+		return err
+	}
 	begun := time.Now()
 	plan, err := k.plan(ctx)
 	if err != nil {
@@ -143,6 +166,9 @@ func (k *keeper) follow(ctx context.Context, plan []logspec.Log) {
 	wanted := make(map[string]logspec.Log)
 	for _, log := range plan {
 		_, existed := k.applied[log.Name]
+		if log.Clash != nil && !existed {
+			continue
+		}
 		if log.State == logspec.Due || log.State == logspec.Skipped && existed ||
 			log.State == logspec.Finished && (log.Stored.Err != nil || mayLag(log)) {
 			wanted[log.Name] = log

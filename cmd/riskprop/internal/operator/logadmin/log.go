@@ -61,6 +61,7 @@ func (c *Settings) Validate() error {
 // CreateOptions are those of the command log create.
 type CreateOptions struct {
 	Settings
+	Earlier
 	ui.Format
 }
 
@@ -74,6 +75,9 @@ type WatchOptions struct {
 // configuration and the consortium.
 func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, logger, c.Config, func(s *site) error {
+		if err := c.Earlier.load(s); err != nil {
+			return err
+		}
 		if err := c.connect(ctx, s); err != nil {
 			return err
 		}
@@ -123,6 +127,7 @@ type site struct {
 	file       string // the configuration
 	party      *config.Party
 	consortium *config.Consortium
+	earlier    []*config.Consortium // from --earlier
 	log        jet.LogConfig
 	report     report
 
@@ -221,10 +226,18 @@ func (s *site) dial(ctx context.Context, patience time.Duration) error {
 		s.connection.Close()
 		id.Wipe() // it signs whenever the connection is made anew
 	}
-	s.handle, err = jet.New(ctx, s.connection,
-		jet.Config{Stream: p.Log, Party: p.Name, Operator: true, RetryFor: s.log.RetryFor})
-	s.planner = logspec.NewPlanner(s.handle)
-	return err
+	return s.openHandle(ctx)
+}
+
+// openHandle creates the handle and the planner for the site's present consortium.
+func (s *site) openHandle(ctx context.Context) error {
+	handle, err := jet.New(ctx, s.connection,
+		jet.Config{Stream: s.party.Log, Party: s.party.Name, Operator: true, Owner: s.owner(), RetryFor: s.log.RetryFor})
+	if err != nil {
+		return err
+	}
+	s.handle, s.planner = handle, logspec.NewPlanner(handle)
+	return nil
 }
 
 // prepare prepares the log and says what it has done. Lost streams are an error unless repair is
@@ -297,6 +310,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 			return fmt.Errorf("%w: the settings are right, but %w", ErrDamaged, err)
 		}
 	}
+	s.claim(ctx)
 	s.Say("%s the log %s; its settings are right.", did, log.Name)
 	if did != "Found" {
 		sayCapacity(s.UI, log, states)

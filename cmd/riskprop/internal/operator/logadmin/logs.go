@@ -26,17 +26,25 @@ func (s *site) on(log logspec.Log) *site {
 	other := *s
 	other.log = log.LogConfig
 	other.log.Quota, other.log.RetryFor = s.log.Quota, s.log.RetryFor
+	other.log.Owner = s.owner()
 	other.report = report{Log: log.Name, Finished: log.State == logspec.Finished}
 	return &other
 }
 
-// each runs a command on some logs, and gathers their reports. A failure stops no other log.
+// each runs a command on some logs, and gathers their reports. A failure stops no other log. If the
+// site is connected, each refuses the logs of other consortia.
 func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site, logspec.Log) error) error {
 	var errs []error
 	several := s.several()
 	for _, log := range logs {
 		one := s.on(log)
-		err := command(one, log)
+		err := log.Clash
+		if err == nil {
+			err = one.checkUsable(ctx)
+		}
+		if err == nil {
+			err = command(one, log)
+		}
 		one.report.fail(err)
 		if !several {
 			s.report = one.report
@@ -48,7 +56,12 @@ func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site,
 			s.report.overall = all
 		}
 		s.report.Logs = append(s.report.Logs, one.report)
-		if err != nil {
+		switch {
+		case errors.Is(err, jet.ErrOtherOwner):
+			if !errors.Is(errors.Join(errs...), jet.ErrOtherOwner) { // one remedy covers all logs
+				errs = append(errs, err)
+			}
+		case err != nil:
 			errs = append(errs, fmt.Errorf("%s: %w", log.Name, err))
 		}
 		if ctx.Err() != nil {
@@ -154,6 +167,7 @@ func (s *site) finish(ctx context.Context, log logspec.Log, repair bool) error {
 	if err != nil || repair && partsReplaced(s.log, states) {
 		return s.prepare(ctx, repair)
 	}
+	s.claim(ctx)
 	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, "found"), sizesOf(states)
 	return nil
 }

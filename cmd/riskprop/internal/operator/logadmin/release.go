@@ -47,10 +47,16 @@ func (f *forgetting) releaseLogs(ctx context.Context) error {
 		return err
 	}
 	return f.eachLog(ctx, logs, func(log config.Log, fate *logFate) error {
-		if live[log.Name] != nil {
-			return f.release(ctx, id, live[log.Name], log, fate)
-		}
 		saved, err := f.party.HasHeads(log.Name)
+		if handle := live[log.Name]; handle != nil {
+			foreign := handle.CheckOwner(ctx)
+			if !errors.Is(foreign, jet.ErrOtherOwner) {
+				return f.release(ctx, id, handle, log, fate)
+			}
+			if !saved { // otherwise the name was taken after this consortium had retired its log
+				return foreign
+			}
+		}
 		if !saved && !log.Replaced {
 			fate.Result = fateMissing
 		}

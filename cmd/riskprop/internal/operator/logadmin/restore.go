@@ -30,6 +30,9 @@ type RestoreOptions struct {
 // writes nothing of a log before its whole backup was checked as by log check.
 func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, logger, o.Config, func(s *site) error {
+		if err := o.Earlier.load(s); err != nil {
+			return err
+		}
 		if s.several() {
 			return o.restoreAll(ctx, s)
 		}
@@ -156,10 +159,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 	if log.State == logspec.Retired {
 		return unchanged(s.errRetired(log.Name))
 	}
-	x, err := o.inspector(s)
-	if err != nil {
-		return err
-	}
+	x := newInspector(s.UI, &s.report, s.rosters())
 	if err := jet.CheckSnapshots(s.connection); err != nil {
 		return unchanged(err)
 	}

@@ -1,6 +1,7 @@
 package logadmin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,6 +79,9 @@ func (s *site) consent(ctx context.Context, old string) error {
 		return err
 	}
 	defer done()
+	if err := log.Sibling(old).CheckOwner(ctx); errors.Is(err, jet.ErrOtherOwner) { // the operator checks again
+		return err
+	}
 	if err := s.checkNotHeld(ctx, log, old); err != nil {
 		return err
 	}
@@ -96,6 +100,9 @@ func (s *site) consent(ctx context.Context, old string) error {
 func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 	if err := s.dial(ctx, 0); err != nil {
 		return err
+	}
+	if err := cmp.Or(s.checkUsable(ctx), s.handle.Sibling(old).CheckOwner(ctx)); err != nil {
+		return fmt.Errorf("nothing was deleted: %w", err)
 	}
 	if err := s.checkNotHeld(ctx, s.handle, old); err != nil {
 		return err

@@ -60,7 +60,8 @@ func newWatcher(u *ui.UI) *watcher {
 func (s *site) watch(ctx context.Context) error {
 	k := newKeeper(s)
 	failed := k.pass(ctx)
-	if failed != nil && (!s.several() || k.latest.Load() == nil) {
+	ownsNone := errors.Is(failed, jet.ErrOtherOwner) && len(k.applied) == 0
+	if failed != nil && (!s.several() || k.latest.Load() == nil || ownsNone) {
 		return failed
 	}
 	if failed == nil {

@@ -18,6 +18,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/schema"
@@ -85,6 +86,7 @@ func (t Trial) Setup(ctx context.Context, u *ui.UI) error {
 func (o *operator) createLog(ctx context.Context, u *ui.UI, quota int64) error {
 	log := logspec.Describe(o.party, o.consortium)
 	log.Quota = quota
+	log.Owner = client.Owner(o.consortium)
 	err := jet.Prepare(ctx, o.connection, log)
 	if err == nil {
 		for _, problem := range jet.CheckServer(o.connection, schema.MaxRecord) {

@@ -1,0 +1,57 @@
+package logadmin
+
+import (
+	"context"
+	"errors"
+
+	"riskprop/bus/jet"
+	"riskprop/party/client"
+	"riskprop/party/config"
+)
+
+// Earlier names the consortiums whose sessions are on the log beside those of the present one.
+type Earlier struct {
+	Files []string `name:"earlier" sep:"none" placeholder:"FILE" help:"File of an earlier consortium that has used the log as well. Can be given several times."`
+}
+
+// load reads the files into a site that has not connected yet.
+func (e Earlier) load(s *site) error {
+	for _, file := range e.Files {
+		earlier, err := config.Load(file, config.ParseConsortium)
+		if err != nil {
+			return err
+		}
+		s.earlier = append(s.earlier, earlier)
+	}
+	return nil
+}
+
+// consortia returns the site's consortium, and then those of --earlier.
+func (s *site) consortia() []*config.Consortium {
+	return append([]*config.Consortium{s.consortium}, s.earlier...)
+}
+
+func (s *site) owner() *jet.Owner { return client.Owner(s.consortia()...) }
+
+// checkUsable returns an error unless the consortium may use the site's log. If another consortium
+// uses the log too, it warns, and keeps the site from recording an owner.
+func (s *site) checkUsable(ctx context.Context) error {
+	if s.handle == nil { // only backups are read
+		return nil
+	}
+	err := s.handle.Sibling(s.log.Name).CheckOwner(ctx)
+	if errors.Is(err, jet.ErrTwoOwners) {
+		s.Warn("%v", err)
+		s.log.Owner = nil
+		return nil
+	}
+	return err
+}
+
+// claim records the owner, with any new keys, on a prepared log. The log works without that, so a
+// failure is only a warning.
+func (s *site) claim(ctx context.Context) {
+	if err := jet.Claim(ctx, s.connection, s.log); err != nil && ctx.Err() == nil {
+		s.Warn("cannot record the owner of the log %s: %v", s.log.Name, err)
+	}
+}

@@ -1,0 +1,73 @@
+package client
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/party/config"
+	"riskprop/schema"
+)
+
+// Owner returns the identity under which a consortium owns its logs. files are its parsed
+// invitation or consortium file, and any earlier ones.
+func Owner(files ...*config.Consortium) *jet.Owner {
+	owner := new(jet.Owner)
+	var rosters []*schema.Roster
+	for _, file := range files {
+		if file.Invitation != nil {
+			owner.Invitations = append(owner.Invitations, file.Invitation.ID())
+		}
+		for _, c := range file.All() {
+			keys := []string{keyID([]byte(c.Operator.NKey))}
+			for _, member := range c.Members {
+				keys = append(keys, keyID(member.Sign[:]))
+			}
+			owner.Keys = append(owner.Keys, keys)
+			owner.Members = append(owner.Members, c.Roster().Names()...)
+			rosters = append(rosters, c.Roster())
+		}
+	}
+	slices.Sort(owner.Members)
+	owner.Members = slices.Compact(owner.Members)
+	owner.Signed = func(head bus.Record) bool {
+		_, err := schema.OpenAny(head.Subject, head.Data, rosters)
+		return err == nil
+	}
+	return owner
+}
+
+// keyID returns a short id of a public key. It only has to prevent accidental collisions.
+func keyID(key []byte) string {
+	digest := schema.Digest("riskprop/v1 owner key", key)
+	return hex.EncodeToString(digest[:8])
+}
+
+// ownerOf returns the owner for a party's handle. It is nil outside a shared account, where members
+// cannot inspect streams, and if the consortium is unreadable: writers have failed on that already,
+// and readers may name another file.
+func ownerOf(p *config.Party) *jet.Owner {
+	if !p.SharedAccount {
+		return nil
+	}
+	c, err := config.Load(p.Consortium, config.ParseConsortium)
+	if err != nil {
+		return nil
+	}
+	return Owner(c)
+}
+
+// checkNotForeign returns an error if the servers promptly show that log is another consortium's.
+// It does not wait out an outage, since Append repeats the check.
+func checkNotForeign(ctx context.Context, log *jet.Log) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	if err := log.CheckOwner(ctx); errors.Is(err, jet.ErrOtherOwner) {
+		return err
+	}
+	return nil
+}
