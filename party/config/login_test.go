@@ -69,10 +69,10 @@ func TestInvitationChoosesTheAccount(t *testing.T) {
 	}{
 		{Amendment{}, ""},
 		{Amendment{SharedAccount: new(true)}, "shared_account"},
-		{Amendment{Servers: private, AllowNonTLS: true}, "shared_account allow_non_tls"},
+		{Amendment{Servers: private, AllowNonTLS: true}, "servers shared_account allow_non_tls"},
 		{Amendment{From: "2030-01", Session: templateNamed(t, "new")}, "shared_account allow_non_tls"},
 		{Amendment{SharedAccount: new(false)}, "allow_non_tls"},
-		{Amendment{Servers: []string{invitedServer}}, ""},
+		{Amendment{Servers: []string{invitedServer}}, "servers"},
 	} {
 		accepted := amended(t, editions...)
 		editions = append(editions, c.change)

@@ -283,7 +283,7 @@ func TestReviewWarnsOfOtherTerms(t *testing.T) {
 		{three, Amendment{From: "2030-06", Log: "RISK-YEAR"}, ""},
 		{three, Amendment{CA: "none"}, "ca .."},
 		{three, Amendment{CA: fileWith(t, ca)}, "ca .."},
-		{three, Amendment{Servers: []string{"tls://new.example.com:4222"}}, ""},
+		{three, Amendment{Servers: []string{"tls://new.example.com:4222"}}, "servers .."},
 	} {
 		if got := reviewed(t, alice, 1, c.first, c.change); got != c.want {
 			t.Errorf("case %d: %q, want %q", i, got, c.want)

@@ -312,9 +312,14 @@ func (c *comparison) authorities() {
 const SharedAccountRisk = "all parties share one NATS account: messages stay signed and sealed, but anyone with a " +
 	"login to it can block a bank, make it look absent, delete or roll back the log, and copy every record"
 
-// servers warns of a shared account and of connections without TLS, for as long as they last.
+// servers warns of new addresses, and of a shared account and connections without TLS for as long
+// as they last.
 func (c *comparison) servers() {
 	s := c.after[serversSection]
+	if added := without(s.servers, c.before[serversSection].servers); len(added) > 0 {
+		c.warn("servers", "new servers receive this party's login, including any password or token: %s",
+			strings.Join(added, ", "))
+	}
 	if s.sharedAccount {
 		c.warn("shared_account", "%s; for real data, give each party an account", SharedAccountRisk)
 	}
