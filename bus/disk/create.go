@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -102,6 +103,18 @@ func CheckNew(path string) error {
 		return errExists(path)
 	}
 	return nil
+}
+
+// CheckCreate returns the error with which [Create] would fail, so that a command can refuse a path
+// before it does the work. It accepts an empty path, which requests no file.
+func CheckCreate(path string) error {
+	if path == "" {
+		return nil
+	}
+	if _, err := os.Stat(filepath.Dir(path)); err != nil {
+		return fmt.Errorf("cannot write %s: %w", path, err)
+	}
+	return cmp.Or(CheckNew(path), Output{New: true}.Check(path))
 }
 
 func errExists(path string) error {

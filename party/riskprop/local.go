@@ -1,11 +1,13 @@
 package riskprop
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -109,8 +111,11 @@ func (r *localRun) prepare() (err error) {
 	if r.Plaintext && r.Evidence != "" {
 		return errors.New("a run in plaintext leaves no evidence: leave out one of the two")
 	}
-	if err := disk.CheckNew(r.Evidence); err != nil {
-		return err
+	if r.Evidence != "" {
+		r.Evidence = filepath.Clean(r.Evidence) // as Check does
+		if err := cmp.Or(disk.CheckNew(r.Evidence), disk.Output{New: true}.Check(r.Evidence)); err != nil {
+			return err
+		}
 	}
 	if r.keygen, err = r.Parameters.Keygen(len(r.banks)); err != nil {
 		return err
@@ -227,6 +232,9 @@ func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err e
 		results = append(results, plain.Result{Bank: bank, Scores: done[i].Scores, Matching: done[i].Report.Matching})
 	}
 	if r.Evidence != "" {
+		if err := disk.MakeFolder(filepath.Dir(r.Evidence)); err != nil {
+			return nil, err
+		}
 		return results, c.WriteEvidence(ctx, r.Evidence)
 	}
 	return results, nil

@@ -98,7 +98,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		return cmp.Or(show(u, o.JSON, c, c.Text+"\n"), err)
 	}
 	options, err := o.connect(u, logger)
-	if err = cmp.Or(err, disk.CheckNew(o.HTML)); err != nil {
+	if err = cmp.Or(err, disk.CheckCreate(o.HTML)); err != nil {
 		return err
 	}
 	var report *verify.Report

@@ -54,7 +54,7 @@ func (o *ListOptions) Validate() error {
 // Run replays sessions, and shows how they ended and, with an invitation, the register.
 func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	options, err := Options{Config: o.Config, Consortium: string(o.Consortium), Lag: o.Lag}.connect(u, logger)
-	if err := cmp.Or(err, disk.CheckNew(o.HTML)); err != nil {
+	if err := cmp.Or(err, disk.CheckCreate(o.HTML)); err != nil {
 		return err
 	}
 	options.Evidence = o.Evidence
@@ -140,7 +140,7 @@ func (o GrantOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 		Data:       o.Data,
 		Lag:        o.Lag,
 	}.connect(u, logger)
-	if err = cmp.Or(disk.CheckNew(o.File), err); err != nil {
+	if err = cmp.Or(disk.CheckCreate(o.File), err); err != nil {
 		return err
 	}
 	grant, err := verify.Grant(ctx, options)

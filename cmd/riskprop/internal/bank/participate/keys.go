@@ -89,7 +89,7 @@ func sayKey(u *ui.UI, share config.KeyShare, roster *schema.Roster) error {
 
 // Run writes the member's share of a key to a new file, encrypted with a passphrase.
 func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	if err := disk.CheckNew(o.Out); err != nil {
+	if err := disk.CheckCreate(o.Out); err != nil {
 		return err
 	}
 	passphrase, err := u.NewPassphrase(ctx, o.PassphraseFile, o.Out)

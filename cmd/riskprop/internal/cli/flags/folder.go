@@ -4,6 +4,8 @@ package flags
 import (
 	"cmp"
 	"errors"
+	"path/filepath"
+	"strings"
 
 	"riskprop/bus/disk"
 )
@@ -16,7 +18,13 @@ func (f *Folder) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
 		return errors.New("the path of a folder is empty")
 	}
-	*f = Folder(text)
+	path := string(text)
+	// filepath.Join resolves ".." lexically, while the system follows links first. Without this, a
+	// command could check one folder and then write into another.
+	if strings.Contains(path, "..") {
+		path = filepath.Clean(path)
+	}
+	*f = Folder(path)
 	return nil
 }
 

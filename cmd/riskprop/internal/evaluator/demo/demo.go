@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"time"
@@ -140,7 +141,7 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		for _, bank := range in.Banks() {
 			paths = append(paths, analysis.JointPaths(bank)...)
 		}
-		if err := out.Check(paths...); err != nil {
+		if err := cmp.Or(out.Check(paths...), checkEvidencePath(job.Evidence, out, paths)); err != nil {
 			return err
 		}
 		if manifest, err = job.Parameters.Propagate(in.Periods()); err != nil {
@@ -205,6 +206,17 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		time.Since(start).Seconds(),
 	}
 	return u.Report(report)
+}
+
+// checkEvidencePath returns an error if the evidence would take the name of a result or its folder.
+func checkEvidencePath(evidence string, out disk.Output, results []string) error {
+	for _, result := range results {
+		if rest, err := filepath.Rel(evidence, out.Path(result)); evidence != "" && err == nil && filepath.IsLocal(rest) {
+			return fmt.Errorf("--evidence %s is needed for the results: name a file such as %s",
+				evidence, out.Path("demo.rplog"))
+		}
+	}
+	return nil
 }
 
 // setParameters passes the flags to a job. It checks those of the key itself, since a 0 would
