@@ -26,7 +26,8 @@
 // read at the same time. A handle caches the heads, so that a later Tail downloads only new ones.
 //
 // The operator's Tail has no consumer. It requests the heads by number, many at once, and then asks
-// every second for new ones.
+// every second for new ones. On nats-server 2.10 to 2.12, the other parties read that way too,
+// which they can only in a shared account.
 //
 // After an interruption, Tail first checks that the log still has the last head that it handled,
 // byte for byte, and otherwise returns bus.ErrRollback.
@@ -165,6 +166,8 @@ type Log struct {
 	single   atomic.Bool               // see Log.Unreplicated
 	heard    atomic.Pointer[time.Time] // when Tail last received something; nil if it has not
 	behind   atomic.Pointer[time.Time] // since when the common stream lacks a head of this handle; nil if it does not
+
+	metOldServer atomic.Bool // see polls
 
 	origin   *Log        // the handle from New, if this is a sibling
 	answered atomic.Bool // Answers has found this log or a sibling

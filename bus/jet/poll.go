@@ -41,6 +41,7 @@ func (r *reader) poll(ctx context.Context) error {
 
 // fetchNew handles the messages up to the present end of the log.
 func (r *reader) fetchNew(ctx context.Context) error {
+	connection := r.log.reconnects()
 	newest, err := r.log.message(ctx, messageQuery{LastOf: HeadsPrefix + ">"})
 	if err != nil && !errors.Is(err, bus.ErrNone) {
 		return err
@@ -51,6 +52,8 @@ func (r *reader) fetchNew(ctx context.Context) error {
 	for end := max(newest.Seq, r.after); r.last < end; {
 		records, err := r.log.messages(ctx, r.last+1, min(end-r.last, pollBatch))
 		switch {
+		case r.log.reconnects() != connection: // the records may come from another log
+			return r.fetchNew(ctx)
 		case errors.Is(err, bus.ErrNone) && newest.Seq < r.after:
 			return fmt.Errorf("%w: record %d is missing", bus.ErrRollback, r.after)
 		case errors.Is(err, bus.ErrNone):
@@ -59,6 +62,7 @@ func (r *reader) fetchNew(ctx context.Context) error {
 			return err
 		}
 		for _, next := range records {
+			r.own.seen = r.own.seen || next.Subject == r.own.last
 			r.log.cache.add(next)
 			if err := r.deliver(next); err != nil {
 				return err

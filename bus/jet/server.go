@@ -31,17 +31,18 @@ func needVersion(version string, minor, patch int, purpose string) *Problem {
 	}
 	cause := fmt.Sprintf("the server has version %.20q, and %s nats-server 2.%d.%d or newer",
 		version, purpose, minor, patch)
-	return problem(cause, askAdmin+"upgrade to 2.15 or newer", ErrVersion)
+	return problem(cause, askAdmin+"upgrade to 2.15 or newer, or run the built-in one with riskprop server", ErrVersion)
 }
 
-// oldServer returns a problem if a server cannot reset consumers or, for a member, drops its reply
-// to a reset that comes from another account. In a cluster the latter is a warning: the reply
-// arrives through any other server than the consumer's leader, and Tail tries the servers in turn.
+// oldServer returns a problem if a server has no stream metadata or, for a member with its own
+// account, cannot reset consumers or drops its reply to a reset that comes from another account. In
+// a cluster the last is a warning: the reply arrives through any other server than the consumer's
+// leader, and Tail tries the servers in turn.
 func oldServer(version string, member, cluster bool) *Problem {
-	p := needVersion(version, 14, 0, "a log needs")
 	if !member {
-		return p
+		return needVersion(version, 10, 0, "a log needs")
 	}
+	p := needVersion(version, 14, 0, "a log needs")
 	reset := needVersion(version, 14, 4, "reading from a member's account needs")
 	if p == nil && reset != nil && cluster {
 		reset.Cause += " (it stalls while a party is connected to the leader of its consumer)"

@@ -33,7 +33,9 @@ func (g greeter) InProcessConn() (net.Conn, error) {
 func TestVersionByUse(t *testing.T) {
 	type works struct{ oneAccount, member, withoutProblem, snapshots bool }
 	for server, want := range map[greeter]works{
-		{"2.12.9", "c"}:     {},
+		{"2.9.25", ""}:      {},
+		{"2.10.0", ""}:      {true, false, false, false},
+		{"2.12.9", "c"}:     {true, false, false, false},
 		{"2.14.0", ""}:      {true, false, false, false},
 		{"2.14.3", ""}:      {true, false, false, false},
 		{"2.14.3", "c"}:     {true, true, false, false},

@@ -39,6 +39,10 @@ func (l *Log) needsQuorum(subject string) bool {
 // awaitQuorum returns when the connected server is part of a quorum, and tries other servers
 // meanwhile. It resets the party's consumer in place, which is replicated and changes nothing.
 func (l *Log) awaitQuorum(ctx context.Context) error {
+	if l.polls() {
+		_, err := l.currentInfo(ctx)
+		return err
+	}
 	return l.persist(ctx, func(ctx context.Context) error {
 		_, err := l.moveConsumer(ctx, 0)
 		return err

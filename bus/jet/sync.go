@@ -15,10 +15,14 @@ import (
 )
 
 // sync asks the server to deliver everything from the last message handled, however often that
-// takes.
+// takes. On a server that cannot do that, it returns nil and leaves r.synced false.
 func (r *reader) sync(ctx context.Context) error {
 	var here stay
 	for first := true; ; first = false {
+		if r.log.polls() {
+			r.synced = false
+			return nil
+		}
 		if !first || r.answered {
 			r.log.rebuilt.Add(1)
 			if !r.trouble.pause(ctx) {

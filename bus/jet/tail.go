@@ -134,16 +134,28 @@ func (r *reader) run(ctx context.Context) error {
 				return err
 			}
 		}
-		if r.due && r.atEnd() {
-			r.due = false
-			if err := r.caughtUp(); err != nil {
-				return &userError{err}
-			}
+		if !r.synced {
+			return r.pollAsParty(ctx)
+		}
+		if err := r.reportEnd(); err != nil {
+			return err
 		}
 		if err := r.receive(ctx); err != nil {
 			return err
 		}
 	}
+}
+
+// reportEnd calls caughtUp if the reader has newly reached the end of the log.
+func (r *reader) reportEnd() error {
+	if !r.due || !r.atEnd() {
+		return nil
+	}
+	r.due = false
+	if err := r.caughtUp(); err != nil {
+		return &userError{err}
+	}
+	return nil
 }
 
 // atEnd reports whether the reader has handled every message that it knows of.
@@ -233,16 +245,21 @@ func (r *reader) report(m *nats.Msg) error {
 	default: // the end of the log
 		r.end, r.rewound = last, false
 		r.intact(last + 1)
-		late := r.log.underway.late(r.filter, r.seen)
-		if !r.own.seen && time.Since(r.begun) > maxBehind {
-			late = r.begun
-		}
-		r.log.behind.Store(nil)
-		if !late.IsZero() {
-			r.log.behind.Store(&late)
-		}
+		r.recordDelay()
 	}
 	return nil
+}
+
+// recordDelay records whether the end of the log has been missing a head of this party for too long.
+func (r *reader) recordDelay() {
+	late := r.log.underway.late(r.filter, r.seen)
+	if !r.own.seen && time.Since(r.begun) > maxBehind {
+		late = r.begun
+	}
+	r.log.behind.Store(nil)
+	if !late.IsZero() {
+		r.log.behind.Store(&late)
+	}
 }
 
 // handle handles a message of the common stream.

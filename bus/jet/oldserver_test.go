@@ -1,0 +1,270 @@
+package jet_test
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"riskprop/bus"
+	"riskprop/bus/bustest"
+	"riskprop/bus/jet"
+	"riskprop/bus/linktest"
+)
+
+var oldBinary = flag.String("nats-server", "", "binary of a nats-server before 2.14, for the tests TestOldServer…")
+
+// oldSite is a log on one or three processes of an old nats-server.
+type oldSite struct {
+	t         *testing.T
+	dir       string
+	urls      []string
+	processes []*exec.Cmd
+	routes    map[[2]int]*linktest.Link // by the two servers that they connect
+}
+
+func newOldSite(t *testing.T, servers int) *oldSite {
+	if *oldBinary == "" {
+		t.Skip("needs -nats-server: see the stage old_servers of .ci/run")
+	}
+	s := &oldSite{t: t, dir: t.TempDir(), processes: make([]*exec.Cmd, servers),
+		routes: make(map[[2]int]*linktest.Link)}
+	port, err := linktest.FreePorts(2*servers + 1)
+	s.must(err)
+	for i := range servers {
+		s.urls = append(s.urls, fmt.Sprint("nats://127.0.0.1:", port+i))
+		text := fmt.Sprintf("listen: 127.0.0.1:%d\nserver_name: n%d\njetstream {store_dir: store%[2]d}\n", port+i, i)
+		text += "max_payload: 2MB\n" // for bus.MaxRecord, which is twice what a party writes
+		var routes []string
+		for other := range servers {
+			if other != i {
+				link := linktest.New(linktest.Shape{})
+				t.Cleanup(link.Close)
+				address, err := link.To(fmt.Sprint("127.0.0.1:", port+servers+other))
+				s.must(err)
+				s.routes[[2]int{i, other}] = link
+				routes = append(routes, "nats://"+address)
+			}
+		}
+		if routes != nil { // nobody listens at the advertised address, so no route bypasses the links
+			text += fmt.Sprintf("cluster {name: c, listen: 127.0.0.1:%d, advertise: 127.0.0.1:%d, routes: [%s]}\n",
+				port+servers+i, port+2*servers, strings.Join(routes, ","))
+		}
+		s.must(os.WriteFile(filepath.Join(s.dir, strconv.Itoa(i)), []byte(text), 0o600))
+		s.start(i)
+		t.Cleanup(func() { s.kill(i) })
+	}
+	log := description
+	log.RetryFor = time.Minute
+	s.must(jet.Prepare(t.Context(), s.connect("operator", s.urls...), log))
+	return s
+}
+
+func (s *oldSite) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *oldSite) start(server int) {
+	cmd := exec.Command(*oldBinary, "-c", strconv.Itoa(server))
+	cmd.Dir = s.dir
+	s.must(cmd.Start())
+	s.processes[server] = cmd
+}
+
+func (s *oldSite) kill(server int) {
+	_ = s.processes[server].Process.Kill() // it may have been killed before
+	_ = s.processes[server].Wait()
+}
+
+// isolate cuts or restores a server's routes. Its clients stay connected.
+func (s *oldSite) isolate(server int, cut bool) {
+	for ends, link := range s.routes {
+		if slices.Contains(ends[:], server) {
+			link.Set(linktest.Shape{Cut: cut})
+		}
+	}
+}
+
+func (s *oldSite) connect(name string, urls ...string) (nc *nats.Conn) {
+	until(s.t, func() bool {
+		nc, _ = jet.Dial(s.t.Context(), urls, jet.Credentials{Name: name, SharedAccount: true})
+		return nc != nil
+	})
+	s.t.Cleanup(nc.Close)
+	return nc
+}
+
+func (s *oldSite) open(party string, retryFor time.Duration, urls ...string) *jet.Log {
+	cfg := jet.Config{Stream: stream, Party: party, RetryFor: retryFor, Auditor: !slices.Contains(bustest.Members, party)}
+	if len(s.urls) == 1 {
+		cfg.ReplicaLag = 50 * time.Millisecond
+	}
+	log, err := jet.New(s.t.Context(), s.connect(party, urls...), cfg)
+	s.must(err)
+	return log
+}
+
+// leader returns the server that leads the common stream, and all addresses, beginning with its own.
+func (s *oldSite) leader() (server int, urls []string) {
+	states, err := jet.Check(s.t.Context(), s.connect("operator", s.urls...), description)
+	s.must(err)
+	_, err = fmt.Sscanf(states[len(states)-1].Leader, "n%d", &server)
+	s.must(err)
+	return server, slices.Concat(s.urls[server:], s.urls[:server])
+}
+
+// collector collects the subjects that a Tail delivers.
+type collector struct {
+	mu       sync.Mutex
+	subjects []string
+	err      error
+}
+
+func startTail(ctx context.Context, log *jet.Log) *collector {
+	tail := new(collector)
+	go func() {
+		err := log.Tail(ctx, 0, bus.Heads, func(r bus.Record) error {
+			tail.mu.Lock()
+			defer tail.mu.Unlock()
+			tail.subjects = append(tail.subjects, r.Subject)
+			return nil
+		}, func() error { return nil })
+		tail.mu.Lock()
+		defer tail.mu.Unlock()
+		tail.err = err
+	}()
+	return tail
+}
+
+// await returns the subjects once there are n, or Tail has failed.
+func (tail *collector) await(n int) ([]string, error) {
+	for begun := time.Now(); time.Since(begun) < 3*time.Minute; time.Sleep(20 * time.Millisecond) {
+		tail.mu.Lock()
+		subjects, err := slices.Clone(tail.subjects), tail.err
+		tail.mu.Unlock()
+		if len(subjects) >= n || err != nil {
+			return subjects, err
+		}
+	}
+	return nil, fmt.Errorf("fewer than %d heads were delivered", n)
+}
+
+// writeRounds writes a head of each member in the rounds from first up to end.
+func (s *oldSite) writeRounds(log *jet.Log, first, end int) {
+	for round := first; round < end; round++ {
+		for _, member := range bustest.Members {
+			s.must(log.Append(s.t.Context(), fmt.Sprintf("risk.s.keygen.%d.all.%s.head", round, member), []byte("x")))
+		}
+	}
+}
+
+// wantSameOrder checks that all tails deliver the heads of so many rounds once, and in one order.
+func (s *oldSite) wantSameOrder(rounds int, tails ...*collector) {
+	s.t.Helper()
+	n := rounds * len(bustest.Members)
+	want, _ := tails[0].await(n)
+	for i, tail := range tails {
+		if got, err := tail.await(n); err != nil || len(got) != n || !slices.Equal(got, want) {
+			s.t.Fatalf("reader %d: %v\n%q, want\n%q", i, err, got, want)
+		}
+	}
+}
+
+func TestOldServerConformance(t *testing.T) {
+	bustest.Run(t, func(t *testing.T) bustest.Factory {
+		s := newOldSite(t, 1)
+		return bustest.Factory{
+			Open: func(*testing.T) bus.Log { return s.open("twin", 0, s.urls...) },
+			Restart: func(*testing.T) {
+				s.kill(0)
+				s.start(0)
+			},
+		}
+	})
+}
+
+func TestOldServerRollback(t *testing.T) {
+	s := newOldSite(t, 1)
+	log := s.open("a", 0, s.urls...)
+	tail := startTail(t.Context(), log)
+	s.writeRounds(log, 0, 1)
+	s.wantSameOrder(1, tail)
+	s.kill(0)
+	s.must(os.RemoveAll(filepath.Join(s.dir, "store0")))
+	s.start(0)
+	s.must(jet.Prepare(t.Context(), s.connect("operator", s.urls...), description))
+	if _, err := tail.await(5); !errors.Is(err, bus.ErrRollback) {
+		t.Errorf("got %v, want a rollback", err)
+	}
+}
+
+func TestOldServerLeaderIsKilled(t *testing.T) {
+	t.Parallel()
+	s := newOldSite(t, 3)
+	leader, urls := s.leader()
+	a, b := s.open("a", 2*time.Minute, urls...), s.open("b", 2*time.Minute, urls[1])
+	tails := []*collector{startTail(t.Context(), a), startTail(t.Context(), b)}
+	s.writeRounds(a, 0, 10)
+	s.kill(leader)
+	s.writeRounds(a, 9, 20) // repeats a round, as after a lost acknowledgement
+	if err := b.Append(t.Context(), "risk.s.keygen.9.all.a.head", []byte("y")); !errors.Is(err, bus.ErrTaken) {
+		t.Errorf("a second record under one subject: %v", err)
+	}
+	s.wantSameOrder(20, tails...)
+	s.start(leader)
+	s.wantSameOrder(20, tails[0], startTail(t.Context(), s.open("c", 2*time.Minute, urls[0])))
+}
+
+// A party whose server is cut off must neither take its view for current, nor a record for absent:
+// monthly would continue without an honest bank.
+func TestOldServerPartition(t *testing.T) {
+	t.Parallel()
+	s := newOldSite(t, 3)
+	leader, urls := s.leader()
+	stuck, mobile := s.open("a", 2*time.Second, urls[0]), s.open("b", 2*time.Minute, urls...)
+	writer := s.open("c", 2*time.Minute, urls[1])
+	s.writeRounds(writer, 0, 2)
+	tails := []*collector{startTail(t.Context(), writer), startTail(t.Context(), mobile), startTail(t.Context(), stuck)}
+	s.wantSameOrder(2, tails...)
+	until(t, stuck.Current)
+
+	s.isolate(leader, true)
+	time.Sleep(4 * time.Second) // from now on, the others may have a new leader
+	if err := bus.ReadAll(t.Context(), stuck, 0, bus.Heads, func(bus.Record) error { return nil }); err == nil {
+		t.Error("a reader has caught up with a leader that has no quorum")
+	}
+	until(t, func() bool { return !stuck.Current() })
+	const part = "risk.s.keygen.2.all.c.0"
+	s.must(writer.Append(t.Context(), part, []byte("x")))
+	s.writeRounds(writer, 2, 4)
+	until(t, func() bool {
+		_, err := stuck.Get(t.Context(), part)
+		return err != nil && !errors.Is(err, bus.ErrNone)
+	})
+	if err := stuck.Append(t.Context(), part, []byte("y")); err == nil {
+		t.Error("a server without a quorum has acknowledged a write")
+	}
+	s.wantSameOrder(4, tails[:2]...)
+
+	s.isolate(leader, false)
+	s.wantSameOrder(4, tails...)
+	until(t, stuck.Current)
+	until(t, func() bool {
+		data, _ := stuck.Get(t.Context(), part)
+		return string(data) == "x"
+	})
+}
