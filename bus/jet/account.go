@@ -18,6 +18,7 @@ const commonShare = 4
 type account struct {
 	jetstream.Tier
 	tiered bool // a byte of a stream counts once, and not for each replica
+	noDisk bool // its max_file is 0, which allows no file storage at all
 }
 
 // reservation returns what the size of a stream takes of the account's storage.
@@ -41,6 +42,7 @@ func (a *account) addReplicas(all []*jetstream.StreamInfo) {
 // readAccount makes one attempt to read the account.
 func (o *operator) readAccount(ctx context.Context) error {
 	var info jetstream.AccountInfo
+	info.Limits.MaxStore = -1 // unlimited, unless the answer has a limit
 	m, err := o.nc.RequestWithContext(ctx, o.api("INFO"), nil)
 	if err == nil {
 		err = readAnswer(m.Data, &info)
@@ -51,10 +53,10 @@ func (o *operator) readAccount(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o.account = account{Tier: info.Tier}
+	o.account = account{Tier: info.Tier, noDisk: len(info.Tiers) == 0 && info.Limits.MaxStore == 0}
 	if tier, ok := info.Tiers[fmt.Sprint("R", o.replicas)]; ok {
 		tier.Store /= uint64(o.replicas)
-		o.account = account{Tier: tier, tiered: true}
+		o.account = account{Tier: tier, tiered: true, noDisk: tier.Limits.MaxStore == 0}
 	}
 	return nil
 }
@@ -74,7 +76,7 @@ func (o *operator) commonSize(sources int, used int64) int64 {
 	if !o.account.Limits.MaxBytesRequired {
 		return -1
 	}
-	step := commonShare * max(headsQuota, o.heads("").MaxBytes) * int64(max(sources, 1))
+	step := commonShare * o.headsSize() * int64(max(sources, 1))
 	size := ((used+step/4)/step + 1) * step
 	if most := o.account.Limits.StoreMaxStreamBytes; most > 0 {
 		return min(size, most)
@@ -135,6 +137,9 @@ func (o *operator) admit(ctx context.Context) error {
 	if err := o.loadAccount(ctx); err != nil {
 		return err
 	}
+	if o.account.noDisk {
+		return problem("the log's NATS account has no file storage", askAdmin+"raise its max_file from 0", ErrLimit)
+	}
 	limits := o.account.Limits
 	if max(limits.MaxStore, limits.StoreMaxStreamBytes) <= 0 && max(limits.MaxStreams, limits.MaxConsumers) <= 0 {
 		return nil
@@ -185,8 +190,12 @@ func (o *operator) admit(ctx context.Context) error {
 }
 
 func exceeded[N int | int64](code jetstream.ErrorCode, format string, limit, need N) *Problem {
-	return problem("the log's NATS account is limited to "+fmt.Sprintf(format, limit, need),
+	p := problem("the log's NATS account is limited to "+fmt.Sprintf(format, limit, need),
 		accountLimits[code].remedy, ErrLimit)
+	if code == codeAccountFull || code == codeStreamSize {
+		p.wraps = append(p.wraps, errTooLarge)
+	}
+	return p
 }
 
 // checkStorage fails if the account cannot reserve some more bytes. For a new log, the remedy names

@@ -20,8 +20,8 @@ func checkServers(servers []string, allowNonTLS bool) (scheme string, err error)
 		if err != nil {
 			return "", err
 		}
-		if next == "nats" && !loopback(address) && !allowNonTLS {
-			return "", fmt.Errorf("%w: server %q is on another machine, and needs tls://", bus.ErrInvalid, server)
+		if err := checkTransport(next, address, allowNonTLS); err != nil {
+			return "", err
 		}
 		if scheme != "" && next != scheme {
 			return "", fmt.Errorf("%w: servers with %s:// and with %s://, want the same for all",
@@ -30,6 +30,31 @@ func checkServers(servers []string, allowNonTLS bool) (scheme string, err error)
 		scheme = next
 	}
 	return scheme, nil
+}
+
+// checkTransport returns an error if host:port must not be reached without TLS.
+func checkTransport(scheme, address string, allowNonTLS bool) error {
+	if scheme == "nats" && !loopback(address) && !allowNonTLS {
+		return fmt.Errorf("%w: server %q is on another machine, and needs tls://", bus.ErrInvalid, "nats://"+address)
+	}
+	return nil
+}
+
+// certifiedName returns the name that the certificate at host:port must have. Clusters usually
+// advertise bare IP addresses. As in nats.go, such a server must have the name of a configured one.
+func certifiedName(address string, configured []string) string {
+	host, _, _ := net.SplitHostPort(address)
+	name := host
+	for _, server := range configured {
+		_, known, _ := parseServer(server) // Dial has checked it
+		if known == address || net.ParseIP(host) == nil {
+			return host
+		}
+		if knownHost, _, _ := net.SplitHostPort(known); net.ParseIP(knownHost) == nil {
+			name = knownHost
+		}
+	}
+	return name
 }
 
 // parseServer returns the scheme of a server's URL, and its host:port.

@@ -23,6 +23,12 @@ const (
 	headsShare = 1 << 13
 )
 
+// A trial's log has only one session, whose heads take about 1 % of the size of its parts.
+const (
+	trialHeadsQuota = 1 << 20
+	trialHeadsShare = 16
+)
+
 // duplicateWindow is the shortest that the server allows: the subjects make a record write-once.
 const duplicateWindow = 100 * time.Millisecond
 
@@ -52,9 +58,9 @@ func (e *ConfigError) Error() string {
 // heads returns the configuration of the stream that holds a member's heads. It keeps a single
 // message for each subject, and never removes or changes one.
 func (o *operator) heads(member string) jetstream.StreamConfig {
-	quota := cmp.Or(o.want.Quota, o.want.NewQuota)
-	if quota > 0 {
-		quota = max(headsQuota, quota/headsShare)
+	var quota int64
+	if cmp.Or(o.want.Quota, o.want.NewQuota) > 0 {
+		quota = o.headsSize()
 	}
 	c := o.stream(HeadsStream(o.want.Name, member), quota)
 	c.Subjects = []string{HeadsPrefix + o.want.Name + ".risk.*.*.*.all." + member + ".head"}
@@ -63,6 +69,16 @@ func (o *operator) heads(member string) jetstream.StreamConfig {
 	c.MaxMsgsPerSubject = 1
 	c.AllowDirect = true
 	return c
+}
+
+// headsSize returns the quota for a member's heads that goes with the quota for its parts.
+func (o *operator) headsSize() int64 {
+	parts := cmp.Or(o.want.Quota, o.want.NewQuota)
+	least := int64(headsQuota)
+	if o.trial {
+		least = min(least, max(trialHeadsQuota, o.want.Quota/trialHeadsShare))
+	}
+	return max(least, parts/headsShare)
 }
 
 // parts returns the configuration of the stream that holds all other records of a member.
@@ -178,7 +194,7 @@ func (o *operator) adapted(want jetstream.StreamConfig, info *jetstream.StreamIn
 // placement returns where a new stream goes: where a provider has put the common stream of its log,
 // or, in a new log, the previous log.
 func (o *operator) placement(ctx context.Context) (*jetstream.Placement, error) {
-	if o.replicas == 1 {
+	if !o.cluster {
 		return nil, nil
 	}
 	common, err := o.js.Stream(ctx, o.want.Name)

@@ -132,6 +132,7 @@ func (g *guard) violation(err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if strings.Contains(report, g.inbox) { // the client library subscribes only once for each connection
+		err = fmt.Errorf("%w (to receive replies on other subjects, set inbox_prefix)", err)
 		g.deaf, g.deafAt = err, g.nc.Stats().Reconnects
 	}
 	for op := range g.ops {

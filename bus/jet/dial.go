@@ -43,7 +43,7 @@ var (
 
 // Credentials identify a party to the servers.
 type Credentials struct {
-	Name string                       // the party's name, also used for its inboxes
+	Name string                       // the party's name
 	NKey string                       // public user key, U...
 	Sign func([]byte) ([]byte, error) // signs the server's challenge with the private key
 
@@ -52,6 +52,9 @@ type Credentials struct {
 	Secret func() (string, error) // returns a password or a token, which replaces the key; otherwise nil
 	CA     func() ([]byte, error) // returns root certificates in PEM; if nil, the system's count
 
+	// Certificate is called when a server asks for a client certificate. It and its result may be nil.
+	Certificate func() (*tls.Certificate, error)
+
 	User   string // whose password Secret returns; empty for a token
 	Source string // names the file or the variables with the login; empty if that is the party's own key
 
@@ -59,13 +62,16 @@ type Credentials struct {
 	// the party then connects anonymously to servers that do not take its key.
 	SharedAccount bool
 	AllowNonTLS   bool // nats:// may name another machine
+	Discover      bool // given one server, also reconnect to those that it advertises
+
+	InboxPrefix string // of the subjects on which replies arrive; if empty, InboxPrefix(Name)
 
 	Proxy Proxy // through which the servers are reached
 }
 
 // Dial connects to the first of servers that admits the party. If the connection is lost later, it
-// reconnects to any of them, and tries forever. It ignores other servers that these advertise.
-// handlers are called for asynchronous errors.
+// reconnects to any of them, and tries forever. Unless c.Discover is set, it ignores other servers
+// that these advertise. handlers are called for asynchronous errors.
 //
 // Servers all have the form tls://host:port, or all wss://host[:port][/path], and must support TLS
 // 1.3. Those that expect the TLS handshake first are detected. On the loopback interface, or
@@ -85,7 +91,7 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 	if _, err := c.roots(); err != nil {
 		return nil, err
 	}
-	d := &dialer{ctx: ctx, scheme: scheme, credentials: c}
+	d := &dialer{ctx: ctx, scheme: scheme, servers: servers, credentials: c}
 	options := append(Options(c.Name, handlers...),
 		nats.Timeout(dialTimeout),
 		nats.SetCustomDialer(d),
@@ -95,6 +101,7 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		nats.ReconnectHandler(func(*nats.Conn) { d.failure.Store(nil) }),
 		nats.DontRandomize(),
 		nats.IgnoreDiscoveredServers(),
+		nats.CustomInboxPrefix(cmp.Or(c.InboxPrefix, InboxPrefix(c.Name))),
 		nats.IgnoreAuthErrorAbort(), // a server that is being reconfigured may not know us for a while
 		func(o *nats.Options) error {
 			o.CustomDialer = securingDialer{o.CustomDialer, d}
@@ -107,8 +114,15 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 	var errs []error
 	for _, server := range servers {
 		nc, err := c.connect(server, options)
+		discover := err == nil && c.Discover && len(servers) == 1 && InCluster(nc)
+		if discover {
+			nc, err = reconnectWithDiscovery(nc)
+		}
 		if err == nil {
 			d.established()
+			if discover { // SetServerPool would drop the discovered servers
+				return nc, nil
+			}
 			if err := nc.SetServerPool(servers); err != nil {
 				nc.Close()
 				return nil, fmt.Errorf("use the servers %v: %w", servers, err)
@@ -123,6 +137,16 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		errs = append(errs, fmt.Errorf("%s cannot connect to %s: %w", c.Name, server, err))
 	}
 	return nil, errors.Join(errs...)
+}
+
+// reconnectWithDiscovery replaces a working connection by one that learns the cluster's other
+// servers. On a first attempt, discovery would offer a refused login to all of them, and report only
+// the last one's error.
+func reconnectWithDiscovery(nc *nats.Conn) (*nats.Conn, error) {
+	nc.Close()
+	options := nc.Opts
+	options.IgnoreDiscoveredServers = false
+	return options.Connect()
 }
 
 // CertificateEnd returns when the certificate of a server ends, even if that was in the past.
@@ -201,6 +225,8 @@ func (d *dialer) explain(err error) error {
 		return crowded(err)
 	case errors.Is(err, ErrUnreachable), errors.Is(err, ErrNoTLS), errors.Is(err, ErrProxy):
 		return err
+	case d.certificateError(err) != nil:
+		return d.certificateError(err)
 	case strings.Contains(err.Error(), "invalid websocket connection"): // also if a reverse proxy's server is down
 		err = fmt.Errorf("%w: check the path, and that proxies pass WebSocket upgrades", err)
 	case refusesLogin(err):
@@ -229,6 +255,7 @@ func (d *dialer) explain(err error) error {
 // dialer makes network connections. Until established is called, they end with Dial's context.
 type dialer struct {
 	scheme      string
+	servers     []string // as configured
 	credentials Credentials
 
 	mu   sync.Mutex
@@ -237,16 +264,22 @@ type dialer struct {
 
 	last link // the latest attempt; the client library makes one at a time
 
-	verified atomic.Bool           // the latest attempt negotiated TLS 1.3 with a valid certificate
-	heard    atomic.Bool           // in the latest attempt, the client library has read something
-	failure  atomic.Pointer[error] // of the latest reconnect that failed before the greeting
+	verified atomic.Bool                      // the latest attempt negotiated TLS 1.3 with a valid certificate
+	heard    atomic.Bool                      // in the latest attempt, the client library has read something
+	failure  atomic.Pointer[error]            // of the latest reconnect that failed before the greeting
+	offer    atomic.Pointer[certificateOffer] // nil unless the server has asked for one in the latest attempt
 }
 
 func (d *dialer) tlsConfig(roots *x509.CertPool) *tls.Config {
-	return &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots, VerifyConnection: func(tls.ConnectionState) error {
-		d.verified.Store(true)
-		return nil
-	}}
+	return &tls.Config{
+		MinVersion:           tls.VersionTLS13,
+		RootCAs:              roots,
+		GetClientCertificate: d.clientCertificate,
+		VerifyConnection: func(tls.ConnectionState) error {
+			d.verified.Store(true)
+			return nil
+		},
+	}
 }
 
 // securingDialer tells the client library whether TLS has been started already.
@@ -269,11 +302,17 @@ func (d *dialer) Dial(_, address string) (net.Conn, error) {
 	d.last = link{}
 	d.verified.Store(false)
 	d.heard.Store(false)
+	d.offer.Store(nil)
+	if err := checkTransport(d.scheme, address, d.credentials.AllowNonTLS); err != nil { // a discovered server
+		return nil, err
+	}
 	roots, err := d.credentials.roots()
 	if err != nil {
 		return nil, err
 	}
-	l := target{d.scheme, address, d.credentials.Proxy, d.tlsConfig(roots)}.reach(ctx)
+	config := d.tlsConfig(roots)
+	config.ServerName = certifiedName(address, d.servers)
+	l := target{d.scheme, address, d.credentials.Proxy, config}.reach(ctx)
 	d.last = l
 	if l.err != nil {
 		return nil, l.err

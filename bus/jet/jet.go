@@ -224,8 +224,8 @@ func (l *Log) Stats() Stats {
 }
 
 // Unreplicated reports whether a single server of a cluster has the log, as Tail has found it last.
-// The operator corrects that with Prepare.
-func (l *Log) Unreplicated() bool { return l.single.Load() }
+// The operator corrects that with Prepare. It is false for a trial, which may have one replica.
+func (l *Log) Unreplicated() bool { return l.single.Load() && !l.isTrial() }
 
 // api returns the subject of a call of the JetStream API.
 func (l *Log) api(call string) string {

@@ -45,7 +45,7 @@ func newOldSite(t *testing.T, servers int) *oldSite {
 	for i := range servers {
 		s.urls = append(s.urls, fmt.Sprint("nats://127.0.0.1:", port+i))
 		text := fmt.Sprintf("listen: 127.0.0.1:%d\nserver_name: n%d\njetstream {store_dir: store%[2]d}\n", port+i, i)
-		text += "max_payload: 2MB\n" // for bus.MaxRecord, which is twice what a party writes
+		text += "max_payload: 4MB\n" // for bus.MaxRecord, which is more than a party writes
 		var routes []string
 		for other := range servers {
 			if other != i {

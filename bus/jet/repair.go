@@ -13,14 +13,14 @@ const codeUpdateFailed jetstream.ErrorCode = 10069
 // cannotOpen reports whether a single server has failed to open the files of the stream or consumer
 // that it was to create. There is no code for that.
 func (o *operator) cannotOpen(err error) bool {
-	return o.replicas == 1 && strings.Contains(apiError(err).Description, "error creating store")
+	return !o.cluster && strings.Contains(apiError(err).Description, "error creating store")
 }
 
 // rewriteStreams makes a single server write the metadata of the log's streams again. It keeps
 // damaged metadata when it creates a stream over existing files, and would skip the stream at its
 // next start. A cluster has the metadata in its Raft log.
 func (o *operator) rewriteStreams(ctx context.Context) error {
-	if o.replicas > 1 {
+	if o.cluster {
 		return nil
 	}
 	for _, name := range o.want.streamNames() {
@@ -54,10 +54,10 @@ func (o *operator) prepareConsumer(ctx context.Context, reader string) error {
 	if o.cannotOpen(err) {
 		err = o.removeConsumerFiles(ctx, reader)
 	}
-	if o.replicas > 1 && apiError(err).ErrorCode == codeStorageFull { // a cluster's consumer reserves no storage
+	if o.cluster && apiError(err).ErrorCode == codeStorageFull { // a cluster's consumer reserves no storage
 		return errHAAssets(err)
 	}
-	if err == nil && o.replicas == 1 { // only an update replaces damaged metadata
+	if err == nil && !o.cluster { // only an update replaces damaged metadata
 		_, err = o.js.CreateOrUpdatePushConsumer(ctx, o.want.Name, o.consumer(reader))
 	}
 	return err

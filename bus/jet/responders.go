@@ -15,6 +15,9 @@ func (l *Log) explain(ctx context.Context, err error) error {
 	if !noResponders(err) {
 		return translate(err)
 	}
+	if gone := l.checkNotTornDown(ctx); gone != nil {
+		return gone
+	}
 	if l.lacksJetStream(ctx) {
 		p := problem("the server has no JetStream, and reaches no server that has",
 			"start it with nats-server -js, or connect to the servers that store the log; "+

@@ -198,7 +198,7 @@ func transient(err error) bool {
 		return true
 	}
 	api := apiError(err)
-	if api.ErrorCode == codeNoRoom {
+	if api.ErrorCode == codeNoRoom || errors.Is(err, errNotPlaced) {
 		return false
 	}
 	return api.Code >= http.StatusInternalServerError || api.Code == http.StatusTooManyRequests ||

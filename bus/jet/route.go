@@ -41,7 +41,6 @@ func (l link) close() {
 
 // reach connects to the server directly or through its proxy.
 func (t target) reach(ctx context.Context) link {
-	t.config.ServerName, _, _ = net.SplitHostPort(t.address)
 	direct := func(ctx context.Context) link { return t.open(ctx, nil) }
 	if t.proxy.URL == nil || t.scheme == "nats" && loopback(t.address) {
 		return direct(ctx)
@@ -162,6 +161,7 @@ func Probe(ctx context.Context, server string, proxy Proxy) (Route, error) {
 		return Route{}, err
 	}
 	t := target{scheme, address, proxy, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}}
+	t.config.ServerName, _, _ = net.SplitHostPort(address)
 	l := t.reach(ctx)
 	defer l.close()
 	route := Route{Proxy: l.proxy, Bypassed: l.bypassed, Connected: l.raw != nil}

@@ -23,5 +23,5 @@ func (o *operator) explainStorage(err error, alternative string) error {
 		o.want.Name, needMB, parts/mb, heads/mb, freeMB)
 	remedy := "restart the servers with more free space or a higher limit " +
 		"(server-config --max-store, or max_file_store)" + alternative
-	return problem(cause, remedy, syscall.ENOSPC, err)
+	return problem(cause, remedy, syscall.ENOSPC, errTooLarge, err)
 }

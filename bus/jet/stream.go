@@ -99,6 +99,11 @@ func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	if err != nil {
 		return err
 	}
+	return o.prepare(ctx)
+}
+
+func (o *operator) prepare(ctx context.Context) error {
+	cfg := o.want
 	if err := o.admit(ctx); err != nil {
 		return err
 	}
@@ -203,7 +208,10 @@ const clusterReplicas = 3
 type operator struct {
 	*Log
 	want     LogConfig
-	replicas int // as many as the servers can have
+	cluster  bool
+	replicas int
+	trial    bool      // see isTrial
+	placeBy  time.Time // if not zero, when to stop waiting for enough servers
 	account  account
 	restored int64 // bytes that Restore puts into the common stream
 }
@@ -216,11 +224,14 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 	if err != nil {
 		return nil, err
 	}
-	o := &operator{Log: l, want: cfg, replicas: 1}
-	if InCluster(nc) {
+	o := &operator{Log: l, want: cfg, cluster: InCluster(nc), replicas: 1, trial: l.isTrial()}
+	if o.cluster {
 		o.replicas = clusterReplicas
 	}
-	return o, nil
+	if o.cluster && o.trial {
+		err = o.keepTrialReplicas(ctx)
+	}
+	return o, err
 }
 
 // each calls do for a stream, and again while its error is transient.
@@ -258,18 +269,7 @@ func (o *operator) prepareStream(ctx context.Context, want jetstream.StreamConfi
 	var wrong *ConfigError
 	switch {
 	case errors.Is(err, bus.ErrNone):
-		if want.Placement, err = o.placement(ctx); err != nil {
-			return err
-		}
-		_, err = o.js.CreateStream(ctx, want)
-		if errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // a cluster's servers learn of a new stream one by one
-			return fmt.Errorf("%w: %w", errAgain, err)
-		}
-		if o.cannotOpen(err) { // a retry would create an empty stream
-			return problem("the server cannot open the stream's files, and has deleted any that it had",
-				diskAdvice+"; riskprop server then puts them back, a stock nats-server does not")
-		}
-		return err
+		return o.createStream(ctx, want)
 	case !errors.As(err, &wrong):
 		return err
 	}

@@ -54,6 +54,9 @@ func (r *reader) reset(ctx context.Context) error {
 	}
 	info, err := r.subscribe(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
+		if gone := l.checkNotTornDown(ctx); gone != nil {
+			return gone
+		}
 		return fmt.Errorf(
 			"%w: too few servers are running, or there is no log %s that is prepared for %s (riskprop log create)",
 			err, l.cfg.Stream, l.cfg.Party)

@@ -109,7 +109,8 @@ func arrows() []row {
 			"party/internal/page/layered party/internal/prose", "golang.org/x/net/html"},
 		{"party/config", shell, "bus/disk schema crypto/* party party/keygen party/propagate party/ledger party/ledger/tabular " +
 			"party/dates party/human party/internal/scrypt party/internal/store",
-			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
+			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " +
+				"github.com/synadia-io/orbit.go/natscontext " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/cache party/config party/dates party/human " +
 			"party/internal/page party/internal/prose party/internal/htmlreport " +
 			"party/parallel party/cases party/ledger " +

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"flag"
 	"fmt"
 	"html"
 	"os"
@@ -21,6 +22,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
+var serverBinary = flag.String("nats-server", "", "binary for a terminal's nats-server, in place of that in go.mod")
+
 // terminal runs command lines as a user types them, in a folder outside the clone that has the
 // program and a stock nats-server.
 type terminal struct {
@@ -32,7 +35,11 @@ type terminal struct {
 func newTerminal(t *testing.T, env ...string) *terminal {
 	dir := t.TempDir()
 	clitest.Check(t, os.Symlink(build(t), filepath.Join(dir, "riskprop")))
-	clitest.Check(t, os.Symlink(clitest.Build(t, clitest.StockServer), filepath.Join(dir, "nats-server")))
+	server := *serverBinary
+	if server == "" {
+		server = clitest.Build(t, clitest.StockServer)
+	}
+	clitest.Check(t, os.Symlink(server, filepath.Join(dir, "nats-server")))
 	return &terminal{t, dir, append(env, "PATH="+dir+":"+os.Getenv("PATH"), "TMPDIR="+dir, "HOME="+dir)}
 }
 

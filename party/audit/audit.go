@@ -241,7 +241,7 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 		}
 	}
 	if len(r.Sessions) == 0 {
-		return nil, errNoSession(a.Session, r.Source)
+		return nil, a.sources.first().explainNoSession(ctx, a.Session, r.Source)
 	}
 	if err := a.checkUse(r); err != nil {
 		return nil, err

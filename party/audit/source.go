@@ -19,6 +19,7 @@ import (
 	"riskprop/party/internal/heads"
 	"riskprop/party/internal/register"
 	"riskprop/party/session"
+	"riskprop/schema"
 )
 
 // partTimeout is how long to wait for a part that a head lists and the servers' log does not hold,
@@ -85,9 +86,26 @@ func (s *source) search(ctx context.Context, id string) ([]*session.Description,
 func (s *source) find(ctx context.Context, id string) ([]*session.Description, error) {
 	found, err := s.search(ctx, id)
 	if err == nil && len(found) == 0 {
-		err = errNoSession(id, s.name)
+		err = s.explainNoSession(ctx, id, s.name)
 	}
 	return found, err
+}
+
+// explainNoSession returns the error for a session that was not found in the sources called name.
+func (s *source) explainNoSession(ctx context.Context, id, name string) error {
+	if s.live == nil || schema.ValidateSession(id) != nil {
+		return errNoSession(id, name)
+	}
+	begun := false // under another consortium's keys
+	err := bus.ReadAll(ctx, s.log, 0, "risk."+id+".*.0.all.*.head", func(bus.Record) error {
+		begun = true
+		return nil
+	})
+	if err != nil || begun {
+		return errNoSession(id, name)
+	}
+	return fmt.Errorf("there is no session %s in %s, since the banks have not begun it there: "+
+		"riskprop replay --follow waits for it, and riskprop audit sessions lists the others", id, name)
 }
 
 // openFile opens a file and checks that it has nothing but its sessions.

@@ -49,8 +49,12 @@ func (h Hooks) Notify(kind EventKind, format string, args ...any) {
 	}
 }
 
-// ReadIdentity reads the identity that a configuration names. The caller wipes it.
+// ReadIdentity reads the identity that a configuration names. The caller wipes it. Since
+// every login begins here, it also warns of NATS variables that the party will not use.
 func (h Hooks) ReadIdentity(ctx context.Context, p *config.Party) (*config.Identity, error) {
+	for _, warning := range p.IgnoredSettings() {
+		h.Notify(Warning, "%s", warning)
+	}
 	return config.ReadIdentity(p.Identity, func() ([]byte, error) { return h.passphrase(ctx, p, p.Identity) })
 }
 

@@ -31,6 +31,7 @@ func (m *mapping) login(p *Party) {
 	p.JWT, p.Creds = m.pathOr("jwt"), m.pathOr("creds")
 	p.User, p.PasswordFile = m.textOr("user", ""), m.pathOr("password_file")
 	p.TokenFile, p.NKeyFile = m.pathOr("token_file"), m.pathOr("nkey_file")
+	p.CertFile, p.KeyFile = m.pathOr("cert_file"), m.pathOr("key_file")
 	given := slices.DeleteFunc([]string{"jwt", "creds", "user", "token_file", "nkey_file"},
 		func(key string) bool { return !m.has(key) })
 	switch {
@@ -40,11 +41,15 @@ func (m *mapping) login(p *Party) {
 		m.refuse("user", "add password_file")
 	case p.User == "" && p.PasswordFile != "":
 		m.refuse("password_file", "add user")
+	case p.CertFile != "" && p.KeyFile == "":
+		m.refuse("cert_file", "add key_file")
+	case p.CertFile == "" && p.KeyFile != "":
+		m.refuse("key_file", "add cert_file")
 	}
 }
 
 // ServerLogin returns the login that the configuration names, for an identity with this nkey. If it
-// names none, a party in a shared account takes one from the variables of the nats CLI.
+// names none, a party in a shared account takes one from the variables or context of the nats CLI.
 // It is exported for riskprop's own commands.
 func (p *Party) ServerLogin(nkey string) (login ServerLogin, err error) {
 	switch {
@@ -59,67 +64,16 @@ func (p *Party) ServerLogin(nkey string) (login ServerLogin, err error) {
 	case p.NKeyFile != "":
 		return nkeyLogin("nkey_file", p.NKeyFile)
 	case p.SharedAccount:
-		return environmentLogin(p.Servers)
+		return p.environmentLogin()
 	}
 	return login, err
-}
-
-// environmentLogin reads the variables of the nats CLI, with its order of precedence.
-func environmentLogin(servers []string) (login ServerLogin, err error) {
-	user, password := os.Getenv("NATS_USER"), os.Getenv("NATS_PASSWORD")
-	creds, nkey, token := os.Getenv("NATS_CREDS"), os.Getenv("NATS_NKEY"), os.Getenv("NATS_TOKEN")
-	if login, found := urlLogin(servers); found {
-		return login, nil
-	}
-	switch {
-	case user != "" && password != "":
-		return literalLogin("NATS_USER and NATS_PASSWORD", user, password), nil
-	case creds != "":
-		if _, err := os.Stat(creds); err != nil {
-			return login, errNoSecretFile("NATS_CREDS")
-		}
-		login.Source = "NATS_CREDS"
-		login.JWT, login.Sign, err = (&Party{Creds: creds}).Login("")
-	case nkey != "":
-		return nkeyLogin("NATS_NKEY", nkey)
-	case user != "":
-		return literalLogin("NATS_USER (a token, since NATS_PASSWORD is not set)", "", user), nil
-	case token != "":
-		return literalLogin("NATS_TOKEN", "", token), nil
-	case password != "":
-		err = errors.New("NATS_PASSWORD is set without NATS_USER: set both, or NATS_TOKEN for a token")
-	}
-	return login, err
-}
-
-func literalLogin(source, user, secret string) ServerLogin {
-	return ServerLogin{Source: source, User: user, Secret: func() (string, error) { return secret, nil }}
-}
-
-// urlLogin returns the login in an address of NATS_URL, if that is one of the servers.
-func urlLogin(servers []string) (ServerLogin, bool) {
-	addresses, _ := ParseServerURLs(os.Getenv("NATS_URL")) // the variable may be meant for other programs
-	for _, address := range addresses {
-		named := slices.ContainsFunc(servers, func(server string) bool {
-			u, err := url.Parse(server)
-			return err == nil && u.Host == address.Host
-		})
-		if !named || address.User == nil {
-			continue
-		}
-		if password, isSet := address.User.Password(); isSet {
-			return literalLogin("NATS_URL", address.User.Username(), password), true
-		}
-		return literalLogin("NATS_URL", "", address.User.Username()), true
-	}
-	return ServerLogin{}, false
 }
 
 // ParseServerURLs parses a list of addresses as NATS clients take it: separated by commas, with the
 // defaults nats:// and 4222, and perhaps with logins. The error does not quote the text.
 // It is exported for riskprop's own commands.
 func ParseServerURLs(list string) (addresses []*url.URL, err error) {
-	for text := range strings.SplitSeq(list, ",") {
+	for text := range strings.SplitSeq(strings.Trim(list, ", "), ",") {
 		text = strings.TrimSuffix(strings.TrimSpace(text), "/")
 		if !strings.Contains(text, "://") {
 			text = "nats://" + text

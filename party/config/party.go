@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"net/url"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,6 +48,9 @@ type Party struct {
 	User, PasswordFile string
 	TokenFile          string
 	NKeyFile           string // with a user's seed
+
+	CertFile, KeyFile string // a TLS client certificate and its key; empty: none
+	InboxPrefix       string // of the subjects on which replies arrive; empty: _INBOX_ and Name
 
 	Invitation *Invitation // nil unless the party has joined with one
 	Monthly    *Monthly    // nil: the bank prepares its data itself
@@ -87,7 +91,8 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	m := parse(file, data, "name", "identity", "passphrase_file", "passphrase_command", "consortium", "servers",
 		"ca", "monitor", "data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
 		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca", "workers", "invitation", "monthly",
-		"session", "shared_account", "allow_non_tls", "user", "password_file", "token_file", "nkey_file", "hub_limit")
+		"session", "shared_account", "allow_non_tls", "user", "password_file", "token_file", "nkey_file", "hub_limit",
+		"cert_file", "key_file", "inbox_prefix")
 	p := &Party{
 		File: file, Name: m.name("name"), Identity: m.path("identity"), Passphrase: m.passphrase(),
 		Log: DefaultLog, CA: m.pathOr("ca"), Session: m.pathOr("session"),
@@ -96,6 +101,10 @@ func ParseParty(file string, data []byte) (*Party, error) {
 		Proxy: m.proxy(),
 	}
 	m.login(p)
+	if m.has("inbox_prefix") {
+		p.InboxPrefix = m.text("inbox_prefix")
+		m.check("inbox_prefix", checkInboxPrefix(p.InboxPrefix))
+	}
 	if m.has("invitation") {
 		m.invited(p)
 	} else {
@@ -199,6 +208,17 @@ func checkLog(name string) error {
 	return nil
 }
 
+// literalSubject matches a NATS subject without wildcards.
+var literalSubject = regexp.MustCompile(`^[\w$/:=@+-]+(\.[\w$/:=@+-]+)*$`)
+
+func checkInboxPrefix(prefix string) error {
+	if len(prefix) > 200 || !literalSubject.MatchString(prefix) {
+		return fmt.Errorf("invalid inbox prefix %.40q: write a subject without wildcards or a final dot, "+
+			"such as _INBOX or team.inbox", prefix)
+	}
+	return nil
+}
+
 var errNeedsTLS = errors.New("a connection to another machine needs TLS: write tls:// instead of nats://")
 
 // checkServer returns an error if a text is not the address of a NATS server. Only a server on this
@@ -211,6 +231,8 @@ func checkServer(text string) error {
 		return nil
 	case strings.Contains(text, "@"):
 		return errors.New("an address is not secret: remove the login from it, and see docs/nats.md for logins")
+	case strings.HasPrefix(text, "ws://"):
+		return errors.New("this must be wss://, since WebSockets need TLS, or the address of the server's NATS port")
 	case err != nil || address.Path != "":
 		return errors.New(form)
 	case address.Scheme == "tls", address.Scheme == "nats" && loopback(address.Hostname()):

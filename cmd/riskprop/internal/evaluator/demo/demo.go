@@ -35,7 +35,7 @@ type DemoOptions struct {
 	Evidence string       `xor:"evidence" placeholder:"FILE" help:"Write the log to this new file, too, for riskprop audit."`
 
 	Setup    flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Run nothing, but write a folder for each party into this new one, and create their log on a NATS server. --alert-share is then 0.02 by default, and --hub-limit 100."`
-	Teardown flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Delete the log of the trial in this folder from its server."`
+	Teardown flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Delete the log of the trial in this folder from its server. If the folder is gone, give the name of the log, and the servers as for --setup."`
 	trial.Servers
 
 	Shared
@@ -61,8 +61,9 @@ type Shared struct {
 
 // Validate is called by the parser of the command line.
 func (o DemoOptions) Validate() error {
-	if o.Servers.Given() && o.Setup == "" {
-		return errors.New("--server, --ca and --allow-non-tls need --setup DIR")
+	if o.Servers.Given() && o.Setup == "" && !trial.IsName(string(o.Teardown)) {
+		return errors.New("--server, --ca, --inbox-prefix and --allow-non-tls need --setup DIR, " +
+			"or --teardown with the name of a log")
 	}
 	return nil
 }
@@ -101,7 +102,7 @@ func (o DemoOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 	case o.Setup != "":
 		return o.setUp(ctx, u)
 	case o.Teardown != "":
-		return trial.Teardown(ctx, u, string(o.Teardown))
+		return trial.Teardown(ctx, u, string(o.Teardown), o.Servers)
 	}
 	defer context.AfterFunc(ctx, func() { u.Note("stopping; a second interrupt ends the process at once") })()
 	return o.run(ctx, u, riskprop.Local{Evidence: o.Evidence, Hooks: u.Hooks(logger)},

@@ -1,18 +1,16 @@
 package trial
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
-	"io/fs"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
@@ -21,49 +19,59 @@ import (
 // patience is how long to wait for a server that is starting.
 const patience = 5 * time.Second
 
-// operator is a trial's operator, connected to the servers.
+// standardInbox is the inbox prefix that NATS clients use by default.
+const standardInbox = "_INBOX"
+
+// operator is a trial's operator, connected to the servers. The caller closes the connection.
 type operator struct {
-	party      *config.Party
-	consortium *config.Consortium
-	connection *jet.Conn
-	login      string // where its login comes from, or empty
-	close      func()
+	party       *config.Party
+	credentials jet.Credentials
+	connection  *jet.Conn
+	replicated  bool // createLog has obtained three replicas
 }
 
-// connect connects as the operator of the trial in a folder. It refuses any other consortium.
-func connect(ctx context.Context, u *ui.UI, dir string) (*operator, error) {
-	file := filepath.Join(dir, operatorName, configFile)
-	c, err := client.Load(ctx, file, u.Hooks(zerolog.Nop()))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%v: name the folder that riskprop demo --setup has written", err)
-	}
+// connect connects with the operator's configuration.
+func connect(ctx context.Context, p config.Party, id *config.Identity) (*operator, error) {
+	credentials, err := client.Credentials(&p, id)
 	if err != nil {
 		return nil, err
 	}
-	o := &operator{party: c.Config, consortium: c.Consortium}
-	if p := o.party; !p.SharedAccount || p.Invitation != nil || !strings.HasPrefix(p.Log, logPrefix) {
-		c.Wipe()
-		return nil, fmt.Errorf("%s is not from riskprop demo --setup: to delete a consortium's logs, see "+
-			"docs/retention.md", file)
-	}
-	credentials, err := client.Credentials(c.Config, c.Identity)
-	if err == nil {
-		o.connection, err = logspec.Dial(ctx, c.Config.Servers, credentials, patience, zerolog.Nop())
-	}
-	if errors.Is(err, jet.ErrUnreachable) {
-		err = fmt.Errorf("%w; to start one on this machine, run nats-server -js or riskprop server", err)
-	}
-	if errors.Is(err, jet.ErrCertificate) && o.party.CA == "" {
-		err = fmt.Errorf("%w; no CA is configured: name a private one with --ca or NATS_CA", err)
-	}
-	if err != nil {
-		c.Wipe()
+	connection, err := logspec.Dial(ctx, p.Servers, credentials, patience, zerolog.Nop())
+	switch {
+	case errors.Is(err, jet.ErrUnreachable):
+		return nil, fmt.Errorf("%w; to start one on this machine, run nats-server -js or riskprop server", err)
+	case errors.Is(err, jet.ErrCertificate) && p.CA == "":
+		return nil, fmt.Errorf("%w; no CA is configured: name a private one with --ca or NATS_CA", err)
+	case errors.Is(err, jet.ErrNoTLS) && p.CA != "":
+		return nil, fmt.Errorf("%w; the CA %s turns on TLS", err, p.CA)
+	case err != nil:
 		return nil, err
 	}
-	o.login = credentials.Source
-	o.close = func() {
+	return &operator{party: &p, credentials: credentials, connection: connection}, nil
+}
+
+// connectWithoutFolder connects with a temporary identity. Unless p has an inbox prefix, it tries the
+// standard one, and then the prefix for each party, which older permissions were written for.
+func connectWithoutFolder(ctx context.Context, p config.Party) (*operator, error) {
+	id, err := config.NewIdentity(operatorName, config.Operator, rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := p.ClientCertificate(); err != nil { // even if this server does not ask for it
+		return nil, err
+	}
+	prefixes := []string{cmp.Or(p.InboxPrefix, standardInbox)}
+	if p.InboxPrefix == "" {
+		prefixes = append(prefixes, "")
+	}
+	for _, prefix := range prefixes {
+		p.InboxPrefix = prefix
+		o, err := connect(ctx, p, id)
+		if err != nil || jet.MayReceive(o.connection) {
+			return o, err
+		}
 		o.connection.Close()
-		c.Wipe()
 	}
-	return o, nil
+	return nil, fmt.Errorf("the login has no permission to subscribe to %s.>: "+
+		"name a permitted prefix for replies with --inbox-prefix", prefixes[0])
 }

@@ -20,6 +20,10 @@ import (
 const (
 	configFile  = "config.yaml"
 	sessionName = "trial"
+
+	// roundQuota is the least quota for each round of scores and bank, in bytes. The quota for heads is
+	// derived from that for parts, and must suffice for many rounds on little data.
+	roundQuota = 5000
 )
 
 //go:embed files.tmpl
@@ -31,15 +35,13 @@ type plan struct {
 	files   []disk.File
 	data    string // describes the banks' data
 	quota   int64
+
+	consortium *config.Consortium
 }
 
-// plan checks the flags and the data, and makes the files of a trial on a log. The caller calls
-// wipe.
-func (t Trial) plan(log string) (*plan, error) {
-	servers, err := t.Servers.addresses()
-	if err != nil {
-		return nil, err
-	}
+// plan checks the flags and the data, and makes all files but the configurations. ca is the file of
+// the servers' CA, or empty. The caller calls wipe.
+func (t Trial) plan(ca string) (*plan, error) {
 	data, err := readData(t.Data, t.Parameters.Rules())
 	if err != nil {
 		return nil, err
@@ -49,8 +51,8 @@ func (t Trial) plan(log string) (*plan, error) {
 		return nil, err
 	}
 	shared := []disk.File{{Path: "session.yaml", Data: sessionText}}
-	if file := t.Servers.ca(); file != "" {
-		roots, err := readCertificates(file)
+	if ca != "" {
+		roots, err := readCertificates(ca)
 		if err != nil {
 			return nil, err
 		}
@@ -65,23 +67,32 @@ func (t Trial) plan(log string) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.quota = cost.Quota(manifest.Keygen(), manifest, data.Ledgers)
+	p.consortium = consortium
+	rounds := int64(manifest.Iterations()) * int64(manifest.Periods)
+	p.quota = max(cost.Quota(manifest.Keygen(), manifest, data.Ledgers), rounds*int64(len(data.Ledgers))*roundQuota)
 	shared = append(shared, disk.File{Path: "consortium.yaml", Data: consortium.Marshal()})
 	for _, name := range p.parties {
-		text := render(configFile, partyFile{Name: name, Log: log, Servers: servers, CA: t.Servers.ca() != "",
-			AllowNonTLS: t.Servers.AllowNonTLS, Member: slices.Contains(data.Banks(), name), HubLimit: t.HubLimit})
-		p.add(name, disk.File{Path: configFile, Data: text})
 		p.add(name, shared...)
 	}
 	return p, nil
 }
 
+// configs returns the parties' configurations, with the connection settings of the operator.
+func (t Trial) configs(p *plan, operator *config.Party) (files []disk.File) {
+	for _, name := range p.parties {
+		isMember := slices.Contains(p.consortium.Roster().Names(), name)
+		text := render(configFile, partyFile{Party: operator, Name: name, Member: isMember, HubLimit: t.HubLimit})
+		files = append(files, disk.File{Path: filepath.Join(name, configFile), Data: text})
+	}
+	return files
+}
+
 // partyFile is what differs between the configurations of trials.
 type partyFile struct {
-	Name, Log               string
-	Servers                 []string
-	CA, AllowNonTLS, Member bool
-	HubLimit                uint32
+	*config.Party // for the log and the connection
+	Name          string
+	Member        bool
+	HubLimit      uint32
 }
 
 // sessionFile is what differs between their sessions.

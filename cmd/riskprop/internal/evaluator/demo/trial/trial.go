@@ -3,6 +3,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -10,9 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 
-	"riskprop/bus"
 	"riskprop/bus/disk"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/folders"
@@ -53,28 +52,28 @@ type report struct {
 // Setup writes a folder for each party, creates the log, and says what to run next. After an error
 // it leaves neither folders nor streams.
 func (t Trial) Setup(ctx context.Context, u *ui.UI) error {
-	if err := folders.Unused(t.Dir); err != nil {
+	if err := t.checkUnused(); err != nil {
 		return err
 	}
-	p, err := t.plan(logPrefix + rand.Text()[:6])
+	settings, err := t.Servers.operatorConfig(u, logPrefix+rand.Text()[:6])
+	if err != nil {
+		return err
+	}
+	p, err := t.plan(settings.CA)
 	if err != nil {
 		return err
 	}
 	defer p.wipe()
-	_, missing := os.Stat(t.Dir)
-	if err := (disk.Output{Dir: t.Dir, New: true, Private: true}).Write(p.files...); err != nil {
+	o, err := connectWithoutFolder(ctx, *settings)
+	if err != nil {
 		return err
 	}
-	o, err := connect(ctx, u, t.Dir)
-	if err == nil {
-		defer o.close()
-		err = o.createLog(ctx, u, p.quota)
-	}
-	if err != nil {
-		return errors.Join(err, p.removeFolders(t.Dir, missing != nil))
+	defer o.connection.Close()
+	if err := t.create(ctx, u, p, o); err != nil {
+		return err
 	}
 	r := report{Log: o.party.Log, Servers: o.party.Servers, Session: sessionName,
-		Members: o.consortium.Roster().Names(), Folders: make(map[string]string), Quota: p.quota}
+		Members: p.consortium.Roster().Names(), Folders: make(map[string]string), Quota: p.quota}
 	for _, name := range p.parties {
 		r.Folders[name] = filepath.Join(t.Dir, name)
 	}
@@ -82,35 +81,77 @@ func (t Trial) Setup(ctx context.Context, u *ui.UI) error {
 	return u.Report(r)
 }
 
-// createLog creates the trial's log, or nothing of it.
-func (o *operator) createLog(ctx context.Context, u *ui.UI, quota int64) error {
-	log := logspec.Describe(o.party, o.consortium)
-	log.Quota = quota
-	log.Owner = client.Owner(o.consortium)
-	err := jet.Prepare(ctx, o.connection, log)
+// checkUnused returns an error if the folder is not empty.
+func (t Trial) checkUnused() error {
+	if p, err := config.Load(operatorFile(t.Dir), config.ParseParty); err == nil && isTrial(p) {
+		return fmt.Errorf("%s already holds the trial %s: choose a new folder, or run riskprop demo --teardown %s "+
+			"before you remove this one", t.Dir, p.Log, human.ShellWord(t.Dir))
+	}
+	return folders.Unused(t.Dir)
+}
+
+// create creates the folders and the log, or neither. The folders come first, so that a setup that
+// is killed can be torn down.
+func (t Trial) create(ctx context.Context, u *ui.UI, p *plan, o *operator) error {
+	log := logspec.Describe(o.party, p.consortium)
+	log.Quota = p.quota
+	log.Owner = client.Owner(p.consortium)
+	if err := o.checkPermissions(ctx, u, log); err != nil {
+		return err
+	}
+	_, missing := os.Stat(t.Dir)
+	files := append(t.configs(p, o.party), p.files...)
+	if err := (disk.Output{Dir: t.Dir, New: true, Private: true}).Write(files...); err != nil {
+		return err
+	}
+	err := o.createLog(ctx, u, log)
 	if err == nil {
-		for _, problem := range jet.CheckServer(o.connection, schema.MaxRecord) {
-			u.Warn("%v", problem)
-		}
+		o.addDiscovered(ctx, u) // only now, since a new cluster has formed
+		err = cmp.Or(context.Cause(ctx), disk.Output{Dir: t.Dir, Private: true}.Write(t.configs(p, o.party)...))
+	}
+	if err == nil {
 		return nil
 	}
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
 	defer cancel()
-	_, failed := jet.Delete(cleanup, o.connection, log.Name)
-	problem, explained := errors.AsType[*jet.Problem](err)
-	switch {
-	case explained && errors.Is(err, syscall.ENOSPC):
-		return fmt.Errorf("%s: remove an earlier trial with riskprop demo --teardown, "+
-			"use --key-bits 512 if you have not, or restart the servers with more storage", problem.Cause)
-	case errors.Is(err, jet.ErrDenied):
-		return fmt.Errorf("%w; docs/nats.md lists the subjects that the login needs", err)
-	case errors.Is(err, jet.ErrLimit):
-		return fmt.Errorf("the trial does not fit into the NATS account: remove any earlier one with riskprop demo "+
-			"--teardown, or use --key-bits 512 if you have not.\nIn detail, %w", err)
-	case errors.Is(failed, context.DeadlineExceeded):
-		u.Warn("empty streams named %s and %[1]s-… may be left: nats stream rm removes them", log.Name)
+	_, failed := jet.DeleteTrial(cleanup, o.connection, log, sessionName)
+	mayBeLeft := errors.Is(failed, context.DeadlineExceeded) || errors.Is(failed, jet.ErrDenied)
+	if mayBeLeft && !errors.Is(err, jet.ErrLimit) { // the account's limits are checked before any stream is created
+		u.Warn("empty streams may be left: riskprop demo --teardown %s removes them", log.Name)
+	}
+	return errors.Join(err, p.removeFolders(t.Dir, missing != nil))
+}
+
+// checkPermissions returns an error if the banks could not run with the operator's login.
+func (o *operator) checkPermissions(ctx context.Context, u *ui.UI, log jet.LogConfig) error {
+	problems, err := jet.CheckPermissions(ctx, o.connection, log)
+	for _, problem := range problems {
+		if problem.Warning {
+			u.Warn("%v", problem)
+		} else {
+			err = errors.Join(err, problem)
+		}
 	}
 	return err
+}
+
+func (o *operator) createLog(ctx context.Context, u *ui.UI, log jet.LogConfig) error {
+	fallback, err := jet.PrepareTrial(ctx, o.connection, log)
+	if errors.Is(err, jet.ErrDenied) {
+		return fmt.Errorf("%w; docs/nats.md lists the subjects that the login needs", err)
+	}
+	if err != nil {
+		return err
+	}
+	o.replicated = jet.InCluster(o.connection) && fallback == ""
+	if fallback != "" {
+		u.Warn("the log has one replica, so the trial waits while a server is down. Three are not available: %s",
+			fallback)
+	}
+	for _, problem := range jet.CheckServer(o.connection, schema.MaxRecord) {
+		u.Warn("%v", problem)
+	}
+	return nil
 }
 
 func (t Trial) sayNext(u *ui.UI, p *plan, r report, o *operator) {
@@ -124,11 +165,14 @@ func (t Trial) sayNext(u *ui.UI, p *plan, r report, o *operator) {
 	for _, name := range r.Members {
 		u.Say("  riskprop party -c %s", folder(name))
 	}
-	if o.login != "" {
-		u.Say("The folders hold no login, so each terminal needs %s too.", o.login)
+	if login := o.credentials.Source; login != "" {
+		u.Say("The folders hold no login, so each terminal needs %s too.", login)
+	}
+	if certificate, _ := o.party.ClientCertificate(); certificate != nil { // connecting has checked it
+		u.Say("The folders hold no client certificate, so each terminal needs NATS_CERT and NATS_KEY, or the context.")
 	}
 	u.Say("Try killing a bank while it runs, and start it again: it goes on from the log.")
-	if jet.InCluster(o.connection) {
+	if o.replicated {
 		u.Say("If you also kill servers, keep this running, which gets the log going sooner:")
 		u.Say("  riskprop log watch -c %s", folder(operatorName))
 	}
@@ -140,27 +184,4 @@ func (t Trial) sayNext(u *ui.UI, p *plan, r report, o *operator) {
 	u.Say("\nAll parties share one NATS account, so each could delete the log: see docs/nats.md before using real data.")
 	u.Say("To remove the trial's streams from the server, after which they cannot be replayed:")
 	u.Say("  riskprop demo --teardown %s", human.ShellWord(t.Dir))
-}
-
-// Teardown deletes the log of the trial in a folder. The folder stays, with its reports.
-func Teardown(ctx context.Context, u *ui.UI, dir string) error {
-	o, err := connect(ctx, u, dir)
-	if err != nil {
-		return err
-	}
-	defer o.close()
-	log := o.party.Log
-	size, err := jet.Delete(ctx, o.connection, log)
-	switch {
-	case err == nil:
-		u.Say("Deleted the log %s (%s). The folder %s stays, with its reports.", log, human.Size(size), dir)
-	case errors.Is(err, bus.ErrNone) && !errors.Is(err, jet.ErrIncomplete):
-		u.Say("The server has no log %s, so nothing is left to remove.", log)
-	default:
-		return fmt.Errorf("delete the log %s: %w", log, err)
-	}
-	return u.Report(struct {
-		Log     string `json:"log"`
-		Deleted bool   `json:"deleted"`
-	}{log, err == nil})
 }

@@ -106,11 +106,11 @@ func TestFlagsBecomeTheSession(t *testing.T) {
 
 // A server that is too small is reported with the trial's size, and with advice that needs no folder.
 func TestServerTooSmall(t *testing.T) {
-	serveWith(t, fmt.Sprintf("jetstream {store_dir: %q, sync_interval: always, max_file_store: 100MB}\n"+
+	serveWith(t, fmt.Sprintf("jetstream {store_dir: %q, sync_interval: always, max_file_store: 20MB}\n"+
 		"authorization {token: secret}", t.TempDir()))
 	t.Setenv("NATS_TOKEN", "secret")
 	got := setUp(t, "trial")
-	if got.Status != cli.StatusFailed || !regexp.MustCompile(` 2\d\d MB `).MatchString(got.Stderr) ||
+	if got.Status != cli.StatusFailed || !regexp.MustCompile(`needs \d\d MB .*--key-bits`).MatchString(got.Stderr) ||
 		strings.Contains(got.Stderr, "--quota") {
 		t.Errorf("%+v", got)
 	}
@@ -125,7 +125,7 @@ func TestRefusals(t *testing.T) {
 		PLAIN {users: [{user: plain, password: SECRET}]}
 		SMALL {jetstream: {max_file: 1MB}, users: [{user: small, password: SECRET}]}
 		TEAM {jetstream: {max_streams: 7}, users: [{user: team, password: SECRET},
-			{user: limited, password: SECRET, permissions: {publish: {deny: "$JS.API.CONSUMER.>"}}}]}
+			{user: limited, password: SECRET, permissions: {publish: {deny: "$JS.API.CONSUMER.CREATE.>"}}}]}
 	}`, "SECRET", secret))
 	t.Setenv("NATS_PASSWORD", secret)
 	for _, c := range []struct{ user, flags, cause string }{

@@ -1,0 +1,42 @@
+package jet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// codeSubjectsOverlap is the server's code for a stream whose subjects another stream takes.
+const codeSubjectsOverlap jetstream.ErrorCode = 10065
+
+// errNotPlaced means that the cluster has found no servers for a stream by operator.placeBy.
+var errNotPlaced = errors.New("too few servers for the replicas")
+
+// createStream makes one attempt to create a stream.
+func (o *operator) createStream(ctx context.Context, want jetstream.StreamConfig) (err error) {
+	if want.Placement, err = o.placement(ctx); err != nil {
+		return err
+	}
+	_, err = o.js.CreateStream(ctx, want)
+	overdue := !o.placeBy.IsZero() && time.Now().After(o.placeBy)
+	switch api := apiError(err); {
+	case errors.Is(err, jetstream.ErrStreamNameAlreadyInUse): // a cluster's servers learn of a new stream one by one
+		return fmt.Errorf("%w: %w", errAgain, err)
+	case o.cannotOpen(err): // a retry would create an empty stream
+		return problem("the server cannot open the stream's files, and has deleted any that it had",
+			diskAdvice+"; riskprop server then puts them back, a stock nats-server does not")
+	case api.ErrorCode == codeSubjectsOverlap && len(want.Subjects) > 0:
+		other := "another stream"
+		if name, err := o.js.StreamNameBySubject(ctx, want.Subjects[0]); err == nil {
+			other = fmt.Sprintf("the stream %q", name)
+		}
+		return problem(other+" already takes the subjects "+want.Subjects[0],
+			"narrow that stream's subjects, or use another NATS account", err)
+	case api.ErrorCode == codeNoPeers && overdue:
+		return fmt.Errorf("%w: %w", errNotPlaced, err)
+	}
+	return err
+}

@@ -1,0 +1,114 @@
+package jet
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// permission is a subject that a party in a shared account uses.
+type permission struct {
+	subject   string
+	pattern   string // what to ask the administrator for
+	subscribe bool
+	effect    string // of its absence, if sessions can run without it
+}
+
+// CheckPermissions returns a problem for each permission that the parties of a log would be missing
+// with nc's login. The problems wrap [ErrDenied]. The log must not exist yet, because the check
+// tries each subject: a login may not be permitted to ask the server for its permissions.
+func CheckPermissions(ctx context.Context, nc *Conn, cfg LogConfig) (problems []*Problem, err error) {
+	l, err := New(ctx, nc, Config{Stream: cfg.Name, Party: "operator", RetryFor: cfg.RetryFor})
+	if err != nil {
+		return nil, err
+	}
+	var denied []string
+	for _, p := range l.permissions(cfg) {
+		if slices.Contains(denied, p.pattern) {
+			continue
+		}
+		allowed, err := p.try(nc)
+		if err != nil {
+			return nil, translate(err)
+		}
+		if !allowed {
+			denied = append(denied, p.pattern)
+			problems = append(problems, p.problem())
+		}
+	}
+	return problems, nil
+}
+
+// MayReceive reports whether nc's login may subscribe to its inboxes. After a lost connection it
+// returns true, and leaves the error to the next request.
+func MayReceive(nc *Conn) bool {
+	allowed, _ := permission{subject: nc.NewInbox() + ".*", subscribe: true}.try(nc)
+	return allowed
+}
+
+// permissions returns samples of the subjects that the parties use.
+func (l *Log) permissions(cfg LogConfig) (all []permission) {
+	api := func(call, rest string) permission {
+		return permission{subject: l.api(call + "." + rest), pattern: l.api(call + ".>")}
+	}
+	for _, member := range cfg.Members {
+		for _, part := range []string{"head", "0"} {
+			at, _ := l.placeOf("risk.trial.propagate.0.all." + member + "." + part) // Prepare refuses invalid names
+			kind, _, _ := strings.Cut(at.subject, ".")
+			all = append(all, permission{subject: at.subject, pattern: kind + ".>"},
+				api("DIRECT.GET", at.stream+"."+at.subject))
+		}
+	}
+	for _, reader := range cfg.readers() {
+		inbox := l.nc.Opts.InboxPrefix
+		if inbox == InboxPrefix(l.nc.Opts.Name) { // each party has its own
+			inbox = InboxPrefix(reader)
+		}
+		read := api("CONSUMER.RESET", cfg.Name+"."+reader)
+		if l.polls() {
+			read = api("STREAM.MSG.GET", cfg.Name)
+		}
+		all = append(all, read,
+			permission{subject: inbox + ".probe.*", pattern: inbox + ".>", subscribe: true},
+			permission{subject: Deliveries(cfg.Name, reader), pattern: "READ.>", subscribe: true},
+			permission{subject: "$JS.FC." + cfg.Name + "." + reader + ".probe", pattern: "$JS.FC.>",
+				effect: "reading a long log will stall"})
+	}
+	return append(all, permission{subject: AskServer, pattern: AskServer,
+		effect: "the banks cannot read the servers' clock"})
+}
+
+// try reports whether the server permits the subject. The server handles a connection in order, so
+// it has reported a violation by the end of a flush.
+func (p permission) try(nc *Conn) (allowed bool, err error) {
+	if p.subscribe {
+		var sub *nats.Subscription
+		if sub, err = nc.SubscribeSync(p.subject); err == nil {
+			err = sub.Unsubscribe()
+		}
+	} else { // the header keeps another application's stream from storing the message
+		header := nats.Header{jetstream.ExpectedStreamHeader: {"no.stream"}}
+		err = nc.PublishMsg(&nats.Msg{Subject: p.subject, Header: header})
+	}
+	if err == nil {
+		err = nc.Flush()
+	}
+	last := nc.LastError()
+	return !errors.Is(last, nats.ErrPermissionViolation) || !strings.Contains(last.Error(), `"`+p.subject+`"`), err
+}
+
+func (p permission) problem() *Problem {
+	cause := "the login has no permission to publish to " + p.pattern
+	if p.subscribe {
+		cause = "the login has no permission to subscribe to " + p.pattern
+	}
+	const remedy = askAdmin + "allow it (docs/nats.md#subjects)"
+	if p.effect != "" {
+		return warning(cause+", so "+p.effect, remedy, ErrDenied)
+	}
+	return problem(cause, remedy, ErrDenied)
+}

@@ -1,0 +1,161 @@
+package jet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"riskprop/bus"
+)
+
+// A trial is a consortium from riskprop demo --setup. Its log holds one session and is then thrown
+// away, so it reserves less for heads, and may have a single replica in a cluster.
+
+// trialName matches the random names of trials' logs.
+var trialName = regexp.MustCompile(`^TRIAL-[A-Z2-7]{6}$`)
+
+// placementTimeout is how long a trial tries to get three replicas. A new cluster refuses them until
+// its leader has heard from three servers, each of which reports at least every ten seconds.
+const placementTimeout = 15 * time.Second
+
+// errTooLarge means that a smaller log might be accepted.
+var errTooLarge = errors.New("the log is too large")
+
+// IsTrialName reports whether a log is named like that of a trial.
+func IsTrialName(log string) bool { return trialName.MatchString(log) }
+
+// isTrial reports whether the handle is on a trial's log.
+func (l *Log) isTrial() bool {
+	invited := l.cfg.Owner != nil && len(l.cfg.Owner.Invitations) > 0
+	return IsTrialName(l.cfg.Stream) && inSharedAccount(l.nc) && !invited
+}
+
+// PrepareTrial is [Prepare] for the new log of a trial. If a cluster refuses three replicas, it
+// creates one, and returns the cause. After an error, the caller calls [DeleteTrial].
+func PrepareTrial(ctx context.Context, nc *Conn, cfg LogConfig) (fallback string, err error) {
+	o, err := newOperator(ctx, nc, cfg)
+	if err != nil {
+		return "", err
+	}
+	o.placeBy = time.Now().Add(placementTimeout)
+	err = o.prepare(ctx)
+	p, explained := errors.AsType[*Problem](err)
+	refused := errors.Is(err, ErrLimit) || errors.Is(err, errTooLarge) || errors.Is(err, errNotPlaced)
+	if o.replicas == 1 || !explained || !refused {
+		return "", o.adviseTrial(ctx, err)
+	}
+	if o.loadAccount(ctx) != nil || o.clear(ctx) != nil {
+		return "", o.adviseTrial(ctx, err)
+	}
+	o.replicas = 1
+	single := o.prepare(ctx)
+	if apiError(single).ErrorCode == codeNoTier { // only three replicas are allowed, so their error is the real one
+		single = err
+	}
+	return p.Cause, o.adviseTrial(ctx, single)
+}
+
+// adviseTrial replaces a remedy that needs a consortium's commands by one that suits a trial.
+func (o *operator) adviseTrial(ctx context.Context, err error) error {
+	p, explained := errors.AsType[*Problem](err)
+	if !explained || !(errors.Is(err, errTooLarge) || errors.Is(err, ErrLimit)) {
+		return err
+	}
+	remedy := p.Remedy
+	if errors.Is(p, errTooLarge) {
+		remedy = "use --key-bits 512 if you have not, or " + askAdmin +
+			"raise that limit (max_file_store of a server, max_file or disk_max_stream_bytes of an account)"
+	}
+	if o.account.Streams == 0 {
+		return problem(p.Cause, remedy, err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	defer cancel()
+	logs, _ := o.Logs(ctx) // without the list, the advice is only shorter
+	maps.DeleteFunc(logs, func(name string, _ Stored) bool { return name == o.want.Name || !IsTrialName(name) })
+	if len(logs) > 0 {
+		remedy += "; or, if one of these earlier trials is yours, delete it with riskprop demo --teardown NAME: " +
+			strings.Join(slices.Sorted(maps.Keys(logs)), ", ")
+	}
+	return problem(p.Cause, remedy, err)
+}
+
+// keepTrialReplicas makes the operator keep a trial's log at one replica, if it was created so.
+func (o *operator) keepTrialReplicas(ctx context.Context) error {
+	return o.persist(ctx, func(ctx context.Context) error {
+		s, err := o.js.Stream(ctx, o.want.Name)
+		if err == nil && s.CachedInfo().Config.Replicas == 1 {
+			o.replicas = 1
+		}
+		if code := apiError(err).ErrorCode; code == jetstream.JSErrCodeStreamNotFound || code == codeNoJetStream {
+			return nil
+		}
+		return err
+	}, o.api("STREAM.INFO."+o.want.Name))
+}
+
+// DeleteTrial is [Delete] for a trial's log, even if that has lost streams. It refuses the log of
+// another owner. If cfg.Owner is nil, it refuses one that has an invitation, or sessions with
+// another id than session: a real consortium may have chosen a name like a trial's.
+func DeleteTrial(ctx context.Context, nc *Conn, cfg LogConfig, session string) (size int64, err error) {
+	o, err := newOperator(ctx, nc, cfg)
+	if err != nil {
+		return 0, err
+	}
+	if err := o.loadAccount(ctx); err != nil { // fails at once for an account without JetStream
+		return 0, err
+	}
+	streams, err := o.streams(ctx)
+	switch {
+	case err != nil:
+	case len(streams) == 0:
+		err = fmt.Errorf("%w: there is no log %s", bus.ErrNone, cfg.Name)
+	case cfg.Owner != nil:
+		err = o.CheckOwner(ctx)
+	default:
+		err = o.checkOnlySession(ctx, streams, session)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return o.deleteStreams(ctx, streams)
+}
+
+func (o *operator) checkOnlySession(ctx context.Context, streams []*jetstream.StreamInfo, session string) error {
+	const remedy = "if it is your trial, name its folder; to delete a consortium's logs, see docs/retention.md"
+	var configs []jetstream.StreamConfig
+	for _, s := range streams {
+		if s.Config.Metadata[ownerInvitationsKey] != "" {
+			return problem("it belongs to a consortium with an invitation", remedy, ErrOtherOwner)
+		}
+		configs = append(configs, s.Config)
+	}
+	sessions, err := o.listSessions(ctx, membersOf(o.want.Name, configs))
+	for _, id := range slices.Sorted(maps.Keys(sessions)) {
+		if id != session && !strings.HasPrefix(id, "note-") {
+			return problem(fmt.Sprintf("it has the session %.64q, which is not a trial's", id), remedy, ErrOtherOwner)
+		}
+	}
+	return err
+}
+
+// checkNotTornDown returns an error if the servers say that a trial's log is gone. Any other log
+// may yet be created or restored, so its parties keep waiting.
+func (l *Log) checkNotTornDown(ctx context.Context) error {
+	if !l.isTrial() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if _, err := l.js.Stream(ctx, l.cfg.Stream); !errors.Is(err, jetstream.ErrStreamNotFound) {
+		return nil
+	}
+	return problem("the trial's log "+l.cfg.Stream+" was deleted", "set up a new one with riskprop demo --setup")
+}

@@ -1,0 +1,90 @@
+package trial
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+)
+
+func operatorFile(dir string) string { return filepath.Join(dir, operatorName, configFile) }
+
+func isTrial(p *config.Party) bool {
+	return p.SharedAccount && p.Invitation == nil && strings.HasPrefix(p.Log, logPrefix)
+}
+
+// IsName reports whether the argument of --teardown is the name of a log, and not a trial's folder.
+func IsName(trial string) bool {
+	_, err := os.Stat(operatorFile(trial))
+	return err != nil && jet.IsTrialName(trial)
+}
+
+// Teardown deletes the log of a trial, given by its folder or by the log's name. For a name, servers
+// says where the log is. A folder stays, with its reports.
+func Teardown(ctx context.Context, u *ui.UI, trial string, servers Servers) error {
+	if !IsName(trial) {
+		return teardownFolder(ctx, u, trial)
+	}
+	p, err := servers.operatorConfig(u, trial)
+	if err != nil {
+		return err
+	}
+	o, err := connectWithoutFolder(ctx, *p)
+	if err != nil {
+		return err
+	}
+	defer o.connection.Close()
+	return o.deleteLog(ctx, u, nil, "")
+}
+
+func teardownFolder(ctx context.Context, u *ui.UI, dir string) error {
+	c, err := client.Load(ctx, operatorFile(dir), u.Hooks(zerolog.Nop()))
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%v: name the folder that riskprop demo --setup has written, or the trial's log, such as "+
+			"TRIAL-ZWALBR, which nats stream ls shows", err)
+	}
+	if err != nil {
+		return err
+	}
+	defer c.Wipe()
+	if !isTrial(c.Config) {
+		return fmt.Errorf("%s is not from riskprop demo --setup: to delete a consortium's logs, see docs/retention.md",
+			operatorFile(dir))
+	}
+	o, err := connect(ctx, *c.Config, c.Identity)
+	if err != nil {
+		return err
+	}
+	defer o.connection.Close()
+	return o.deleteLog(ctx, u, client.Owner(c.Consortium), " The folder "+dir+" stays, with its reports.")
+}
+
+// deleteLog deletes the log and reports that, followed by remark. owner is nil if it is unknown.
+func (o *operator) deleteLog(ctx context.Context, u *ui.UI, owner *jet.Owner, remark string) error {
+	log := o.party.Log
+	size, err := jet.DeleteTrial(ctx, o.connection, jet.LogConfig{Name: log, Owner: owner}, sessionName)
+	switch {
+	case err == nil:
+		u.Say("Deleted the log %s (%s).%s", log, human.Size(size), remark)
+	case errors.Is(err, bus.ErrNone):
+		u.Say("The server %s has no log %s, so nothing is left to remove.", o.connection.ConnectedUrl(), log)
+	default:
+		return fmt.Errorf("delete the log %s: %w", log, err)
+	}
+	return u.Report(struct {
+		Log     string `json:"log"`
+		Deleted bool   `json:"deleted"`
+	}{log, err == nil})
+}

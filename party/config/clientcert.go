@@ -1,0 +1,58 @@
+package config
+
+import (
+	"bytes"
+	"crypto/tls"
+	"fmt"
+	"os"
+	"time"
+)
+
+// ClientCertificate reads the TLS certificate that the configuration names, or else the one that the
+// nats CLI would use. It returns nil if there is none. It is exported for riskprop's own commands.
+func (p *Party) ClientCertificate() (*tls.Certificate, error) {
+	if p.CertFile != "" {
+		return readKeyPair("cert_file", p.CertFile, "key_file", p.KeyFile)
+	}
+	s, _ := p.natsSettings() // IgnoredSettings reports an unusable context
+	cert, key := s["cert"], s["key"]
+	switch {
+	case s.has("cert") && s.has("key"):
+		return readKeyPair(cert.source, cert.path(), key.source, key.path())
+	case s.has("cert"), s.has("key"):
+		return nil, fmt.Errorf("only %s is set: a client certificate needs both NATS_CERT and NATS_KEY",
+			cert.source+key.source)
+	}
+	return nil, nil
+}
+
+// readKeyPair reads a certificate chain and its private key, from the files that two settings name.
+func readKeyPair(certSetting, certPath, keySetting, keyPath string) (*tls.Certificate, error) {
+	if _, err := os.Stat(certPath); err != nil && !os.IsPermission(err) { // the value may be PEM text with a key
+		return nil, fmt.Errorf("%s names no existing file: give the path of the client certificate", certSetting)
+	}
+	cert, err := readFile(certPath, nil)
+	if err != nil {
+		return nil, err
+	}
+	key, err := readSecretFile(keySetting, keyPath)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(key)
+	pair, err := tls.X509KeyPair(withoutByteOrderMarks(cert), bytes.TrimPrefix(key, []byte("\ufeff")))
+	if err != nil {
+		return nil, fmt.Errorf("cannot use %s with %s (%w): %s must name a PEM certificate, and %s its unencrypted "+
+			"PEM key", certPath, keyPath, err, certSetting, keySetting)
+	}
+	if leaf := pair.Leaf; leaf != nil && time.Now().After(leaf.NotAfter) {
+		return nil, fmt.Errorf("%s: the client certificate expired at %s: replace it",
+			certPath, leaf.NotAfter.UTC().Format(time.RFC3339))
+	}
+	return &pair, nil
+}
+
+// withoutByteOrderMarks removes the marks behind which package pem would skip a block.
+func withoutByteOrderMarks(pem []byte) []byte {
+	return bytes.ReplaceAll(pem, []byte("\ufeff"), []byte("\n"))
+}
