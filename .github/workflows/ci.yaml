@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [examples, release, ordinary, test, configs, compat, fuzz, race, lint, arithmetic, platforms]
+        stage: [examples, release, ordinary, test, configs, compat, old_servers, fuzz, race, lint, arithmetic, platforms]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     # .ci/tools installs Debian's packages as root; on Ubuntu, Chromium would be a snap.

@@ -65,9 +65,17 @@ func newOldSite(t *testing.T, servers int) *oldSite {
 		s.start(i)
 		t.Cleanup(func() { s.kill(i) })
 	}
-	log := description
-	log.RetryFor = time.Minute
-	s.must(jet.Prepare(t.Context(), s.connect("operator", s.urls...), log))
+	err = jet.Prepare(t.Context(), s.connect("operator", s.urls...), description)
+	// A new cluster of 2.10 sometimes forms without its third server: see docs/nats.md#older-servers.
+	for try := 0; err != nil && servers > 1 && try < 2; try++ {
+		t.Logf("restarting the servers: %v", err)
+		for i := range servers {
+			s.kill(i)
+			s.start(i)
+		}
+		err = jet.Prepare(t.Context(), s.connect("operator", s.urls...), description)
+	}
+	s.must(err)
 	return s
 }
 
