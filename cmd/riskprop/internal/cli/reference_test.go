@@ -63,6 +63,7 @@ Results and narrative go to standard output, warnings and errors to standard err
 |---|---|
 | 'RISKPROP_CONFIG' | The configuration of a party, for any call that needs '--config' and lacks it; without the variable, 'config.yaml' if the current folder has one. Ignored by 'server', by 'check' of a folder, and by 'audit' or 'replay' of a file without '--as'. |
 | 'RISKPROP_MODULAR' | The modular arithmetic: 'auto' (default: the fastest available), 'ifma' (AVX-512 IFMA), 'avx2', 'adx' (MULX and ADX) or 'portable' (pure Go). It affects speed, not results. A value that the machine does not support is an error. |
+| 'NATS_CONTEXT', 'NATS_CREDS' and others | The login and other settings of the 'nats' CLI; see [variables and contexts](nats.md#variables-and-contexts). |
 | 'HTTPS_PROXY', 'NO_PROXY' | The proxy for connections to the servers; see [firewalls and proxies](nats.md#firewalls-and-proxies). |
 | 'GOMAXPROCS', 'GOMEMLIMIT' | The Go runtime limits on processors and memory. |
 
