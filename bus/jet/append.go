@@ -36,7 +36,7 @@ func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := l.checkWritable(ctx); err != nil {
+	if err := l.checkUsable(ctx); err != nil {
 		return fmt.Errorf("%s appends %s: %w", l.cfg.Party, subject, err)
 	}
 	select {

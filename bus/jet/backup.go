@@ -35,6 +35,8 @@ var (
 type Saved struct {
 	Name string
 	Open func() (io.ReadCloser, error) // opens its snapshot
+
+	Owner map[string]string // for the common stream: Stored.Owner when it was saved, if known
 }
 
 // SavedStreams returns the names of a log's streams in the order in which they must be saved: the

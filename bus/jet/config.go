@@ -129,7 +129,7 @@ func (o *operator) stream(name string, quota int64) jetstream.StreamConfig {
 		Name:              name,
 		Storage:           jetstream.FileStorage,
 		Replicas:          o.replicas,
-		Metadata:          o.want.Owner.mark(nil),
+		Metadata:          o.want.Owner.mark(o.savedOwner),
 		Retention:         jetstream.LimitsPolicy,
 		Discard:           jetstream.DiscardNew,
 		MaxMsgsPerSubject: -1,

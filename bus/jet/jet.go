@@ -162,7 +162,7 @@ type Log struct {
 	retries  atomic.Uint64
 	outages  Outages
 	underway underway
-	writable atomic.Bool               // checkWritable has succeeded
+	usable   atomic.Bool               // checkUsable has succeeded
 	single   atomic.Bool               // see Log.Unreplicated
 	heard    atomic.Pointer[time.Time] // when Tail last received something; nil if it has not
 	behind   atomic.Pointer[time.Time] // since when the common stream lacks a head of this handle; nil if it does not

@@ -11,10 +11,10 @@ import (
 
 // Stored is what the servers have of a log.
 type Stored struct {
-	Bytes    int64         // on each replica
-	Streams  []StreamState // without copies of heads
-	Members  []string      // those that have a stream or have lost theirs, sorted
-	HasOwner bool          // an owner is recorded
+	Bytes   int64             // on each replica
+	Streams []StreamState     // without copies of heads
+	Members []string          // those that have a stream or have lost theirs, sorted
+	Owner   map[string]string // the metadata that record the owner; nil if there are none
 
 	// Err is not nil if Streams lacks some. It wraps ErrRestoring or ErrIncomplete, unless a stream
 	// is only unavailable, or another application's.
@@ -79,7 +79,9 @@ func storedOf(log string, streams []*jetstream.StreamInfo) Stored {
 	stored := Stored{Err: checkComplete(log, streams)}
 	for _, s := range streams {
 		member := ownerOf(log, s.Config.Name)
-		stored.HasOwner = stored.HasOwner || isMarked(s.Config)
+		if isMarked(s.Config) && (stored.Owner == nil || s.Config.Name == log) {
+			stored.Owner = onlyMark(s.Config.Metadata)
+		}
 		stored.Bytes += int64(s.State.Bytes)
 		stored.Members = append(stored.Members, member)
 		for _, source := range s.Config.Sources {

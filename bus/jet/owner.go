@@ -39,6 +39,8 @@ type Owner struct {
 	Signed      func(bus.Record) bool // reports whether a head verifies under a known roster
 }
 
+func (w *Owner) isInvited() bool { return w != nil && len(w.Invitations) > 0 }
+
 // mark returns a copy of a stream's metadata with the owner's ids added. A nil owner adds none.
 func (w *Owner) mark(metadata map[string]string) map[string]string {
 	if w == nil {
@@ -58,6 +60,13 @@ func (w *Owner) mark(metadata map[string]string) map[string]string {
 	return marked
 }
 
+// onlyMark returns the entries of metadata that record the owner.
+func onlyMark(metadata map[string]string) map[string]string {
+	mark := maps.Clone(metadata)
+	maps.DeleteFunc(mark, func(key, _ string) bool { return key != ownerInvitationsKey && key != ownerKeysKey })
+	return mark
+}
+
 func isMarked(c jetstream.StreamConfig) bool { return c.Metadata[ownerKeysKey] != "" }
 
 // checkMark returns an error if a stream is marked with another owner than the handle's. An
@@ -72,7 +81,7 @@ func (l *Log) checkMark(c jetstream.StreamConfig) error {
 	if countCommon(owner.Invitations, invitations) > 0 {
 		return nil
 	}
-	if len(owner.Invitations) > 0 && len(invitations) > 0 && inSharedAccount(l.nc) {
+	if owner.isInvited() && len(invitations) > 0 && inSharedAccount(l.nc) {
 		return l.errOtherOwner("it was created under another invitation")
 	}
 	recorded := strings.Fields(c.Metadata[ownerKeysKey])
@@ -111,11 +120,12 @@ func (l *Log) errOtherOwner(evidence string) error {
 
 func (w *Owner) renameAdvice() string {
 	rename := "set log: NAME in every party's configuration"
-	if len(w.Invitations) > 0 {
+	if w.isInvited() {
 		rename = "the operator runs riskprop invite --log NAME-MONTH --from YYYY-MM with the first month that has " +
 			"not run, and every party joins"
 	}
-	return "to choose a different name, " + rename + "; see docs/nats.md#several-consortia-in-one-account"
+	return "to choose a different name, " + rename +
+		" (if the log is yours, see --earlier in docs/nats.md#several-consortia-in-one-account)"
 }
 
 // CheckOwner returns an error that wraps [ErrOtherOwner] or [ErrTwoOwners] unless the log belongs
@@ -168,10 +178,10 @@ func (l *Log) describingStreams(ctx context.Context) (streams []jetstream.Stream
 	return streams, err
 }
 
-// checkWritable checks the owner before the handle's first write. It first waits for the log to
-// exist, because the write would be retried until anyone creates a log of that name.
-func (l *Log) checkWritable(ctx context.Context) error {
-	if l.cfg.Owner == nil || l.writable.Load() {
+// checkUsable checks the owner, until that has succeeded once. It first waits for the log to
+// exist, because a write would be retried until anyone creates a log of that name.
+func (l *Log) checkUsable(ctx context.Context) error {
+	if l.cfg.Owner == nil || l.usable.Load() {
 		return nil
 	}
 	err := l.persist(ctx, func(ctx context.Context) error {
@@ -185,7 +195,7 @@ func (l *Log) checkWritable(ctx context.Context) error {
 	if err != nil && !errors.Is(err, ErrTwoOwners) && !errors.Is(err, ErrDenied) {
 		return err
 	}
-	l.writable.Store(true)
+	l.usable.Store(true)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package jet
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,60 +14,131 @@ import (
 	"riskprop/bus"
 )
 
-// checkContents infers the owner of a log that an earlier release has created without recording
-// one. It uses the best evidence that the log has: the signatures of its sessions, or else those of
-// each member's first record, or else the members' names.
-func (l *Log) checkContents(ctx context.Context, streams []jetstream.StreamConfig) error {
-	members := membersOf(l.cfg.Stream, streams)
-	sessions, err := l.listSessions(ctx, members)
-	if err != nil {
-		return err
-	}
-	var own, foreign []string
-	for _, session := range slices.Sorted(maps.Keys(sessions)) {
-		if len(sessions[session]) < 2 { // a note, or something that a single member has made up
+// ownerEvidence is what a log from an earlier release, which recorded no owner, shows of its users.
+type ownerEvidence struct {
+	members  []string
+	sessions map[string][]bus.Record // the heads of round 0, by session
+	first    []bus.Record            // the first head of each member
+}
+
+// checkEvidence infers the owner from the best evidence there is: the signatures of the sessions, or
+// else the members' names and the signatures of their first heads.
+func (l *Log) checkEvidence(e ownerEvidence) error {
+	var own bool
+	var foreign string // describes what another consortium has signed
+	for _, id := range slices.Sorted(maps.Keys(e.sessions)) {
+		if len(e.sessions[id]) < 2 { // a note, or something that a single member has made up
 			continue
 		}
-		isOwn, err := l.areOwnHeads(ctx, sessions[session])
-		switch {
-		case err != nil:
-			return err
-		case isOwn:
-			own = append(own, session)
-		default:
-			foreign = append(foreign, session)
+		isOwn, isForeign := l.classify(e.sessions[id])
+		own = own || isOwn
+		if isForeign {
+			foreign = fmt.Sprintf("its session %.64q", id)
+		}
+	}
+	if known := l.cfg.Owner.Members; !own && foreign == "" && e.members != nil {
+		if !l.isSameConsortium(countCommon(e.members, known), min(len(e.members), len(known))) {
+			return l.errOtherOwner(fmt.Sprintf("its members are %.64q", e.members))
+		}
+		// With generated accounts, one member's invalid head must not lock the operator out.
+		signed := l.countSigned(e.first)
+		own = signed > 0
+		if signed < len(e.first) && inSharedAccount(l.nc) {
+			foreign = "one of its first records"
 		}
 	}
 	switch {
-	case foreign != nil && own != nil:
-		cause := fmt.Sprintf("the log %s also has another consortium's session %.64q, so it is neither claimed nor "+
-			"deleted", l.cfg.Stream, foreign[0])
-		return warning(cause, l.cfg.Owner.renameAdvice(), ErrTwoOwners)
-	case foreign != nil:
-		return l.errOtherOwner(fmt.Sprintf("unknown keys have signed its session %.64q", foreign[0]))
-	case own != nil, members == nil:
+	case foreign == "":
 		return nil
+	case own:
+		cause := fmt.Sprintf("another consortium has used the log %s too (unknown keys have signed %s), so it is "+
+			"neither claimed nor deleted", l.cfg.Stream, foreign)
+		return warning(cause, l.cfg.Owner.renameAdvice(), ErrTwoOwners)
 	}
-	return l.checkUnusedContents(ctx, members)
+	return l.errOtherOwner("unknown keys have signed " + foreign)
 }
 
-// checkUnusedContents is checkContents for a log on which no two members have begun a session.
-func (l *Log) checkUnusedContents(ctx context.Context, members []string) error {
-	known := l.cfg.Owner.Members
-	if !l.isSameConsortium(countCommon(members, known), min(len(members), len(known))) {
-		return l.errOtherOwner(fmt.Sprintf("its members are %.64q", members))
+// classify reports whether the owner has begun a session with some of heads, and whether another
+// consortium has. Both can be true, since consortia with different banks can use one session id.
+func (l *Log) classify(heads []bus.Record) (own, foreign bool) {
+	signed := l.countSigned(heads)
+	if !inSharedAccount(l.nc) {
+		return signed > 0, signed == 0
 	}
-	if !inSharedAccount(l.nc) { // one member's invalid record must not lock the operator out
-		return nil
+	// One known key may be that of a bank in both consortia. One unknown key may be a replaced one,
+	// unless an invitation lists all former keys.
+	unknown := len(heads) - signed
+	return signed > 1, unknown > 1 || (unknown == 1 && signed > 1 && l.cfg.Owner.isInvited())
+}
+
+func (l *Log) countSigned(heads []bus.Record) (n int) {
+	for _, head := range heads {
+		if l.cfg.Owner.Signed(head) {
+			n++
+		}
 	}
-	first := make(headQueries)
-	for _, member := range members {
-		first[member] = messageQuery{Seq: 1}
-	}
-	if isOwn, err := l.areOwnHeads(ctx, first); isOwn || err != nil {
+	return n
+}
+
+// checkContents is checkEvidence for the streams on the servers.
+func (l *Log) checkContents(ctx context.Context, streams []jetstream.StreamConfig) error {
+	e := ownerEvidence{members: membersOf(l.cfg.Stream, streams), sessions: make(map[string][]bus.Record)}
+	sessions, err := l.listSessions(ctx, e.members)
+	if err != nil {
 		return err
 	}
-	return l.errOtherOwner("unknown keys have signed its first records")
+	maps.DeleteFunc(sessions, func(_ string, heads headQueries) bool { return len(heads) < 2 })
+	for id, heads := range sessions {
+		if e.sessions[id], err = l.readHeads(ctx, heads); err != nil {
+			return err
+		}
+	}
+	first := make(headQueries)
+	for _, member := range e.members {
+		first[member] = messageQuery{Seq: 1}
+	}
+	if e.first, err = l.readHeads(ctx, first); err != nil {
+		return err
+	}
+	return l.checkEvidence(e)
+}
+
+// checkSavedOwner is CheckOwner for a backup, which matters only in a shared account.
+func (l *Log) checkSavedOwner(streams []Saved) error {
+	if l.cfg.Owner == nil || !inSharedAccount(l.nc) {
+		return nil
+	}
+	if common := (jetstream.StreamConfig{Metadata: streams[0].Owner}); isMarked(common) {
+		return l.checkMark(common)
+	}
+	e := ownerEvidence{sessions: make(map[string][]bus.Record)}
+	add := func(head bus.Record) error {
+		head.Data = bytes.Clone(head.Data)
+		if head.Seq == 1 {
+			e.first = append(e.first, head)
+		}
+		if bus.Match("risk.*.*.0.*.*.*", head.Subject) {
+			id := strings.Split(head.Subject, ".")[1]
+			e.sessions[id] = append(e.sessions[id], head)
+		}
+		return nil
+	}
+	for _, s := range streams {
+		member, hasHeads := strings.CutPrefix(s.Name, HeadsStream(l.cfg.Stream, ""))
+		if !hasHeads {
+			continue
+		}
+		e.members = append(e.members, member)
+		file, err := s.Open()
+		if err != nil {
+			return err
+		}
+		_, err = ReadSnapshot(file, l.cfg.Stream, s.Name, add)
+		if err := errors.Join(err, file.Close()); err != nil {
+			return err
+		}
+	}
+	return l.checkEvidence(e)
 }
 
 // membersOf returns the members that streams and their sources are named after, sorted.
@@ -113,22 +185,15 @@ func (l *Log) listSessions(ctx context.Context, members []string) (map[string]he
 	return sessions, nil
 }
 
-// areOwnHeads reports whether enough of the selected heads are signed by the owner's members.
-// Missing heads are no evidence either way.
-func (l *Log) areOwnHeads(ctx context.Context, heads headQueries) (bool, error) {
-	var signed, found int
-	for member, query := range heads {
+// readHeads returns those of the selected heads that exist.
+func (l *Log) readHeads(ctx context.Context, queries headQueries) (heads []bus.Record, err error) {
+	for member, query := range queries {
 		head, err := l.messageOf(ctx, HeadsStream(l.cfg.Stream, member), query)
-		if errors.Is(err, bus.ErrNone) || errors.Is(err, jetstream.ErrStreamNotFound) {
-			continue
-		}
-		if err != nil {
-			return false, fmt.Errorf("read a head of %s: %w", member, err)
-		}
-		found++
-		if l.cfg.Owner.Signed(head) {
-			signed++
+		if err == nil {
+			heads = append(heads, head)
+		} else if !errors.Is(err, bus.ErrNone) && !errors.Is(err, jetstream.ErrStreamNotFound) {
+			return nil, fmt.Errorf("read a head of %s: %w", member, err)
 		}
 	}
-	return found == 0 || l.isSameConsortium(signed, found), nil
+	return heads, nil
 }

@@ -17,7 +17,8 @@ import (
 // Restore makes a log from streams that were saved, with the settings that [Prepare] gives a new one.
 // The caller has checked their snapshots with [ReadSnapshot]. If the log exists and has records,
 // Restore changes nothing, and its error wraps [ErrInUse]. The probes of riskprop doctor and of
-// dry runs do not count as records.
+// dry runs do not count as records. Restore also refuses another consortium's backup, with
+// [ErrOtherOwner].
 //
 // Until all is there, the common stream takes no heads, and nobody can read it. If Restore is
 // interrupted, the next call finds that out, and begins again.
@@ -39,6 +40,13 @@ func Restore(
 	if err != nil {
 		return err
 	}
+	switch err := o.checkSavedOwner(streams); {
+	case errors.Is(err, ErrTwoOwners):
+		cfg.Owner, o.want.Owner = nil, nil
+	case err != nil:
+		return err
+	}
+	o.savedOwner = onlyMark(streams[0].Owner)
 	if err := o.admitBackup(ctx, streams[0]); err != nil {
 		return err
 	}

@@ -32,7 +32,19 @@ func (l *Log) Sibling(name string) *Log {
 // does the same, and only a party in the log's account can ask it for the cause. So another one
 // keeps asking a cluster for some seconds, and gets an error if no log at all has answered on this
 // connection.
+//
+// An invitation can name logs that another consortium in a shared account has. These do not count.
 func (l *Log) Answers(ctx context.Context, members []string) (bool, error) {
+	found, err := l.answers(ctx, members)
+	if !found || !l.cfg.Owner.isInvited() || !inSharedAccount(l.nc) {
+		return found, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, listTimeout) // the caller's next request waits out an outage
+	defer cancel()
+	return !errors.Is(l.checkUsable(ctx), ErrOtherOwner), nil
+}
+
+func (l *Log) answers(ctx context.Context, members []string) (bool, error) {
 	begun := time.Now()
 	if found, err := l.probe(ctx, members); found || err != nil {
 		return found, err

@@ -214,6 +214,8 @@ type operator struct {
 	placeBy  time.Time // if not zero, when to stop waiting for enough servers
 	account  account
 	restored int64 // bytes that Restore puts into the common stream
+
+	savedOwner map[string]string // the mark of the backup that Restore loads
 }
 
 func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error) {

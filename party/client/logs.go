@@ -15,17 +15,12 @@ import (
 
 // OpenLogs returns handles on the logs that answer, by name. They share the connection of any other
 // handle. A missing log can take seconds, and is an error on a cluster if no other answers: see
-// [jet.Log.Answers]. It skips a replaced log that is another consortium's, as after a name clash.
+// [jet.Log.Answers].
 func OpenLogs(ctx context.Context, connected *jet.Log, logs []config.Log) (map[string]*jet.Log, error) {
 	answers, errs := make([]bool, len(logs)), make([]error, len(logs))
 	var running sync.WaitGroup
 	for i, log := range logs {
-		running.Go(func() {
-			handle := connected.Sibling(log.Name)
-			if !log.Replaced || checkNotForeign(ctx, handle) == nil {
-				answers[i], errs[i] = handle.Answers(ctx, log.Members)
-			}
-		})
+		running.Go(func() { answers[i], errs[i] = connected.Sibling(log.Name).Answers(ctx, log.Members) })
 	}
 	running.Wait()
 	open := make(map[string]*jet.Log)

@@ -43,7 +43,7 @@ func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map
 		if err := r.handle.Sibling(name).CheckOwner(ctx); errors.Is(err, jet.ErrOtherOwner) {
 			clashes[name] = err
 			foreignSeries[series] = err
-		} else if s.HasOwner || s.Bytes > 0 {
+		} else if s.Owner != nil || s.Bytes > 0 {
 			ownSeries[series] = true
 		}
 	}
@@ -55,3 +55,7 @@ func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map
 	}
 	return clashes
 }
+
+// Renamed reports whether a party's present log is neither log nor of the same series. If log turns
+// out to be another consortium's, the clash has then been resolved, and is no error.
+func Renamed(p *config.Party, log string) bool { return seriesOf(p.Log) != seriesOf(log) }

@@ -92,8 +92,11 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	}
 	r.read = read
 	plan := decide(v, now, f)
-	for i := range plan {
-		plan[i].Clash = clashes[plan[i].Name]
+	for i, log := range plan {
+		plan[i].Clash = clashes[log.Name]
+		if plan[i].Clash != nil && log.Past && Renamed(p, log.Name) {
+			plan[i].State = Unneeded
+		}
 	}
 	return plan, ctx.Err()
 }

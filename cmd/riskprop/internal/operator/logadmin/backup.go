@@ -198,6 +198,9 @@ func (s *site) save(ctx context.Context, x *inspector, folder string, withoutCom
 		saved.Bytes, saved.SHA256 = out.n, fmt.Sprintf("%x", digest.Sum(nil))
 		m.Streams = append(m.Streams, saved)
 	}
+	if err := s.saveOwner(ctx, folder); err != nil {
+		return nil, err
+	}
 	text, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
 		return nil, err

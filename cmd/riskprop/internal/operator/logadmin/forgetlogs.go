@@ -48,8 +48,11 @@ func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stor
 	if err == nil && stored.Streams != nil {
 		err = f.handle.Sibling(log.Name).CheckOwner(ctx)
 	}
-	if errors.Is(err, jet.ErrOtherOwner) && (retired || log.Replaced) { // this consortium has given up the name
+	switch foreign := errors.Is(err, jet.ErrOtherOwner); {
+	case foreign && retired: // the name was taken after this consortium had deleted its log
 		stored, err = jet.Stored{}, nil
+	case foreign && logspec.Renamed(f.party, log.Name):
+		return nil
 	}
 	hasCommon := stored.Stream(log.Name).Name != "" // it is deleted first
 	switch {

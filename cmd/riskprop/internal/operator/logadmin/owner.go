@@ -2,8 +2,12 @@ package logadmin
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"io"
+	"path/filepath"
 
+	"riskprop/bus/disk"
 	"riskprop/bus/jet"
 	"riskprop/party/client"
 	"riskprop/party/config"
@@ -54,4 +58,38 @@ func (s *site) claim(ctx context.Context) {
 	if err := jet.Claim(ctx, s.connection, s.log); err != nil && ctx.Err() == nil {
 		s.Warn("cannot record the owner of the log %s: %v", s.log.Name, err)
 	}
+}
+
+// ownerFile is the file of a backup that has the log's recorded owner. It is not part of the
+// manifest, in which earlier releases accept no new key.
+const ownerFile = "owner.json"
+
+// saveOwner writes the ownerFile into a backup's folder, if the log is in a shared account.
+func (s *site) saveOwner(ctx context.Context, folder string) error {
+	if !s.party.SharedAccount {
+		return nil
+	}
+	stored, err := s.handle.Logs(ctx)
+	if err != nil || stored[s.log.Name].Owner == nil {
+		return err
+	}
+	text, err := json.Marshal(stored[s.log.Name].Owner)
+	if err != nil {
+		return err
+	}
+	return disk.Create(filepath.Join(folder, ownerFile), append(text, '\n'), disk.Secret)
+}
+
+// readOwner returns the contents of the ownerFile. If that is missing or damaged it returns nil, and
+// the backup's signatures decide.
+func (b *backup) readOwner() (owner map[string]string) {
+	file, err := b.open(ownerFile)
+	if err != nil {
+		return nil
+	}
+	defer file.Close() // read-only, so a close error loses no data
+	if json.NewDecoder(io.LimitReader(file, maxManifest)).Decode(&owner) != nil {
+		return nil
+	}
+	return owner
 }

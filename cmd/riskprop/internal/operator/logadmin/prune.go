@@ -151,6 +151,9 @@ func (s *site) remove(folder, trash string) error {
 	}
 	b.close()
 	own := []string{manifestFile}
+	if _, err := os.Lstat(filepath.Join(folder, ownerFile)); err == nil {
+		own = append(own, ownerFile)
+	}
 	for _, stream := range b.Streams {
 		own = append(own, stream.file())
 	}

@@ -47,18 +47,17 @@ func (f *forgetting) releaseLogs(ctx context.Context) error {
 		return err
 	}
 	return f.eachLog(ctx, logs, func(log config.Log, fate *logFate) error {
-		saved, err := f.party.HasHeads(log.Name)
-		if handle := live[log.Name]; handle != nil {
-			foreign := handle.CheckOwner(ctx)
-			if !errors.Is(foreign, jet.ErrOtherOwner) {
-				return f.release(ctx, id, handle, log, fate)
-			}
-			if !saved { // otherwise the name was taken after this consortium had retired its log
-				return foreign
-			}
+		if live[log.Name] != nil {
+			return f.release(ctx, id, live[log.Name], log, fate)
 		}
-		if !saved && !log.Replaced {
+		saved, err := f.party.HasHeads(log.Name)
+		if saved || log.Replaced {
+			return err
+		}
+		if foreign := connected.Sibling(log.Name).CheckOwner(ctx); !errors.Is(foreign, jet.ErrOtherOwner) {
 			fate.Result = fateMissing
+		} else if !logspec.Renamed(f.party, log.Name) {
+			return foreign
 		}
 		return err
 	})

@@ -72,12 +72,16 @@ func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 	named := isBackup(string(o.From))
 	var quota int64 // the largest from the latest used log on
 	var restored, newer bool
+	var foreign error // a backup in the folder is another consortium's
 	err = s.each(ctx, logs, func(s *site, log logspec.Log) error {
 		if log.Replaced && log.Stored == nil && !named {
 			s.report.Result = "skipped"
 			s.Warn("left out the replaced log %s, which an earlier release may have retired: "+
 				"to restore it, name its backup under --from", log.Name)
 			return nil
+		}
+		if foreign != nil { // an empty backup beside it may show no owner
+			return foreign
 		}
 		b, err := s.openBackup(ctx, string(o.From))
 		if err != nil {
@@ -90,7 +94,11 @@ func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 		quota = max(quota, quotaOf(s.log, b.states()))
 		if named || !s.contains(ctx, log.Stored, b) {
 			restored = true
-			return o.restore(ctx, s, log, b)
+			err := o.restore(ctx, s, log, b)
+			if errors.Is(err, jet.ErrOtherOwner) && !logspec.Renamed(s.party, log.Name) {
+				foreign = err
+			}
+			return err
 		}
 		newer = newer || !sameCounts(b.Streams[1:], log.Stored)
 		s.Say("The log %s has all records of %s, and stays as it is.", log.Name, b.folder.Name())
@@ -181,11 +189,16 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 	if err != nil {
 		return fmt.Errorf("nothing was restored: %w", err)
 	}
+	saved[0].Owner = b.readOwner()
 	states, _ := jet.Check(ctx, s.connection, s.log) // of an empty log, if there is one
 	s.log.NewQuota = quotaOf(s.log, append(states, b.states()...))
 	err = jet.Restore(ctx, s.connection, s.log, saved, func(name string, n int64) {
 		s.Show("  restoring %s: %s …", name, human.Size(n))
 	})
+	if p, ok := errors.AsType[*jet.Problem](err); ok && errors.Is(err, jet.ErrOtherOwner) {
+		p.Remedy = "use that consortium's configuration, or see --earlier in docs/nats.md#several-consortia-in-one-account"
+		return unchanged(fmt.Errorf("the backup %s: %w", b.folder.Name(), p))
+	}
 	if errors.Is(err, jet.ErrInUse) {
 		return unchanged(err)
 	}
