@@ -19,6 +19,7 @@ type account struct {
 	jetstream.Tier
 	tiered bool // a byte of a stream counts once, and not for each replica
 	noDisk bool // its max_file is 0, which allows no file storage at all
+	noR1   bool // it has tiers, but none for one replica
 }
 
 // reservation returns what the size of a stream takes of the account's storage.
@@ -58,6 +59,8 @@ func (o *operator) readAccount(ctx context.Context) error {
 		tier.Store /= uint64(o.replicas)
 		o.account = account{Tier: tier, tiered: true, noDisk: tier.Limits.MaxStore == 0}
 	}
+	_, hasR1 := info.Tiers["R1"]
+	o.account.noR1 = len(info.Tiers) > 0 && !hasR1
 	return nil
 }
 
@@ -136,6 +139,10 @@ func (o *operator) admitBackup(ctx context.Context, common Saved) error {
 func (o *operator) admit(ctx context.Context) error {
 	if err := o.loadAccount(ctx); err != nil {
 		return err
+	}
+	if o.account.noR1 {
+		return problem("the log's NATS account has no tier R1, which the servers need to fill the common stream",
+			askAdmin+"add one, however small", ErrLimit)
 	}
 	if o.account.noDisk {
 		return problem("the log's NATS account has no file storage", askAdmin+"raise its max_file from 0", ErrLimit)

@@ -56,7 +56,7 @@ func (c Credentials) refused(scheme string, err error) error {
 			"correct it, or ask the servers' administrator which kind of login they take", ErrNotAdmitted, err)
 	case c.SharedAccount:
 		return problem("not admitted: the server requires a login",
-			"set NATS_USER and NATS_PASSWORD, or NATS_TOKEN, NATS_NKEY or NATS_CREDS, "+
+			"set NATS_USER and NATS_PASSWORD, or NATS_TOKEN, NATS_NKEY, NATS_CREDS or NATS_CONTEXT, "+
 				"or name a login in the configuration (docs/nats.md)", ErrNotAdmitted, err)
 	case errors.Is(err, nats.ErrNkeysNotSupported):
 		return problem("not admitted: the server has no accounts for the parties' keys", chooseAccounts,

@@ -114,8 +114,8 @@ func (r *reader) pollOnce(ctx context.Context) error {
 	return r.reportEnd()
 }
 
-// findEnd sets r.end. If the connection was lost or the answer is late, the reader must verify its
-// last message again, and is not current meanwhile.
+// findEnd sets r.end. If the connection was lost, the answer is late or the stream is a new one, the
+// reader must verify its last message again, and is not current meanwhile.
 func (r *reader) findEnd(ctx context.Context) error {
 	l := r.log
 	silence := time.AfterFunc(maxSilence, func() { l.idleOn.Store(0) })
@@ -126,12 +126,13 @@ func (r *reader) findEnd(ctx context.Context) error {
 		return err
 	}
 	connection := l.reconnects()
-	if r.answered && (late || connection != r.connection) {
+	if r.answered && (late || connection != r.connection || !info.Created.Equal(r.created)) {
 		l.rebuilt.Add(1)
 		r.verified = false
 	}
 	r.answered = true
 	r.connection = connection
+	r.created = info.Created
 	r.end = info.State.LastSeq
 	l.heard.Store(new(time.Now()))
 	l.single.Store(InCluster(l.nc) && info.Config.Replicas == 1)

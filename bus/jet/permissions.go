@@ -78,7 +78,9 @@ func (l *Log) permissions(cfg LogConfig) (all []permission) {
 			permission{subject: "$JS.FC." + cfg.Name + "." + reader + ".probe", pattern: "$JS.FC.>",
 				effect: "reading a long log will stall"})
 	}
-	return append(all, permission{subject: AskServer, pattern: AskServer,
+	remove := api("STREAM.DELETE", cfg.Name+"-PROBE") // of no log, in case the request is handled late
+	remove.effect = "--teardown will need another login"
+	return append(all, remove, permission{subject: AskServer, pattern: AskServer,
 		effect: "the banks cannot read the servers' clock"})
 }
 

@@ -101,6 +101,7 @@ type reader struct {
 	moved      time.Time // when the last message was handled, or the messages after it were asked for
 
 	begun    time.Time
+	created  time.Time // of the common stream, as findEnd last saw it
 	trouble  backoff   // before the next reset; it begins anew when a message was handled
 	answered bool      // the log has answered at least once
 	tooShort time.Time // when the log was first found to be too short; zero if it is not

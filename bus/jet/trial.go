@@ -33,8 +33,7 @@ func IsTrialName(log string) bool { return trialName.MatchString(log) }
 
 // isTrial reports whether the handle is on a trial's log.
 func (l *Log) isTrial() bool {
-	invited := l.cfg.Owner != nil && len(l.cfg.Owner.Invitations) > 0
-	return IsTrialName(l.cfg.Stream) && inSharedAccount(l.nc) && !invited
+	return IsTrialName(l.cfg.Stream) && inSharedAccount(l.nc) && !l.cfg.Owner.isInvited()
 }
 
 // PrepareTrial is [Prepare] for the new log of a trial. If a cluster refuses three replicas, it
@@ -55,11 +54,7 @@ func PrepareTrial(ctx context.Context, nc *Conn, cfg LogConfig) (fallback string
 		return "", o.adviseTrial(ctx, err)
 	}
 	o.replicas = 1
-	single := o.prepare(ctx)
-	if apiError(single).ErrorCode == codeNoTier { // only three replicas are allowed, so their error is the real one
-		single = err
-	}
-	return p.Cause, o.adviseTrial(ctx, single)
+	return p.Cause, o.adviseTrial(ctx, o.prepare(ctx))
 }
 
 // adviseTrial replaces a remedy that needs a consortium's commands by one that suits a trial.
@@ -70,8 +65,8 @@ func (o *operator) adviseTrial(ctx context.Context, err error) error {
 	}
 	remedy := p.Remedy
 	if errors.Is(p, errTooLarge) {
-		remedy = "use --key-bits 512 if you have not, or " + askAdmin +
-			"raise that limit (max_file_store of a server, max_file or disk_max_stream_bytes of an account)"
+		remedy = askAdmin + "raise that limit (max_file_store of a server, max_file or disk_max_stream_bytes of " +
+			"an account), or use --key-bits 512 if you have not"
 	}
 	if o.account.Streams == 0 {
 		return problem(p.Cause, remedy, err)

@@ -64,8 +64,9 @@ func checkExists(ctx context.Context, log *jet.Log, name string) error {
 	if exists, err := log.Answers(ctx, nil); exists || err != nil {
 		return nil
 	}
-	return fmt.Errorf("the servers have no log %s: if it was a trial's, set up a new one with riskprop demo --setup; "+
-		"otherwise the operator runs riskprop log create, or log restore if it was lost", name)
+	return fmt.Errorf("the servers have no log %s in this login's account: for a trial, use the login of its setup, "+
+		"or run riskprop demo --setup again; otherwise the operator runs riskprop log create, "+
+		"or log restore if it was lost", name)
 }
 
 // APIPrefix returns the prefix under which a member or the auditor reaches the JetStream API.

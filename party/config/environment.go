@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/synadia-io/orbit.go/natscontext"
@@ -101,11 +102,12 @@ func parseContext(path string, data []byte) (natsSettings, error) {
 }
 
 // addContext fills in the settings that no variable has set. A login in the variables replaces the
-// context's whole login.
+// context's, except that NATS_USER keeps the context's password.
 func (s natsSettings) addContext(context natsSettings) {
 	hasLogin := s.has("user") || s.has("creds") || s.has("nkey") || s.has("token") || s.has("user_jwt")
 	for key, setting := range context {
-		if !s.has(key) && !(hasLogin && isLoginKey(key)) {
+		replaced := hasLogin && isLoginKey(key) && (key != "password" || !s.has("user"))
+		if !s.has(key) && !replaced {
 			s[key] = setting
 		}
 	}
@@ -128,15 +130,17 @@ func expandHome(path string) string {
 	return path
 }
 
+// secretReference matches the CLI's ways of referring to a secret that is not in a file.
+var secretReference = regexp.MustCompile(`^((env|op|nsc)://|data:.*base64,)`)
+
 // secret returns a password, token, JWT or seed, which the setting contains or refers to.
 func (s natsSetting) secret() (string, error) {
-	scheme, rest, isReference := strings.Cut(s.value, "://")
-	switch {
-	case isReference && scheme == "file":
+	switch variable, inVariable := strings.CutPrefix(s.value, "env://"); {
+	case strings.HasPrefix(s.value, "file://"):
 		return readSecret(s.source, s.path())
-	case isReference && scheme == "env":
-		return os.Getenv(rest), nil
-	case isReference && (scheme == "op" || scheme == "nsc"), s.inContext && strings.HasPrefix(s.value, "data:"):
+	case inVariable:
+		return os.Getenv(variable), nil
+	case secretReference.MatchString(s.value):
 		return "", fmt.Errorf("%s is an unsupported reference: give the secret itself, or use file:// or env://", s.source)
 	}
 	return s.value, nil

@@ -83,7 +83,7 @@ func (s natsSettings) loginKind() []string {
 
 // environmentLogin returns the login that the nats CLI would use.
 func (p *Party) environmentLogin() (ServerLogin, error) {
-	s, err := p.natsSettings()
+	s, _ := p.natsSettings() // IgnoredSettings reports an unusable context
 	if user := p.urlUser(s); user != nil {
 		if password, isSet := user.Password(); isSet {
 			return literalLogin(s["url"].source, user.Username(), password), nil
@@ -99,11 +99,10 @@ func (p *Party) environmentLogin() (ServerLogin, error) {
 		}
 		return login, err
 	case s.has("password"):
-		err = fmt.Errorf("%s is set without NATS_USER: set both, or NATS_TOKEN for a token", s["password"].source)
-	case errors.Is(err, errOtherServers): // IgnoredSettings reports it
-		err = nil
+		return ServerLogin{}, fmt.Errorf("%s is set without NATS_USER: set both, or NATS_TOKEN for a token",
+			s["password"].source)
 	}
-	return ServerLogin{}, err
+	return ServerLogin{}, nil
 }
 
 // login returns the login of the kind that begins with key.
@@ -111,6 +110,8 @@ func (s natsSettings) login(key string) (login ServerLogin, err error) {
 	setting := s[key]
 	login.Source = setting.source
 	switch {
+	case (key == "creds" || key == "nkey") && secretReference.MatchString(setting.value):
+		return login, fmt.Errorf("%s is embedded or a reference, which is not supported: name a file", setting.source)
 	case key == "creds":
 		if _, err := os.Stat(setting.path()); err != nil {
 			return login, errNoSecretFile(setting.source)
@@ -208,7 +209,7 @@ func (p *Party) whyIgnored(s natsSettings, key string) string {
 		return "this login is incomplete, or another one in the environment takes precedence"
 	}
 	if overridden {
-		return "the party's configuration takes precedence"
+		return "the configuration or a flag takes precedence"
 	}
 	return ""
 }

@@ -28,6 +28,8 @@ func TestEnvironment(t *testing.T) {
 		"other servers":      {shared, "", `"url": "other.example.com", "token": "s3"`, "", "NATS_CONTEXT"},
 		"redirected":         {shared, "NATS_URL=" + server, `"url": "other.example.com", "token": "s3"`, ":s3", ""},
 		"broken, not needed": {shared, "NATS_TOKEN=s3", `"token": s3`, ":s3", "context.json:1"},
+		"broken, no login":   {shared, "", `"token": s3`, "", "context.json:1"},
+		"password alone":     {shared, "NATS_USER=v", `"user": "u", "password": "s3"`, "v:s3", ""},
 		"own account":        {own, "NATS_TOKEN=s3", "", "", "NATS_TOKEN"},
 		"two logins":         {shared, "NATS_USER=u NATS_PASSWORD=s3 NATS_TOKEN=s3", "", "u:s3", "NATS_TOKEN"},
 		"other URL":          {shared, "NATS_URL=s3@other.example.com", "", "", "NATS_URL"},

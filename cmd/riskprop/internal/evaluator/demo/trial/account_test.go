@@ -141,7 +141,10 @@ func TestFallsBackToOneReplica(t *testing.T) {
 				long.Test(t) // it waits for a third
 			}
 			serveStock(t, c.servers, account(c.limits, ""))
-			_, warnings := mustSetUp(t)
+			p, warnings := mustSetUp(t)
+			if len(p.Servers) != c.servers {
+				t.Errorf("the servers are %q", p.Servers)
+			}
 			runBanks(t)
 			wantUnchangedByOperator(t)
 			all := streams(t)

@@ -22,7 +22,7 @@ func (o *operator) addDiscovered(ctx context.Context, u *ui.UI) {
 	if len(o.party.Servers) > 1 || !jet.InCluster(o.connection) {
 		return
 	}
-	addresses := o.advertised()
+	addresses := append([]string{o.party.Servers[0]}, o.advertised()...)
 	ids, errs := make([]string, len(addresses)), make([]error, len(addresses))
 	credentials := o.credentials
 	credentials.Discover = false
@@ -37,7 +37,7 @@ func (o *operator) addDiscovered(ctx context.Context, u *ui.UI) {
 		})
 	}
 	dialing.Wait()
-	known := []string{"", o.connection.ConnectedServerId()}
+	known := []string{"", ids[0]} // one server can have several addresses
 	for i, id := range ids {
 		if !slices.Contains(known, id) {
 			known = append(known, id)

@@ -43,7 +43,7 @@ func connect(ctx context.Context, p config.Party, id *config.Identity) (*operato
 	case errors.Is(err, jet.ErrCertificate) && p.CA == "":
 		return nil, fmt.Errorf("%w; no CA is configured: name a private one with --ca or NATS_CA", err)
 	case errors.Is(err, jet.ErrNoTLS) && p.CA != "":
-		return nil, fmt.Errorf("%w; the CA %s turns on TLS", err, p.CA)
+		return nil, fmt.Errorf("%w; for a server without TLS, omit the CA %s, which turns on TLS", err, p.CA)
 	case err != nil:
 		return nil, err
 	}

@@ -79,7 +79,8 @@ func (o *operator) deleteLog(ctx context.Context, u *ui.UI, owner *jet.Owner, re
 	case err == nil:
 		u.Say("Deleted the log %s (%s).%s", log, human.Size(size), remark)
 	case errors.Is(err, bus.ErrNone):
-		u.Say("The server %s has no log %s, so nothing is left to remove.", o.connection.ConnectedUrl(), log)
+		u.Say("This login's account on %s has no log %s, so nothing is left to remove there.",
+			o.connection.ConnectedUrl(), log)
 	default:
 		return fmt.Errorf("delete the log %s: %w", log, err)
 	}
