@@ -23,7 +23,8 @@ const (
 	headsShare = 1 << 13
 )
 
-// A trial's log has only one session, whose heads take about 1 % of the size of its parts.
+// A trial's log has only one session, in which a member writes less than 100 kB of heads with up
+// to eleven banks. The key size bounds the number of rounds.
 const (
 	trialHeadsQuota = 1 << 20
 	trialHeadsShare = 16

@@ -52,7 +52,8 @@ type Credentials struct {
 	Secret func() (string, error) // returns a password or a token, which replaces the key; otherwise nil
 	CA     func() ([]byte, error) // returns root certificates in PEM; if nil, the system's count
 
-	// Certificate is called when a server asks for a client certificate. It and its result may be nil.
+	// Certificate is called if a server asks for a client certificate.
+	// It and its result may be nil.
 	Certificate func() (*tls.Certificate, error)
 
 	User   string // whose password Secret returns; empty for a token

@@ -117,7 +117,8 @@ func (s *oldSite) connect(name string, urls ...string) (nc *nats.Conn) {
 }
 
 func (s *oldSite) open(party string, retryFor time.Duration, urls ...string) *jet.Log {
-	cfg := jet.Config{Stream: stream, Party: party, RetryFor: retryFor, Auditor: !slices.Contains(bustest.Members, party)}
+	cfg := jet.Config{Stream: stream, Party: party, RetryFor: retryFor,
+		Auditor: !slices.Contains(bustest.Members, party)}
 	if len(s.urls) == 1 {
 		cfg.ReplicaLag = 50 * time.Millisecond
 	}

@@ -159,9 +159,9 @@ func translate(err error) error {
 		return problem(fmt.Sprintf("too few servers match the placement of the log (%s)", api.Description),
 			askAdmin+"correct the servers' tags, or the placement of the latest log, which a new one inherits", err)
 	case api.ErrorCode == codeNoPeers:
-		return problem(fmt.Sprintf("fewer than %d servers of the cluster are running or known to its leader (error %d, %s)",
-			clusterReplicas, codeNoPeers, api.Description),
-			"start the others; if all are running, restart them one at a time", err)
+		cause := fmt.Sprintf("fewer than %d servers of the cluster are running or known to its leader (error %d, %s)",
+			clusterReplicas, codeNoPeers, api.Description)
+		return problem(cause, "start the others; if all are running, restart them one at a time", err)
 	case api.ErrorCode == codeNoQuorum:
 		return fmt.Errorf(
 			"the cluster has no quorum: start the servers that are down, and check the routes between them: %w", err)

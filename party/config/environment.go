@@ -50,7 +50,7 @@ func readContext() (natsSettings, error) {
 		return nil, nil
 	}
 	path := name
-	if !strings.HasSuffix(name, ".json") {
+	if !filepath.IsAbs(name) && !strings.EqualFold(filepath.Ext(name), ".json") {
 		path = filepath.Join(natsFolder(), "context", name+".json")
 	}
 	data, err := readFile(path, nil)
@@ -141,7 +141,8 @@ func (s natsSetting) secret() (string, error) {
 	case inVariable:
 		return os.Getenv(variable), nil
 	case secretReference.MatchString(s.value):
-		return "", fmt.Errorf("%s is an unsupported reference: give the secret itself, or use file:// or env://", s.source)
+		return "", fmt.Errorf("%s is an unsupported reference: give the secret itself, or use file:// or env://",
+			s.source)
 	}
 	return s.value, nil
 }

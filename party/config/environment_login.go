@@ -188,7 +188,7 @@ func (p *Party) IgnoredSettings() (warnings []string) {
 	return warnings
 }
 
-// whyIgnored returns why a setting does not apply, or "" if it does or agrees with the configuration.
+// whyIgnored returns why a setting does not apply, or "" if it does or is redundant.
 func (p *Party) whyIgnored(s natsSettings, key string) string {
 	var overridden bool
 	switch {

@@ -212,7 +212,8 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 // checkEvidencePath returns an error if the evidence would take the name of a result or its folder.
 func checkEvidencePath(evidence string, out disk.Output, results []string) error {
 	for _, result := range results {
-		if rest, err := filepath.Rel(evidence, out.Path(result)); evidence != "" && err == nil && filepath.IsLocal(rest) {
+		rest, err := filepath.Rel(evidence, out.Path(result))
+		if evidence != "" && err == nil && filepath.IsLocal(rest) {
 			return fmt.Errorf("--evidence %s is needed for the results: name a file such as %s",
 				evidence, out.Path("demo.rplog"))
 		}

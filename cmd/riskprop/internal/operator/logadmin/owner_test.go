@@ -170,7 +170,8 @@ func TestLogOfTwoOwnersIsKept(t *testing.T) {
 			first, second := a.newTenant(invited, "a b c", nil), a.newTenant(invited, banks, nil)
 			first.succeeds("op", "log create")
 			a.unmark()
-			for _, name := range []string{first.log, strings.Replace(first.log, first.month, dates.Month(time.Now()), 1)} {
+			current := strings.Replace(first.log, first.month, dates.Month(time.Now()), 1)
+			for _, name := range []string{first.log, current} {
 				a.must(jet.Prepare(t.Context(), a.nc, jet.LogConfig{Name: name, Members: second.banks}))
 			}
 			first.beginSession("run")

@@ -196,7 +196,8 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 		s.Show("  restoring %s: %s …", name, human.Size(n))
 	})
 	if p, ok := errors.AsType[*jet.Problem](err); ok && errors.Is(err, jet.ErrOtherOwner) {
-		p.Remedy = "use that consortium's configuration, or see --earlier in docs/nats.md#several-consortia-in-one-account"
+		p.Remedy = "use that consortium's configuration, " +
+			"or see --earlier in docs/nats.md#several-consortia-in-one-account"
 		return unchanged(fmt.Errorf("the backup %s: %w", b.folder.Name(), p))
 	}
 	if errors.Is(err, jet.ErrInUse) {

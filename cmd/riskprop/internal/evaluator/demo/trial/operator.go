@@ -50,8 +50,8 @@ func connect(ctx context.Context, p config.Party, id *config.Identity) (*operato
 	return &operator{party: &p, credentials: credentials, connection: connection}, nil
 }
 
-// connectWithoutFolder connects with a temporary identity. Unless p has an inbox prefix, it tries the
-// standard one, and then the prefix for each party, which older permissions were written for.
+// connectWithoutFolder connects with a temporary identity. Unless p has an inbox prefix, it tries
+// the standard one, and then the prefix for each party, which older permissions were written for.
 func connectWithoutFolder(ctx context.Context, p config.Party) (*operator, error) {
 	id, err := config.NewIdentity(operatorName, config.Operator, rand.Reader)
 	if err != nil {

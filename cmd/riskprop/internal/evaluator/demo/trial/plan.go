@@ -20,10 +20,6 @@ import (
 const (
 	configFile  = "config.yaml"
 	sessionName = "trial"
-
-	// roundQuota is the least quota for each round of scores and bank, in bytes. The quota for heads is
-	// derived from that for parts, and must suffice for many rounds on little data.
-	roundQuota = 5000
 )
 
 //go:embed files.tmpl
@@ -68,8 +64,7 @@ func (t Trial) plan(ca string) (*plan, error) {
 		return nil, err
 	}
 	p.consortium = consortium
-	rounds := int64(manifest.Iterations()) * int64(manifest.Periods)
-	p.quota = max(cost.Quota(manifest.Keygen(), manifest, data.Ledgers), rounds*int64(len(data.Ledgers))*roundQuota)
+	p.quota = cost.Quota(manifest.Keygen(), manifest, data.Ledgers)
 	shared = append(shared, disk.File{Path: "consortium.yaml", Data: consortium.Marshal()})
 	for _, name := range p.parties {
 		p.add(name, shared...)
