@@ -154,7 +154,7 @@ func TestTrialOfTheReadme(t *testing.T) {
 		t.Errorf("the party has left the phases %q", phases)
 	}
 	s.wait(append(followers, bob, charlie)...)
-	const row = `(?m)^ +(\d+(?:-\d+)?  \S+ .*→.*)$`
+	const row = `(?m)^ *(\d+(?:-\d+)?  \S+ .*→.*)$` // a range such as 106-107 fills its column
 	rows := captures(row, s.run("riskprop replay -c trial/bob"))
 	for i := range followed {
 		got := captures(row, followed[i].String())
