@@ -81,7 +81,10 @@ func TestDiscovery(t *testing.T) {
 			moved := func() bool { return nc.ConnectedServerId() == servers[1].ID() }
 			if c.follow {
 				until(t, moved)
-			} else if time.Sleep(2 * time.Second); moved() {
+				return
+			}
+			time.Sleep(2 * time.Second) // several attempts to reconnect
+			if moved() {
 				t.Error("the party has connected to the advertised server")
 			}
 		})

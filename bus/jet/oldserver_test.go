@@ -1,7 +1,6 @@
 package jet_test
 
 import (
-	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -11,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -136,40 +134,28 @@ func (s *oldSite) leader() (server int, urls []string) {
 	return server, slices.Concat(s.urls[server:], s.urls[:server])
 }
 
-// collector collects the subjects that a Tail delivers.
+// collector accumulates the subjects that a background Tail delivers.
 type collector struct {
-	mu       sync.Mutex
+	*tailing
 	subjects []string
 	err      error
 }
 
-func startTail(ctx context.Context, log *jet.Log) *collector {
-	tail := new(collector)
-	go func() {
-		err := log.Tail(ctx, 0, bus.Heads, func(r bus.Record) error {
-			tail.mu.Lock()
-			defer tail.mu.Unlock()
-			tail.subjects = append(tail.subjects, r.Subject)
-			return nil
-		}, func() error { return nil })
-		tail.mu.Lock()
-		defer tail.mu.Unlock()
-		tail.err = err
-	}()
-	return tail
-}
+func collect(t *testing.T, log *jet.Log) *collector { return &collector{tailing: tail(t, log)} }
 
-// await returns the subjects once there are n, or Tail has failed.
-func (tail *collector) await(n int) ([]string, error) {
-	for begun := time.Now(); time.Since(begun) < 3*time.Minute; time.Sleep(20 * time.Millisecond) {
-		tail.mu.Lock()
-		subjects, err := slices.Clone(tail.subjects), tail.err
-		tail.mu.Unlock()
-		if len(subjects) >= n || err != nil {
-			return subjects, err
+// await returns all subjects so far, once there are n or Tail has failed.
+func (c *collector) await(n int) ([]string, error) {
+	timeout := time.After(3 * time.Minute)
+	for c.err == nil && (len(c.subjects) < n || len(c.records) > 0 || len(c.done) > 0) {
+		select {
+		case r := <-c.records:
+			c.subjects = append(c.subjects, r.Subject)
+		case c.err = <-c.done:
+		case <-timeout:
+			return nil, fmt.Errorf("fewer than %d heads were delivered", n)
 		}
 	}
-	return nil, fmt.Errorf("fewer than %d heads were delivered", n)
+	return c.subjects, c.err
 }
 
 // writeRounds writes a head of each member in the rounds from first up to end.
@@ -209,7 +195,7 @@ func TestOldServerConformance(t *testing.T) {
 func TestOldServerRollback(t *testing.T) {
 	s := newOldSite(t, 1)
 	log := s.open("a", 0, s.urls...)
-	tail := startTail(t.Context(), log)
+	tail := collect(t, log)
 	s.writeRounds(log, 0, 1)
 	s.wantSameOrder(1, tail)
 	s.kill(0)
@@ -226,7 +212,7 @@ func TestOldServerLeaderIsKilled(t *testing.T) {
 	s := newOldSite(t, 3)
 	leader, urls := s.leader()
 	a, b := s.open("a", 2*time.Minute, urls...), s.open("b", 2*time.Minute, urls[1])
-	tails := []*collector{startTail(t.Context(), a), startTail(t.Context(), b)}
+	tails := []*collector{collect(t, a), collect(t, b)}
 	s.writeRounds(a, 0, 10)
 	s.kill(leader)
 	s.writeRounds(a, 9, 20) // repeats a round, as after a lost acknowledgement
@@ -235,7 +221,7 @@ func TestOldServerLeaderIsKilled(t *testing.T) {
 	}
 	s.wantSameOrder(20, tails...)
 	s.start(leader)
-	s.wantSameOrder(20, tails[0], startTail(t.Context(), s.open("c", 2*time.Minute, urls[0])))
+	s.wantSameOrder(20, tails[0], collect(t, s.open("c", 2*time.Minute, urls[0])))
 }
 
 // A party whose server is cut off must neither take its view for current, nor a record for absent:
@@ -247,7 +233,7 @@ func TestOldServerPartition(t *testing.T) {
 	stuck, mobile := s.open("a", 2*time.Second, urls[0]), s.open("b", 2*time.Minute, urls...)
 	writer := s.open("c", 2*time.Minute, urls[1])
 	s.writeRounds(writer, 0, 2)
-	tails := []*collector{startTail(t.Context(), writer), startTail(t.Context(), mobile), startTail(t.Context(), stuck)}
+	tails := []*collector{collect(t, writer), collect(t, mobile), collect(t, stuck)}
 	s.wantSameOrder(2, tails...)
 	until(t, stuck.Current)
 
