@@ -54,6 +54,11 @@ func ownerOf(p *config.Party) *jet.Owner {
 	if !p.SharedAccount {
 		return nil
 	}
+	if p.Invitation != nil { // already parsed
+		c := p.Invitation.Consortium()
+		c.Invitation = p.Invitation
+		return Owner(c)
+	}
 	c, err := config.Load(p.Consortium, config.ParseConsortium)
 	if err != nil {
 		return nil

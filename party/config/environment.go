@@ -104,7 +104,7 @@ func parseContext(path string, data []byte) (natsSettings, error) {
 // addContext fills in the settings that no variable has set. A login in the variables replaces the
 // context's, except that NATS_USER keeps the context's password.
 func (s natsSettings) addContext(context natsSettings) {
-	hasLogin := s.has("user") || s.has("creds") || s.has("nkey") || s.has("token") || s.has("user_jwt")
+	hasLogin := s.loginKind() != nil
 	for key, setting := range context {
 		replaced := hasLogin && isLoginKey(key) && (key != "password" || !s.has("user"))
 		if !s.has(key) && !replaced {
