@@ -95,7 +95,7 @@ func (o *operator) grow(ctx context.Context) error {
 	}
 	info := common.CachedInfo()
 	config := info.Config
-	if err := o.checkMark(config); err != nil {
+	if err := o.rules().checkMark(config.Metadata); err != nil {
 		return err
 	}
 	if isParked(config) || isForeign(config) || !stateOf("", info).AlmostFull() {

@@ -221,13 +221,14 @@ func (d *dialer) explain(err error) error {
 	var header tls.RecordHeaderError
 	var op *net.OpError
 	meaning := ErrUnreachable
+	clientCertErr := d.certificateError(err)
 	switch {
 	case crowded(err) != nil:
 		return crowded(err)
 	case errors.Is(err, ErrUnreachable), errors.Is(err, ErrNoTLS), errors.Is(err, ErrProxy):
 		return err
-	case d.certificateError(err) != nil:
-		return d.certificateError(err)
+	case clientCertErr != nil:
+		return clientCertErr
 	case strings.Contains(err.Error(), "invalid websocket connection"): // also if a reverse proxy's server is down
 		err = fmt.Errorf("%w: check the path, and that proxies pass WebSocket upgrades", err)
 	case refusesLogin(err):

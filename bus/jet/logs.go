@@ -79,7 +79,7 @@ func storedOf(log string, streams []*jetstream.StreamInfo) Stored {
 	stored := Stored{Err: checkComplete(log, streams)}
 	for _, s := range streams {
 		member := ownerOf(log, s.Config.Name)
-		if isMarked(s.Config) && (stored.Owner == nil || s.Config.Name == log) {
+		if isMarked(s.Config.Metadata) && (stored.Owner == nil || s.Config.Name == log) {
 			stored.Owner = onlyMark(s.Config.Metadata)
 		}
 		stored.Bytes += int64(s.State.Bytes)

@@ -67,7 +67,7 @@ func (r *reader) pollAsParty(ctx context.Context) (err error) {
 		return translate(err)
 	}
 	defer l.idleOn.Store(0)
-	r.synced, r.verified = false, false
+	r.verified = false
 	for {
 		err := r.pollOnce(ctx)
 		_, fromCallback := errors.AsType[*userError](err)

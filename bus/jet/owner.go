@@ -67,37 +67,46 @@ func onlyMark(metadata map[string]string) map[string]string {
 	return mark
 }
 
-func isMarked(c jetstream.StreamConfig) bool { return c.Metadata[ownerKeysKey] != "" }
+func isMarked(metadata map[string]string) bool { return metadata[ownerKeysKey] != "" }
 
-// checkMark returns an error if a stream is marked with another owner than the handle's. An
+// ownerRules decides whether a log belongs to an owner. It makes no requests to the servers.
+type ownerRules struct {
+	owner  *Owner // nil accepts any log
+	log    string
+	shared bool // the log is in a shared account
+}
+
+func (l *Log) rules() ownerRules { return ownerRules{l.cfg.Owner, l.cfg.Stream, inSharedAccount(l.nc)} }
+
+// checkMark returns an error if a stream's metadata record another owner than r.owner. An
 // invitation keeps its id through all editions. A consortium file has no such id and no history, so
 // then the parties' keys decide.
-func (l *Log) checkMark(c jetstream.StreamConfig) error {
-	owner := l.cfg.Owner
-	if owner == nil || !isMarked(c) {
+func (r ownerRules) checkMark(metadata map[string]string) error {
+	owner := r.owner
+	if owner == nil || !isMarked(metadata) {
 		return nil
 	}
-	invitations := strings.Fields(c.Metadata[ownerInvitationsKey])
+	invitations := strings.Fields(metadata[ownerInvitationsKey])
 	if countCommon(owner.Invitations, invitations) > 0 {
 		return nil
 	}
-	if owner.isInvited() && len(invitations) > 0 && inSharedAccount(l.nc) {
-		return l.errOtherOwner("it was created under another invitation")
+	if owner.isInvited() && len(invitations) > 0 && r.shared {
+		return r.errOtherOwner("it was created under another invitation")
 	}
-	recorded := strings.Fields(c.Metadata[ownerKeysKey])
+	recorded := strings.Fields(metadata[ownerKeysKey])
 	for _, keys := range owner.Keys {
-		if l.isSameConsortium(countCommon(keys, recorded), min(len(keys), len(recorded))) {
+		if r.isSameConsortium(countCommon(keys, recorded), min(len(keys), len(recorded))) {
 			return nil
 		}
 	}
-	return l.errOtherOwner("it was created for parties with other keys")
+	return r.errOtherOwner("it was created for parties with other keys")
 }
 
 // isSameConsortium reports whether a group of total parties, of which the owner knows known, is the
 // owner at another time. Consortia in a shared account can have a bank or the operator in common, so
 // that takes a majority. Generated accounts admit one consortium at a time, so one party suffices.
-func (l *Log) isSameConsortium(known, total int) bool {
-	if inSharedAccount(l.nc) {
+func (r ownerRules) isSameConsortium(known, total int) bool {
+	if r.shared {
 		return 2*known > total
 	}
 	return known > 0
@@ -113,9 +122,9 @@ func countCommon(a, b []string) (n int) {
 	return n
 }
 
-func (l *Log) errOtherOwner(evidence string) error {
-	cause := "the log " + l.cfg.Stream + " belongs to another consortium (" + evidence + ")"
-	return problem(cause, l.cfg.Owner.renameAdvice(), ErrOtherOwner)
+func (r ownerRules) errOtherOwner(evidence string) error {
+	cause := "the log " + r.log + " belongs to another consortium (" + evidence + ")"
+	return problem(cause, r.owner.renameAdvice(), ErrOtherOwner)
 }
 
 func (w *Owner) renameAdvice() string {
@@ -140,8 +149,8 @@ func (l *Log) CheckOwner(ctx context.Context) error {
 		return err
 	}
 	for _, c := range streams {
-		if isMarked(c) {
-			return l.checkMark(c)
+		if isMarked(c.Metadata) {
+			return l.rules().checkMark(c.Metadata)
 		}
 	}
 	return l.checkContents(ctx, streams)
@@ -237,7 +246,7 @@ func (o *operator) claimStream(ctx context.Context, name string) error {
 	}
 	config := s.CachedInfo().Config
 	marked := o.want.Owner.mark(config.Metadata)
-	if err := o.checkMark(config); err != nil || maps.Equal(marked, config.Metadata) {
+	if err := o.rules().checkMark(config.Metadata); err != nil || maps.Equal(marked, config.Metadata) {
 		return err
 	}
 	config.Metadata = marked

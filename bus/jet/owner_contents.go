@@ -23,27 +23,27 @@ type ownerEvidence struct {
 
 // checkEvidence infers the owner from the best evidence there is: the signatures of the sessions, or
 // else the members' names and the signatures of their first heads.
-func (l *Log) checkEvidence(e ownerEvidence) error {
+func (r ownerRules) checkEvidence(e ownerEvidence) error {
 	var own bool
 	var foreign string // describes what another consortium has signed
 	for _, id := range slices.Sorted(maps.Keys(e.sessions)) {
 		if len(e.sessions[id]) < 2 { // a note, or something that a single member has made up
 			continue
 		}
-		isOwn, isForeign := l.classify(e.sessions[id])
+		isOwn, isForeign := r.classify(e.sessions[id])
 		own = own || isOwn
 		if isForeign {
 			foreign = fmt.Sprintf("its session %.64q", id)
 		}
 	}
-	if known := l.cfg.Owner.Members; !own && foreign == "" && e.members != nil {
-		if !l.isSameConsortium(countCommon(e.members, known), min(len(e.members), len(known))) {
-			return l.errOtherOwner(fmt.Sprintf("its members are %.64q", e.members))
+	if known := r.owner.Members; !own && foreign == "" && e.members != nil {
+		if !r.isSameConsortium(countCommon(e.members, known), min(len(e.members), len(known))) {
+			return r.errOtherOwner(fmt.Sprintf("its members are %.64q", e.members))
 		}
 		// With generated accounts, one member's invalid head must not lock the operator out.
-		signed := l.countSigned(e.first)
+		signed := r.countSigned(e.first)
 		own = signed > 0
-		if signed < len(e.first) && inSharedAccount(l.nc) {
+		if signed < len(e.first) && r.shared {
 			foreign = "one of its first records"
 		}
 	}
@@ -52,28 +52,28 @@ func (l *Log) checkEvidence(e ownerEvidence) error {
 		return nil
 	case own:
 		cause := fmt.Sprintf("another consortium has used the log %s too (unknown keys have signed %s), so it is "+
-			"neither claimed nor deleted", l.cfg.Stream, foreign)
-		return warning(cause, l.cfg.Owner.renameAdvice(), ErrTwoOwners)
+			"neither claimed nor deleted", r.log, foreign)
+		return warning(cause, r.owner.renameAdvice(), ErrTwoOwners)
 	}
-	return l.errOtherOwner("unknown keys have signed " + foreign)
+	return r.errOtherOwner("unknown keys have signed " + foreign)
 }
 
 // classify reports whether the owner has begun a session with some of heads, and whether another
 // consortium has. Both can be true, since consortia with different banks can use one session id.
-func (l *Log) classify(heads []bus.Record) (own, foreign bool) {
-	signed := l.countSigned(heads)
-	if !inSharedAccount(l.nc) {
+func (r ownerRules) classify(heads []bus.Record) (own, foreign bool) {
+	signed := r.countSigned(heads)
+	if !r.shared {
 		return signed > 0, signed == 0
 	}
 	// One known key may be that of a bank in both consortia. One unknown key may be a replaced one,
 	// unless an invitation lists all former keys.
 	unknown := len(heads) - signed
-	return signed > 1, unknown > 1 || (unknown == 1 && signed > 1 && l.cfg.Owner.isInvited())
+	return signed > 1, unknown > 1 || (unknown == 1 && signed > 1 && r.owner.isInvited())
 }
 
-func (l *Log) countSigned(heads []bus.Record) (n int) {
+func (r ownerRules) countSigned(heads []bus.Record) (n int) {
 	for _, head := range heads {
-		if l.cfg.Owner.Signed(head) {
+		if r.owner.Signed(head) {
 			n++
 		}
 	}
@@ -100,16 +100,16 @@ func (l *Log) checkContents(ctx context.Context, streams []jetstream.StreamConfi
 	if e.first, err = l.readHeads(ctx, first); err != nil {
 		return err
 	}
-	return l.checkEvidence(e)
+	return l.rules().checkEvidence(e)
 }
 
 // checkSavedOwner is CheckOwner for a backup, which matters only in a shared account.
-func (l *Log) checkSavedOwner(streams []Saved) error {
-	if l.cfg.Owner == nil || !inSharedAccount(l.nc) {
+func (r ownerRules) checkSavedOwner(streams []Saved) error {
+	if r.owner == nil || !r.shared {
 		return nil
 	}
-	if common := (jetstream.StreamConfig{Metadata: streams[0].Owner}); isMarked(common) {
-		return l.checkMark(common)
+	if isMarked(streams[0].Owner) {
+		return r.checkMark(streams[0].Owner)
 	}
 	e := ownerEvidence{sessions: make(map[string][]bus.Record)}
 	add := func(head bus.Record) error {
@@ -124,7 +124,7 @@ func (l *Log) checkSavedOwner(streams []Saved) error {
 		return nil
 	}
 	for _, s := range streams {
-		member, hasHeads := strings.CutPrefix(s.Name, HeadsStream(l.cfg.Stream, ""))
+		member, hasHeads := strings.CutPrefix(s.Name, HeadsStream(r.log, ""))
 		if !hasHeads {
 			continue
 		}
@@ -133,12 +133,12 @@ func (l *Log) checkSavedOwner(streams []Saved) error {
 		if err != nil {
 			return err
 		}
-		_, err = ReadSnapshot(file, l.cfg.Stream, s.Name, add)
+		_, err = ReadSnapshot(file, r.log, s.Name, add)
 		if err := errors.Join(err, file.Close()); err != nil {
 			return err
 		}
 	}
-	return l.checkEvidence(e)
+	return r.checkEvidence(e)
 }
 
 // membersOf returns the members that streams and their sources are named after, sorted.

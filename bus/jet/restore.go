@@ -40,7 +40,7 @@ func Restore(
 	if err != nil {
 		return err
 	}
-	switch err := o.checkSavedOwner(streams); {
+	switch err := o.rules().checkSavedOwner(streams); {
 	case errors.Is(err, ErrTwoOwners):
 		cfg.Owner, o.want.Owner = nil, nil
 	case err != nil:

@@ -295,7 +295,7 @@ func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*j
 	if isForeign(info.Config) {
 		return nil, errForeign(want.Name)
 	}
-	if err := o.checkMark(info.Config); err != nil { // two consortia may be creating the log at once
+	if err := o.rules().checkMark(info.Config.Metadata); err != nil { // two consortia may be creating the log at once
 		return nil, err
 	}
 	if isParked(info.Config) {

@@ -231,8 +231,9 @@ func (s *site) dial(ctx context.Context, patience time.Duration) error {
 
 // openHandle creates the handle and the planner for the site's present consortium.
 func (s *site) openHandle(ctx context.Context) error {
-	handle, err := jet.New(ctx, s.connection,
-		jet.Config{Stream: s.party.Log, Party: s.party.Name, Operator: true, Owner: s.owner(), RetryFor: s.log.RetryFor})
+	handle, err := jet.New(ctx, s.connection, jet.Config{
+		Stream: s.party.Log, Party: s.party.Name, Operator: true, Owner: s.owner(), RetryFor: s.log.RetryFor,
+	})
 	if err != nil {
 		return err
 	}
