@@ -61,7 +61,8 @@ func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 // record.
 func (l *Log) publish(ctx context.Context, at place, data []byte) error {
 	msg := &nats.Msg{Subject: at.subject, Data: data}
-	ack, err := l.js.PublishMsg(ctx, msg, jetstream.WithExpectLastSequencePerSubject(0))
+	// The library's own retries would not check that the connection is still up.
+	ack, err := l.js.PublishMsg(ctx, msg, jetstream.WithExpectLastSequencePerSubject(0), jetstream.WithRetryAttempts(0))
 	switch apiError(err).ErrorCode {
 	case codeStoreFailed, codeWrongSequence, codeWrongSequenceRace:
 		return l.compare(ctx, at, data, err)

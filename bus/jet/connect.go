@@ -1,14 +1,9 @@
 package jet
 
 import (
-	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -87,82 +82,4 @@ func ConnectInProcess(s InProcess, name string, handlers ...func(error)) (*nats.
 		return nil, fmt.Errorf("connect %s to the server in this process: %w", name, err)
 	}
 	return nc, nil
-}
-
-// guard ends operations that the server does not permit. The server reports a permission violation
-// separately from the operation, which would otherwise wait until it times out.
-type guard struct {
-	inbox string // the beginning of our inboxes, as the report quotes them
-
-	nc *nats.Conn
-
-	mu     sync.Mutex
-	ops    map[*guarded]struct{}
-	deaf   error  // why our inboxes were refused, or nil
-	deafAt uint64 // the number of the connection on which they were
-}
-
-// guarded is one running operation.
-type guarded struct {
-	subjects []string // as the report quotes them
-	cancel   context.CancelCauseFunc
-}
-
-// newGuard handles the errors of nc and passes them on to the previous handler.
-func newGuard(nc *nats.Conn) *guard {
-	prefix := cmp.Or(nc.Opts.InboxPrefix, strings.TrimSuffix(nats.InboxPrefix, "."))
-	g := &guard{nc: nc, inbox: `"` + prefix + ".", ops: make(map[*guarded]struct{})}
-	previous := nc.ErrorHandler()
-	nc.SetErrorHandler(func(nc *nats.Conn, sub *nats.Subscription, err error) {
-		if errors.Is(err, nats.ErrPermissionViolation) {
-			g.violation(err)
-		}
-		if previous != nil {
-			previous(nc, sub, err)
-		}
-	})
-	return g
-}
-
-// violation ends the operations that err concerns. The server's report quotes the forbidden
-// subject. If it is one of our inboxes, no operation can receive an answer, so violation ends all
-// of them.
-func (g *guard) violation(err error) {
-	report := err.Error()
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if strings.Contains(report, g.inbox) { // the client library subscribes only once for each connection
-		err = fmt.Errorf("%w (to receive replies on other subjects, set inbox_prefix)", err)
-		g.deaf, g.deafAt = err, g.nc.Stats().Reconnects
-	}
-	for op := range g.ops {
-		for _, named := range append(op.subjects, g.inbox) {
-			if strings.Contains(report, named) {
-				op.cancel(err)
-			}
-		}
-	}
-}
-
-// watch returns a context that also ends if the server does not permit one of subjects. The
-// violation is then the context's cause. The caller must call the returned function when the
-// operation is over.
-func (g *guard) watch(ctx context.Context, subjects ...string) (context.Context, func()) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	op := &guarded{cancel: cancel}
-	for _, s := range subjects {
-		op.subjects = append(op.subjects, `"`+s+`"`)
-	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.ops[op] = struct{}{}
-	if g.deaf != nil && g.deafAt == g.nc.Stats().Reconnects {
-		cancel(g.deaf)
-	}
-	return ctx, func() {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		delete(g.ops, op)
-		cancel(nil)
-	}
 }

@@ -1,5 +1,5 @@
 // Package jet implements [bus.Log] on NATS JetStream. Apart from party/internal/workers, it is the
-// only package that imports nats.go.
+// only package of the library that sends or receives NATS messages.
 //
 // # Streams
 //
@@ -15,6 +15,11 @@
 // subject is empty, which makes it write-once without any time window. If the subject is not empty,
 // Append reads the stored record and compares it. If the server does not answer in time, or a
 // cluster is electing a leader, Append publishes again, for as long as [Config].RetryFor allows.
+//
+// While the connection is down, no attempt is made, so retries do not collect in the reconnect
+// buffer of a borrowed connection. An attempt that races with the disconnect can still be buffered,
+// and arrive after Append has failed. Callers allow for that anyway, because a write whose
+// acknowledgement is lost has the same effect, and a late copy cannot replace a record.
 //
 // # Reading
 //
@@ -106,6 +111,11 @@ type Config struct {
 	APIPrefix string // prefix of the JetStream API; DefaultAPIPrefix if empty
 	Owner     *Owner // if not nil, Append refuses another consortium's log; needs DefaultAPIPrefix
 
+	// Borrowed means that the connection is also used by other code, and may have any options. The
+	// handle then sets no handler on it, and never makes it reconnect. With DefaultAPIPrefix, it
+	// assumes a shared account.
+	Borrowed bool
+
 	// RetryFor is how long Append and Get retry before they give up, and how long Tail waits for
 	// its first answer. Time in transit does not count. The default is 30 seconds. See Forever.
 	RetryFor time.Duration
@@ -175,9 +185,9 @@ type Log struct {
 
 var _ bus.Log = (*Log)(nil)
 
-// New returns a handle that uses nc. nc must be connected and must have been created with
-// [Options]. New installs an error handler in nc, which calls the previous handler in turn. New
-// does not check that the streams exist, see [Prepare].
+// New returns a handle that uses nc, which must be connected. Unless cfg.Borrowed is set, nc must
+// have been created with [Options], and New installs an error handler in it, which calls the
+// previous handler in turn. New does not check that the streams exist, see [Prepare].
 //
 // The caller closes nc. After that, every call returns an error that wraps bus.ErrClosed.
 func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
@@ -203,7 +213,7 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("use the API prefix %s: %w", cfg.APIPrefix, err)
 	}
-	return newLog(nc, js, cfg, newGuard(nc)), nil
+	return newLog(nc, js, cfg, newGuard(nc, cfg.Borrowed)), nil
 }
 
 func newLog(nc *nats.Conn, js jetstream.JetStream, cfg Config, g *guard) *Log {

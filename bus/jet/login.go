@@ -10,8 +10,8 @@ import (
 
 // chooseAccounts is the remedy for a consortium that expects accounts which the servers do not
 // have.
-const chooseAccounts = "have the servers load the accounts from riskprop server-config, or let the consortium " +
-	"choose one shared account (riskprop invite --shared-account; see docs/nats.md)"
+const chooseAccounts = "to use one account for all parties, set shared_account: true in each configuration " +
+	"(with an invitation, run riskprop invite --shared-account); for separate accounts, see docs/nats.md"
 
 // connect connects to one server with the party's login.
 func (c Credentials) connect(server string, options []nats.Option) (*nats.Conn, error) {
@@ -71,4 +71,12 @@ func (c Credentials) refused(scheme string, err error) error {
 func inSharedAccount(nc *Conn) bool {
 	d, dialed := nc.Opts.CustomDialer.(securingDialer)
 	return dialed && d.inner.credentials.SharedAccount
+}
+
+// inSharedAccount reports whether the handle is in the account of all parties.
+func (l *Log) inSharedAccount() bool {
+	if l.cfg.Borrowed {
+		return l.cfg.APIPrefix == DefaultAPIPrefix
+	}
+	return inSharedAccount(l.nc)
 }

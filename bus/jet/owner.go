@@ -76,7 +76,7 @@ type ownerRules struct {
 	shared bool // the log is in a shared account
 }
 
-func (l *Log) rules() ownerRules { return ownerRules{l.cfg.Owner, l.cfg.Stream, inSharedAccount(l.nc)} }
+func (l *Log) rules() ownerRules { return ownerRules{l.cfg.Owner, l.cfg.Stream, l.inSharedAccount()} }
 
 // checkMark returns an error if a stream's metadata record another owner than r.owner. An
 // invitation keeps its id through all editions. A consortium file has no such id and no history, so

@@ -22,7 +22,7 @@ type permission struct {
 // with nc's login. The problems wrap [ErrDenied]. The log must not exist yet, because the check
 // tries each subject: a login may not be permitted to ask the server for its permissions.
 func CheckPermissions(ctx context.Context, nc *Conn, cfg LogConfig) (problems []*Problem, err error) {
-	l, err := New(ctx, nc, Config{Stream: cfg.Name, Party: "operator", RetryFor: cfg.RetryFor})
+	l, err := New(ctx, nc, Config{Stream: cfg.Name, Party: "operator", RetryFor: cfg.RetryFor, Borrowed: cfg.Borrowed})
 	if err != nil {
 		return nil, err
 	}

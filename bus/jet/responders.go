@@ -68,6 +68,10 @@ func (l *Log) checkImports(ctx context.Context) error {
 	if m, err = l.nc.RequestWithContext(ctx, direct, nil); err != nil || readAnswer(m.Data, &stream) != nil {
 		return nil
 	}
+	remedy := chooseAccounts
+	if l.cfg.Borrowed {
+		remedy = "set Config.SharedAccount, or connect to the party's own account"
+	}
 	return problem(l.cfg.Party+" is in the account that has the log, and so lacks the imports of "+MemberAPIPrefix,
-		chooseAccounts)
+		remedy)
 }

@@ -54,6 +54,7 @@ type stay struct {
 func (l *Log) noAnswer(s *stay, err error) {
 	heard := l.heard.Load()
 	switch connection := l.reconnects(); {
+	case l.cfg.Borrowed: // reconnecting would fail the caller's own requests
 	case s.since.IsZero(), s.connection != connection:
 		s.since, s.connection = time.Now(), connection
 	case heard != nil && time.Since(*heard) < maxSilence:
@@ -155,6 +156,9 @@ func (l *Log) once(ctx context.Context, try func(context.Context) error, subject
 func (l *Log) attempt(
 	ctx context.Context, timeout time.Duration, try func(context.Context) error, subjects ...string,
 ) error {
+	if l.nc.IsReconnecting() && ctx.Err() == nil { // a borrowed connection would buffer the request
+		return errDisconnected
+	}
 	ctx, cancel := l.withTimeout(ctx, timeout)
 	defer cancel()
 	ctx, done := l.guard.watch(ctx, subjects...)

@@ -63,13 +63,15 @@ func CheckSnapshots(nc *Conn) error {
 
 // CheckServer returns the problems that the connected server poses for members that write records
 // of up to size bytes.
-func CheckServer(nc *Conn, size int) (problems []*Problem) {
+func CheckServer(nc *Conn, size int) []*Problem { return serverProblems(nc, size, inSharedAccount(nc)) }
+
+func serverProblems(nc *Conn, size int, sharedAccount bool) (problems []*Problem) {
 	err := nc.Flush() // the account's max_payload arrives after the login
 	version := nc.ConnectedServerVersion()
 	if err != nil || version == "" {
 		return nil // the next request reports the outage
 	}
-	if p := oldServer(version, !inSharedAccount(nc), InCluster(nc)); p != nil {
+	if p := oldServer(version, !sharedAccount, InCluster(nc)); p != nil {
 		problems = append(problems, p)
 	}
 	if have := nc.MaxPayload(); have < int64(size+headerRoom) {
@@ -80,8 +82,10 @@ func CheckServer(nc *Conn, size int) (problems []*Problem) {
 	return problems
 }
 
-// CheckServer calls [CheckServer] with the handle's connection.
-func (l *Log) CheckServer(size int) []*Problem { return CheckServer(l.nc, size) }
+// CheckServer is [CheckServer] for the handle's connection.
+func (l *Log) CheckServer(size int) []*Problem {
+	return serverProblems(l.nc, size, l.inSharedAccount())
+}
 
 // TimeUpload sends size bytes to a member's stream, or as many as max_payload allows, and returns
 // their number and the time until the reply. Nothing is stored: they are the body of a read

@@ -36,7 +36,7 @@ func (l *Log) Sibling(name string) *Log {
 // An invitation can name logs that another consortium in a shared account has. These do not count.
 func (l *Log) Answers(ctx context.Context, members []string) (bool, error) {
 	found, err := l.answers(ctx, members)
-	if !found || !l.cfg.Owner.isInvited() || !inSharedAccount(l.nc) {
+	if !found || !l.cfg.Owner.isInvited() || !l.inSharedAccount() {
 		return found, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, listTimeout) // the caller's next request waits out an outage
@@ -49,7 +49,7 @@ func (l *Log) answers(ctx context.Context, members []string) (bool, error) {
 	if found, err := l.probe(ctx, members); found || err != nil {
 		return found, err
 	}
-	if l.cfg.Operator || inSharedAccount(l.nc) {
+	if l.cfg.Operator || l.inSharedAccount() {
 		return l.exists(ctx)
 	}
 	if !InCluster(l.nc) && l.nc.IsConnected() {

@@ -30,6 +30,7 @@ type LogConfig struct {
 	NewQuota int64    // 0: no limit
 	Previous Stored   // the log whose placement a new one inherits, if any
 	Owner    *Owner   // recorded on new streams; may be nil
+	Borrowed bool     // see Config.Borrowed
 
 	// RetryFor is how long to retry, because a cluster may not answer while it starts. The default
 	// is 30 seconds.
@@ -222,7 +223,9 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	l, err := New(ctx, nc, Config{Stream: cfg.Name, Party: "operator", Owner: cfg.Owner, RetryFor: cfg.RetryFor})
+	l, err := New(ctx, nc, Config{
+		Stream: cfg.Name, Party: "operator", Owner: cfg.Owner, RetryFor: cfg.RetryFor, Borrowed: cfg.Borrowed,
+	})
 	if err != nil {
 		return nil, err
 	}

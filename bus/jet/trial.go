@@ -33,7 +33,7 @@ func IsTrialName(log string) bool { return trialName.MatchString(log) }
 
 // isTrial reports whether the handle is on a trial's log.
 func (l *Log) isTrial() bool {
-	return IsTrialName(l.cfg.Stream) && inSharedAccount(l.nc) && !l.cfg.Owner.isInvited()
+	return IsTrialName(l.cfg.Stream) && l.inSharedAccount() && !l.cfg.Owner.isInvited()
 }
 
 // PrepareTrial is [Prepare] for the new log of a trial. If a cluster refuses three replicas, it

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"time"
 
+	"riskprop/bus/jet"
 	"riskprop/party"
 	"riskprop/party/config"
 	"riskprop/schema"
@@ -24,6 +25,7 @@ type Client struct {
 	Config     *config.Party
 	Consortium *config.Consortium
 	Identity   *config.Identity
+	Conn       *jet.Conn // if not nil, Connect borrows it and does not dial
 
 	PartTimeout time.Duration // of a replay for a key share; see node.Config
 }

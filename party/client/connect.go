@@ -34,6 +34,19 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 	if err != nil {
 		return nil, nil, err
 	}
+	log, err := openLog(ctx, connection, p, id, handle)
+	if err != nil {
+		connection.Close()
+		return nil, nil, err
+	}
+	return log, connection.Close, nil
+}
+
+// openLog returns a party's handle on its log. It fails if the log is known to be missing, or to
+// belong to another consortium.
+func openLog(
+	ctx context.Context, connection *jet.Conn, p *config.Party, id *config.Identity, handle jet.Config,
+) (*jet.Log, error) {
 	handle.Stream = p.Log
 	handle.Party = id.Name
 	handle.Owner = ownerOf(p)
@@ -50,10 +63,9 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 		err = checkNotForeign(ctx, log)
 	}
 	if err != nil {
-		connection.Close()
-		return nil, nil, err
+		return nil, err
 	}
-	return log, connection.Close, nil
+	return log, nil
 }
 
 // checkExists fails if the servers say that a party's only log is missing, which they tell only
@@ -64,9 +76,11 @@ func checkExists(ctx context.Context, log *jet.Log, name string) error {
 	if exists, err := log.Answers(ctx, nil); exists || err != nil {
 		return nil
 	}
-	return fmt.Errorf("the servers have no log %s in this login's account: for a trial, use the login of its setup, "+
-		"or run riskprop demo --setup again; otherwise the operator runs riskprop log create, "+
-		"or log restore if it was lost", name)
+	remedy := "the operator runs riskprop log create (in Go, CreateLog), or log restore if it was lost"
+	if jet.IsTrialName(name) {
+		remedy = "use the login of the trial's setup, or run riskprop demo --setup again"
+	}
+	return fmt.Errorf("the servers have no log %s in this login's account: %s", name, remedy)
 }
 
 // APIPrefix returns the prefix under which a member or the auditor reaches the JetStream API.
@@ -151,16 +165,17 @@ func readPEM(path string) ([]byte, error) {
 	return data, nil
 }
 
-// Connect connects a member to the log; the second result closes the connection. It waits for
-// servers that do not answer, and reports that. It gives up after handle.RetryFor, as does every
-// call of the log; with jet.Forever neither does. The handle's stream, party and API are set here.
+// Connect connects a member to the log; the second result closes the connection, unless that is
+// c.Conn. It waits for servers that do not answer, and reports that. It gives up after
+// handle.RetryFor, as does every call of the log; with jet.Forever neither does. The handle's
+// stream, party and API are set here.
 func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func(), error) {
 	var outages jet.Outages // of servers that have not answered yet
 	stop := c.ReportOutages(ctx, outages.Present)
 	defer stop()
 	pause := time.Tick(dialPause)
 	for begun := time.Now(); ; {
-		log, done, err := dial(ctx, c.Config, c.Identity, handle, c.Logger)
+		log, done, err := c.connectOnce(ctx, handle)
 		if err != nil && ctx.Err() != nil {
 			return nil, nil, stopped(ctx, err)
 		}
@@ -175,6 +190,19 @@ func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func
 			return nil, nil, stopped(ctx, err)
 		}
 	}
+}
+
+// connectOnce makes one attempt of Connect.
+func (c *Client) connectOnce(ctx context.Context, handle jet.Config) (*jet.Log, func(), error) {
+	if c.Conn == nil {
+		return dial(ctx, c.Config, c.Identity, handle, c.Logger)
+	}
+	if c.Conn.IsReconnecting() {
+		return nil, nil, jet.ErrUnreachable
+	}
+	handle.Borrowed = true
+	log, err := openLog(ctx, c.Conn, c.Config, c.Identity, handle)
+	return log, func() {}, err
 }
 
 // stopped returns the cause of the end of ctx, with the last error unless that says the same.
