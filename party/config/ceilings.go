@@ -48,11 +48,14 @@ func (s *Session) CheckCeilings(c *Consortium) error {
 		}
 	}
 	missing := slices.DeleteFunc(members, func(name string) bool { return s.Ceilings[name] > 0 })
-	if len(s.ceilingKeys) > 0 && len(missing) > 0 {
-		return errorAt(s.file, s.ceilingKeys[0],
-			fmt.Sprintf("max_accounts lacks %s: add a number for every member%s", human.List(missing), both))
+	switch {
+	case s.Ceilings == nil || len(missing) == 0:
+		return nil
+	case len(s.ceilingKeys) == 0: // set by a program
+		return fmt.Errorf("the session's Ceilings omit %s: add a number for every member", human.List(missing))
 	}
-	return nil
+	return errorAt(s.file, s.ceilingKeys[0],
+		fmt.Sprintf("max_accounts lacks %s: add a number for every member%s", human.List(missing), both))
 }
 
 // ceiling returns the most accounts that a bank may announce.

@@ -51,9 +51,11 @@
 //
 // So a process that has held a secret must not leave a core dump.
 //
-// A program needs [Load], [LoadSession], [Party], [Session], [Parameters], [Invitation] and
-// [Workers]. The rest is exported for riskprop's own commands. Programs should start at
-// [riskprop/party/riskprop].
+// A program needs [Party], [Session], [Parameters], [Invitation] and [Workers]. It sets up a
+// consortium with [CreateIdentity], a [Role] such as [Member] or [Operator], [Public],
+// [NewConsortium] and [Consortium]. It reads files with [LoadSession], or with [Load] and
+// [ParseParty], [ParsePublic] or [ParseConsortium]. The rest is exported for riskprop's own
+// commands. Programs should start at [riskprop/party/riskprop].
 package config
 
 import (

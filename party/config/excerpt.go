@@ -50,13 +50,11 @@ func (e Excerpt) Terms(c *Consortium) (Terms, error) {
 	if m.Roster != c.roster.Digest() || !IsMonth(m.Covers) || e.StartBy < 0 || e.StartBy > schema.MaxDeadline {
 		return Terms{}, errors.New("these are not the terms of a month of this consortium")
 	}
-	s := &Session{Version: m.Version, Kind: schema.Propagate, ID: m.Session, Ceilings: e.Ceilings,
-		Grace: time.Duration(m.Grace) * time.Second, MeanScore: float64(e.MeanScore) / schema.ShareUnit, propagate: m}
+	s := sessionOf(m)
+	s.Ceilings = e.Ceilings
+	s.MeanScore = float64(e.MeanScore) / schema.ShareUnit
 	if e.StartBy > 0 {
 		s.StartBy = time.Unix(e.StartBy, 0).UTC()
-	}
-	if m.Deadline > 0 {
-		s.Deadline = time.Unix(int64(m.Deadline), 0).UTC()
 	}
 	return Terms{Month: m.Covers, Session: s, Consortium: c, Version: int(e.Version), Digest: e.digest(),
 		excerpt: &e}, nil

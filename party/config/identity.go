@@ -8,12 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 
 	"riskprop/party/internal/scrypt"
 
 	"github.com/nats-io/nkeys"
 
+	"riskprop/bus/disk"
 	"riskprop/crypto/seal"
 	"riskprop/party"
 	"riskprop/schema"
@@ -203,6 +205,27 @@ func EncodeIdentity(id *Identity, passphrase []byte) ([]byte, error) {
 	}
 	defer clear(text)
 	return encrypt(text, passphrase, scrypt.WorkFactor)
+}
+
+// CreateIdentity writes a new party's secret to a file that only its owner can read, and returns
+// the public keys for [NewConsortium]. The file is encrypted unless passphrase is nil. Its folder is
+// created if necessary. An existing file is never replaced: the error then wraps fs.ErrExist.
+func CreateIdentity(path, name string, role Role, passphrase []byte) (Public, error) {
+	id, err := NewIdentity(name, role, rand.Reader)
+	if err != nil {
+		return Public{}, err
+	}
+	defer id.Wipe()
+	data, err := EncodeIdentity(id, passphrase)
+	if err != nil {
+		return Public{}, err
+	}
+	defer clear(data)
+	file := disk.File{Path: filepath.Base(path), Data: data, Mode: disk.Secret}
+	if err := disk.CreateAll(filepath.Dir(path), []disk.File{file}); err != nil {
+		return Public{}, err
+	}
+	return id.Public(), nil
 }
 
 // ReadIdentity reads an identity file, to which only its owner may have access. It calls passphrase

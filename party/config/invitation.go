@@ -252,7 +252,8 @@ func checkTemplate(file string, data []byte) error {
 			return err
 		}
 		if !s.propagate.OwnKey() || s.propagate.Covers != month || !strings.Contains(s.ID, month) {
-			return fmt.Errorf("%s: write version: 3, covers: MONTH, and a session such as run-MONTH", file)
+			return fmt.Errorf("%s: write version: 3, covers: MONTH, and a session such as run-MONTH "+
+				"(a single run needs no invitation: see docs/nats.md#one-run-between-three-organisations)", file)
 		}
 	}
 	return nil

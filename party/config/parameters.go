@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -38,8 +39,19 @@ type Parameters struct {
 	// It excludes Noise and OpenShare, and selects protocol 6. 0: no such limit.
 	AlertShare float64
 
-	// HubLimit is the [Party.HubLimit] of every bank. It needs the neighbourhood method. 0: none.
+	// HubLimit is the [Party.HubLimit] of every bank in a local run. It needs the neighbourhood
+	// method. 0: none.
 	HubLimit uint32
+
+	// Covers names the data, such as 2026-11. A bank refuses to send scores in more than MaxRuns
+	// sessions with the same Covers, because each reveals more. MaxRuns 0 keeps the limit of the
+	// earlier sessions, if any. A local run has new identities, so it is always their first.
+	Covers  string
+	MaxRuns uint32
+
+	// Deadline is when waiting parties end the session. It is signed, in whole seconds, so it must be
+	// the same at all of them. Zero: none.
+	Deadline time.Time
 }
 
 func defaultKeygen() schema.KeygenManifest {
@@ -89,6 +101,14 @@ func (p Parameters) Keygen(banks int) (schema.KeygenManifest, error) {
 func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 	m, rules := defaultPropagate(), p.Rules()
 	m.Periods = uint32(periods)
+	if int(m.Periods) != periods {
+		return m, fmt.Errorf("the number of periods, %d, is out of range", periods)
+	}
+	if !p.Deadline.IsZero() {
+		m.Deadline = uint64(max(1, p.Deadline.Unix())) // 0 would mean no deadline
+	}
+	m.Covers = p.Covers
+	m.MaxRuns = p.MaxRuns
 	m.OwnFunds = rules.OwnFunds
 	m.LeaveOut = rules.LeaveOut
 	m.Outside = rules.Outside
@@ -115,4 +135,36 @@ func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 			human.Iterations(m.Iterations(), periods), packing.SlotBits(), bits)
 	}
 	return m, nil
+}
+
+// Session returns a propagation that generates its own key, as a session file of version 3 with the
+// same values does. Every party must use the same arguments, and an id names one run: running it
+// again resumes it, or returns its result. The payments' periods are numbered from 0 to periods-1.
+// A Threshold of 0 selects the consortium's.
+func (p Parameters) Session(id string, periods int) (*Session, error) {
+	if p.HubLimit > 0 {
+		return nil, errors.New("each bank chooses its own hub limit: move HubLimit from Parameters to config.Party")
+	}
+	key, err := p.Keygen(schema.MaxMembers) // the threshold is checked again with the consortium
+	if err != nil {
+		return nil, err
+	}
+	m, err := p.Propagate(periods)
+	if err != nil {
+		return nil, err
+	}
+	m.Version = schema.ManifestVersion3
+	m.Session = id
+	m.KeySession = ""
+	m.KeyBits = key.KeyBits
+	m.Threshold = uint32(p.Threshold)
+	if err := m.Validate(); err != nil {
+		return nil, err
+	}
+	s := sessionOf(m)
+	s.file = "Parameters"
+	if err := s.validate(); err != nil {
+		return nil, err
+	}
+	return s, nil
 }

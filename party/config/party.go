@@ -18,7 +18,8 @@ import (
 )
 
 // Party is the configuration of one party. Paths are absolute, or relative to the working
-// directory.
+// directory. A literal needs Name, Identity and Consortium, and Servers unless the program supplies
+// the connection. Only the commands use Monitor, Metrics and MetricsFolder.
 type Party struct {
 	File          string // from which it was read
 	Name          string
@@ -26,7 +27,7 @@ type Party struct {
 	Passphrase    Passphrase // of the identity and of key shares, where these are encrypted
 	Consortium    string     // file, or that of Invitation
 	Servers       []string
-	Log           string   // its name; with an invitation, by default that of the current month
+	Log           string   // its name; by default RISK, or the current month's in a file with an invitation
 	JWT           string   // file with the party's JWT, for servers that want one; empty: none
 	Creds         string   // a provider's file with a JWT and its seed, in place of JWT
 	Proxy         Proxy    // through which the servers are reached

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -48,14 +47,18 @@ const (
 // right one, and one more batch has been prepared, but each attempt costs two rounds. With
 // AVX512-IFMA a key takes 2.2 s of CPU time, and 3 % less with 640 candidates per batch.
 
-// Session is the parameters of a session, which are the same at all parties.
+// Session is the parameters of a session, which are the same at all parties. It must come from
+// [Parameters.Session], [LoadSession] or [ParseSession].
 type Session struct {
-	Version  uint8  // of the file, and so of the manifest: it selects the protocol
-	Kind     string // schema.Keygen or schema.Propagate
-	ID       string
+	Version uint8  // of the file, and so of the manifest: it selects the protocol; read-only
+	Kind    string // schema.Keygen or schema.Propagate; read-only
+	ID      string // names one run; set it to start another with the same parameters
+
+	// Changing these affects only how long this party waits. It still signs the original values.
 	Deadline time.Time     // UTC; zero: none
 	Grace    time.Duration // how long the opening of the scores waits for silent members
-	Warnings []string      // about values that may not mean what was intended
+
+	Warnings []string // about values that may not mean what was intended
 
 	// These terms of a month are not in the manifest. [Terms.Digest] covers them.
 	StartBy   time.Time      // from then on the month may run without some members; zero: never
@@ -305,95 +308,4 @@ func (s *Session) validate() error {
 		_, err = propagate.PerCiphertext(s.propagate, int(s.propagate.KeyBits))
 	}
 	return err
-}
-
-// Renamed returns a copy of the session with another id.
-func (s *Session) Renamed(id string) *Session {
-	renamed := *s
-	renamed.ID = id
-	renamed.keygen.Session = id
-	renamed.propagate.Session = id
-	return &renamed
-}
-
-// KeySession returns the id of the session that generates the key. A key generation returns its
-// own, and a session of version 3 none.
-func (s *Session) KeySession() string {
-	if s.Kind == schema.Keygen {
-		return s.ID
-	}
-	return s.propagate.KeySession
-}
-
-// Propagation returns the parameters of a propagation, without the key.
-func (s *Session) Propagation() (schema.PropagateManifest, error) {
-	if s.Kind != schema.Propagate {
-		return schema.PropagateManifest{}, fmt.Errorf("%s: this session makes a key: name the file of a propagation",
-			s.file)
-	}
-	return s.propagate, nil
-}
-
-// Differences returns the names of the parameters in which the file differs from a signed manifest.
-// The key's id is not in the file, and is not compared.
-func (s *Session) Differences(c *Consortium, signed []schema.Field) (names []string) {
-	own := s.withThreshold(c).Fields()
-	if s.Kind == schema.Keygen {
-		manifest, _ := s.KeygenManifest(c) // an invalid one differs from every signed one
-		own = manifest.Fields()
-	}
-	for _, f := range own {
-		if f.Name != "key" && f.Name != "roster" && !slices.Contains(signed, f) {
-			names = append(names, f.Name)
-		}
-	}
-	return names
-}
-
-// check returns an error if the session is of another kind.
-func (s *Session) check(kind string) error {
-	if s.Kind != kind {
-		return fmt.Errorf("%s: this session is of kind %s: one of kind %s is needed", s.file, s.Kind, kind)
-	}
-	return nil
-}
-
-// KeygenManifest returns the manifest that a member sends at the beginning of a key generation.
-func (s *Session) KeygenManifest(c *Consortium) (schema.KeygenManifest, error) {
-	if err := s.check(schema.Keygen); err != nil {
-		return schema.KeygenManifest{}, err
-	}
-	manifest := s.keygen
-	manifest.Roster = c.Roster().Digest()
-	manifest.Threshold = cmp.Or(manifest.Threshold, uint32(c.Threshold))
-	if err := manifest.Validate(c.Roster().Len()); err != nil {
-		return schema.KeygenManifest{}, fmt.Errorf("%s: %w", s.file, err)
-	}
-	return manifest, nil
-}
-
-// PropagateManifest returns the manifest that a member sends at the beginning of a propagation with
-// a key. A session of version 3 generates its own, and ignores the argument.
-func (s *Session) PropagateManifest(c *Consortium, key [32]byte) (schema.PropagateManifest, error) {
-	if err := s.check(schema.Propagate); err != nil {
-		return schema.PropagateManifest{}, err
-	}
-	manifest := s.withThreshold(c)
-	manifest.Delta = slices.Clone(s.propagate.Delta)
-	manifest.Roster = c.Roster().Digest()
-	if !manifest.OwnKey() {
-		manifest.Key = key
-	} else if err := schema.ValidateThreshold(int(manifest.Threshold), c.Roster().Len()); err != nil {
-		return schema.PropagateManifest{}, fmt.Errorf("%s: %w", s.file, err)
-	}
-	return manifest, nil
-}
-
-// withThreshold returns the parameters of a propagation, with the default of the threshold.
-func (s *Session) withThreshold(c *Consortium) schema.PropagateManifest {
-	manifest := s.propagate
-	if manifest.OwnKey() && manifest.Threshold == 0 {
-		manifest.Threshold = uint32(c.Threshold)
-	}
-	return manifest
 }
