@@ -22,8 +22,8 @@
 // changed, if the members have signed different histories, if it breaks the terms of its month, or
 // if it has not ended.
 //
-// A program needs [Options] and [Report]. The rest is exported for riskprop's own commands.
-// Programs should start at [riskprop/party/riskprop].
+// A program needs [Options] and [Report], and [View] to receive the events of a replay. The rest is
+// exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
 package audit
 
 import (

@@ -3,10 +3,12 @@ package riskprop_test
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"sync"
+	"testing"
 
 	"github.com/rs/zerolog"
 
@@ -86,5 +88,24 @@ func startCluster() (dir string, stop func()) {
 		others.Wait()
 		server.Shutdown()
 		check(os.RemoveAll(dir))
+	}
+}
+
+// TestLoadedPartyUsesASharedKey runs two sessions of version 2 from the command's files.
+func TestLoadedPartyUsesASharedKey(t *testing.T) {
+	t.Parallel()
+	dir, stop := startCluster()
+	defer stop()
+	var outcome *riskprop.Outcome
+	for _, session := range []string{"keys.yaml", "run.yaml"} {
+		p := must(riskprop.LoadParty(filepath.Join(dir, "bob.yaml"), filepath.Join(dir, session)))
+		outcome = must(p.Run(t.Context()))
+	}
+	first := outcome.Result.Accounts[0]
+	if got := fmt.Sprintf("%s %s %.4f", outcome.Verdict, first.ID, first.Final); got != "done NL-BOB-0021 0.4800" {
+		t.Errorf("got %s", got)
+	}
+	if _, err := riskprop.LoadParty(filepath.Join(dir, "bob.yaml"), ""); err == nil || errors.Is(err, os.ErrNotExist) {
+		t.Errorf("without a session: %v", err)
 	}
 }

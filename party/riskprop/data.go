@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/csv"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 
@@ -71,7 +72,7 @@ type Payment struct {
 
 // Read implements [Data].
 func (r Records) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
-	if err := r.checkIDs(); err != nil {
+	if err := cmp.Or(r.checkIDs(), r.checkNumbers()); err != nil {
 		return nil, fmt.Errorf("%s: %w", bank, err)
 	}
 	const paymentColumns = "bank_source,id_source,bank_destination,id_destination,amount,period,kind"
@@ -104,6 +105,16 @@ func (r Records) checkIDs() error {
 			if ledger.Unescape(p.From) != p.From || ledger.Unescape(p.To) != p.To {
 				return fmt.Errorf("an id of %s[%d] %s", []string{"Payments", "Margin"}[list], i, remedy)
 			}
+		}
+	}
+	return nil
+}
+
+// checkNumbers refuses NaN in the optional columns, where the reader takes it for an empty cell.
+func (r Records) checkNumbers() error {
+	for i, a := range r.Accounts {
+		if math.IsNaN(a.OwnFunds) || math.IsNaN(a.PrivateScore) {
+			return fmt.Errorf("OwnFunds or PrivateScore of Accounts[%d] is NaN: use 0 for a missing value", i)
 		}
 	}
 	return nil

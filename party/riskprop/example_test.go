@@ -30,33 +30,6 @@ func Example() {
 	// Output: c1: 0.1000 before, 0.8168 after
 }
 
-// One bank generates the key with the others, and then propagates with it.
-func ExampleParty_Run() {
-	dir, stop := startCluster() // servers, files as riskprop init makes them, and the other banks
-	defer stop()
-
-	for _, session := range []string{"keys.yaml", "run.yaml"} {
-		p, err := riskprop.LoadParty(filepath.Join(dir, "bob.yaml"), filepath.Join(dir, session))
-		if err != nil {
-			log.Fatal(err)
-		}
-		p.Hooks.Progress = func(e riskprop.Event) { log.Print(e.Text) }
-		outcome, err := p.Run(context.Background())
-		if err != nil {
-			log.Fatal(err)
-		}
-		fmt.Println(outcome.Session, outcome.Verdict)
-		if outcome.Result != nil {
-			first := outcome.Result.Accounts[0]
-			fmt.Printf("%s: %.4f\n", first.ID, first.Final)
-		}
-	}
-	// Output:
-	// keys done
-	// run done
-	// NL-BOB-0021: 0.4800
-}
-
 // An auditor verifies a run from one file, without any secret.
 func ExampleAudit() {
 	dir, err := os.MkdirTemp("", "example")

@@ -71,6 +71,11 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 	if err := r.prepare(); err != nil {
 		return nil, err
 	}
+	if !l.Parameters.Deadline.IsZero() && !l.Plaintext {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, l.Parameters.Deadline)
+		defer cancel()
+	}
 	r.ledgers = slices.Clone(r.ledgers) // Loaded may have kept the list
 	for i, own := range r.ledgers {
 		r.ledgers[i] = own.Compact() // or else most steps would, each for itself

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
+	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/party"
 	"riskprop/party/client"
@@ -28,23 +30,38 @@ type member struct {
 }
 
 // openMember loads the identity. The consortium, unless nil, replaces the configuration's latest.
-func (p *Party) openMember(ctx context.Context, consortium *config.Consortium) (*member, error) {
-	if p.Config == nil || p.Session == nil {
-		return nil, errors.New("a party needs a configuration and a session: use LoadParty")
+func (p *Party) openMember(ctx context.Context, consortium *config.Consortium) (_ *member, err error) {
+	if err := p.checkConfig(); err != nil {
+		return nil, err
 	}
 	manifest, _ := p.Session.Propagation()
 	log := p.Config.Log
 	if manifest.OwnKey() { // any other session needs the log of its key
 		log = p.Config.LogOf(config.Month(manifest))
 	}
-	c, err := client.Open(ctx, p.Config.OnLog(log), p.Hooks)
+	settings := p.Config.OnLog(cmp.Or(log, config.DefaultLog))
+	if p.Conn != nil {
+		settings.Servers = nil // so that there are no warnings about the caller's NATS variables
+	}
+	c, err := client.Open(ctx, settings, p.Hooks)
 	if err != nil {
 		return nil, err
 	}
+	defer func() {
+		if err != nil {
+			c.Wipe()
+		}
+	}()
+	if log == "" && c.Consortium.Invitation != nil {
+		return nil, errors.New("an invitation has no default log: set Config.Log, or use LoadParty")
+	}
+	c.Conn = p.Conn
 	c.Consortium = cmp.Or(consortium, c.Consortium)
 	identity, err := c.Member()
 	if err != nil {
-		c.Wipe()
+		return nil, err
+	}
+	if c.Config, err = withState(c.Config, p.Hooks); err != nil {
 		return nil, err
 	}
 	return &member{client: c, identity: identity, trace: p.Trace, dry: p.DryRun}, nil
@@ -60,6 +77,9 @@ func (m *member) retryFor() time.Duration {
 
 // connect connects to the log, and starts the ticks for its sessions.
 func (m *member) connect(ctx context.Context, retryFor time.Duration) (disconnect func(), err error) {
+	if m.client.Conn == nil && len(m.client.Config.Servers) == 0 {
+		return nil, fmt.Errorf("%w: no servers: set Conn or Config.Servers", bus.ErrInvalid)
+	}
 	log, done, err := m.client.Connect(ctx, jet.Config{RetryFor: retryFor})
 	if err != nil {
 		return nil, err

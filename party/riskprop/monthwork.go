@@ -85,9 +85,6 @@ func newMonthWork(m *Month, cacheFailed func(error)) *monthWork {
 
 // run returns the state for [MonthOutcome], or "" if the month has failed.
 func (w *monthWork) run(ctx context.Context) (state string, err error) {
-	if w.loaded == nil {
-		return "", errors.New("a month needs its configuration file: use LoadMonth")
-	}
 	if w.terms, err = w.Config.Invitation.Terms(w.Name()); err != nil {
 		return "", err
 	}

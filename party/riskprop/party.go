@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/nats-io/nats.go"
+
 	"riskprop/bus/jet"
 	"riskprop/party"
 	"riskprop/party/analysis"
@@ -19,7 +21,13 @@ import (
 // Party is one member's part in one session: a key generation or a propagation.
 type Party struct {
 	Config  *config.Party
-	Session *config.Session
+	Session *config.Session // from [config.Parameters.Session] or a session file
+
+	// Conn, if set, replaces the configuration's servers, login, TLS settings and inbox prefix. Run
+	// leaves it open, changes none of its handlers or options, and pauses while it reconnects. Other
+	// code, including other parties, may use it at the same time. If it closes, Run fails with
+	// [nats.ErrConnectionClosed], and can resume on a new connection.
+	Conn *nats.Conn
 
 	// Data replaces the folder that the configuration names under data. It may be read more than
 	// once. With it, the configuration's scores may be empty, and then no result is written.
@@ -36,7 +44,7 @@ type Party struct {
 // Trace has optional callbacks for monitoring a party. They are called from Run's goroutine.
 type Trace struct {
 	Loaded    func(*ledger.Ledger)    // the data are read and checked; nil in a key generation
-	Connected func(*jet.Log)          // the log answers; it is closed when Run returns
+	Connected func(*jet.Log)          // the log answers; do not use it after Run returns
 	Observe   func(node.Event)        // something has happened in the session
 	Jobs      func(count func() Jobs) // a propagation with workers begins; count may be called from any goroutine
 }
@@ -47,6 +55,9 @@ func LoadParty(configFile, sessionFile string) (*Party, error) {
 	c, err := config.Load(configFile, config.ParseParty)
 	if err != nil {
 		return nil, err
+	}
+	if sessionFile == "" && c.Session == "" {
+		return nil, fmt.Errorf("%s names no session: pass a session file", configFile)
 	}
 	s, err := config.LoadSession(cmp.Or(sessionFile, c.Session))
 	if err != nil {

@@ -50,9 +50,12 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	l, err := r.loadLedger(rules)
 	if err == nil && len(l.Warnings) > 0 { // they name accounts
-		r.Notify(Warning, "%d warnings about the data in %s: "+
-			"run riskprop check with --config and --session to see them (they name accounts)",
-			len(l.Warnings), r.dataName())
+		remedy := "read Ledger.Warnings in Trace.Loaded"
+		if _, onDisk := r.data.(Dir); onDisk {
+			remedy = "run riskprop check with --config and --session"
+		}
+		r.Notify(Warning, "%d warnings about the data in %s: %s to see them (they name accounts)",
+			len(l.Warnings), r.dataName(), remedy)
 	}
 	if err == nil && l.Len() == 0 {
 		r.Notify(Warning, "there is no transaction in %s that counts: is the file complete?", r.dataName())
@@ -79,14 +82,27 @@ func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	}
 	rules.Absent = r.Consortium.Absent
 	l, err := r.readData(rules.Compacted())
-	// its text names accounts and scores, and may go to a log
 	if value, ok := errors.AsType[*ledger.ValueError](err); ok {
-		return nil, fmt.Errorf("%s: this value cannot be used: "+
-			"run riskprop doctor to see it, with the same --config and --session",
-			value.Where)
+		remedy := "use errors.As with *ledger.ValueError to see why"
+		if _, onDisk := r.data.(Dir); onDisk {
+			remedy = "run riskprop doctor to see it, with the same --config and --session"
+		}
+		return nil, &redactedError{value, remedy}
 	}
 	return l, err
 }
+
+// redactedError wraps an error about a value without quoting it. The text may go to a log, so it
+// must not name accounts or scores.
+type redactedError struct {
+	value  *ledger.ValueError
+	remedy string
+}
+
+func (e *redactedError) Error() string {
+	return e.value.Where + ": this value cannot be used: " + e.remedy
+}
+func (e *redactedError) Unwrap() error { return e.value }
 
 func (r *run) readData(rules ledger.Rules) (*ledger.Ledger, error) {
 	dir, ok := r.data.(Dir)

@@ -3,13 +3,19 @@
 // defaults and guards of the command, which is built on it.
 //
 //   - [Month] takes a bank from a month's export to its report.
-//   - [Party] runs one bank's party against a NATS cluster, from the same files as the command.
+//   - [Party] runs one bank's side of a session, from Go values or the command's files, and if you
+//     wish on your own NATS connection. cmd/example is a complete program.
+//   - [CreateLog] creates the JetStream streams that the parties write to.
 //   - [Audit] replays a session, from an evidence file or from the log, and verifies it.
 //   - [Local] runs a whole consortium on an embedded server.
 //   - [Work] computes for a bank's party on another machine.
 //
-// A bank's [Data] come from a folder or from memory. Nothing here prints or changes the state of
+// A bank's [Data] come from a folder or from memory. Nothing here prints or changes a setting of
 // the process: progress and warnings go to [Hooks].
+//
+// Importing this package registers /debug/pprof/ and /debug/vars on http.DefaultServeMux, because
+// the embedded NATS server imports net/http/pprof and expvar. These publish the command line and
+// profiles of the process, so a program that serves HTTP should use a mux of its own.
 //
 // # Errors
 //
@@ -44,7 +50,8 @@ const (
 	Outage   = client.Outage   // the log does not answer, or answers again
 )
 
-// Parameters are the terms of a [Local] run. The zero value has the command's defaults.
+// Parameters are the terms of a run: of a [Local] one, or through [config.Parameters.Session] of a
+// [Party]. The zero value has the command's defaults.
 type Parameters = config.Parameters
 
 // AuditOptions say what [Audit] reads, and whose side it replays.

@@ -143,18 +143,28 @@ func (r *run) load(ctx context.Context) error {
 	return nil
 }
 
-// prepare checks the folder for the state and the session's file, and reads the data.
-func (r *run) prepare() error {
+// checkState checks that the session's watermark can be written.
+func (r *run) checkState() error {
 	state := disk.Output{Dir: r.Config.State, Private: true, Shared: true}
 	if err := state.Check(filepath.Base(r.watermarkFile().Path)); err != nil {
 		return fmt.Errorf("%w: name a folder that this user can write to in the configuration, under state", err)
 	}
+	return nil
+}
+
+// prepare checks the session and the folder for the state, and reads the data.
+func (r *run) prepare() error {
 	if r.session.Kind == schema.Keygen {
-		_, err := r.session.KeygenManifest(r.Consortium)
-		return err
+		if _, err := r.session.KeygenManifest(r.Consortium); err != nil {
+			return err
+		}
+		return r.checkState()
 	}
 	manifest, err := r.session.PropagateManifest(r.Consortium, [32]byte{})
 	if err != nil {
+		return err
+	}
+	if err := r.checkState(); err != nil {
 		return err
 	}
 	if err := datadir.CheckKept(r.Config, store.MonthOf(manifest.Session, manifest.Covers)); err != nil {

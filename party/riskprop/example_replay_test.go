@@ -1,0 +1,62 @@
+package riskprop_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+
+	"riskprop/party/audit"
+	"riskprop/party/riskprop"
+	"riskprop/party/session"
+)
+
+// printer is an audit.View that prints the sealed messages from alice to bob in a propagation.
+type printer struct{}
+
+func (printer) Begin(s *session.Description) { fmt.Println("session", s.ID) }
+func (printer) Stage(audit.Stage)            {}
+
+func (printer) Event(e audit.Event) {
+	if e.Protocol == "propagate" && e.From == "alice" && e.To == "bob" {
+		fmt.Println(e.Subject, e.Kind, e.Name)
+	}
+}
+
+// A view receives every record of a session, with the state of the reducer after it.
+func ExampleAudit_replay() {
+	dir, err := os.MkdirTemp("", "example")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	payments := []riskprop.Payment{{FromBank: "alice", From: "1", ToBank: "bob", To: "1", Amount: 9000}}
+	accounts := []riskprop.Account{{ID: "1", Score: 0.5}}
+	run := riskprop.Local{
+		Banks: map[string]riskprop.Data{
+			"alice":   riskprop.Records{Accounts: accounts, Payments: payments},
+			"bob":     riskprop.Records{Accounts: accounts, Payments: payments},
+			"charlie": riskprop.Records{Accounts: accounts},
+		},
+		Parameters: riskprop.Parameters{KeyBits: 256}, // a test key
+		Evidence:   filepath.Join(dir, "run.rplog"),
+	}
+	if _, err := run.Run(context.Background()); err != nil {
+		log.Fatal(err)
+	}
+
+	// To read from the servers instead, set Config and Session, and Follow for a running session.
+	options := riskprop.AuditOptions{Files: []string{run.Evidence}}
+	options.Trace.View = printer{}
+	if _, err := riskprop.Audit(context.Background(), options); err != nil {
+		log.Fatal(err) // the events are only verified if there is no error
+	}
+	// Output:
+	// session keygen
+	// session propagate
+	// risk.propagate.propagate.0.bob.alice.0 sealed agree
+	// risk.propagate.propagate.2.bob.alice.0 sealed scores.0.0
+	// risk.propagate.propagate.3.bob.alice.0 sealed scores.0.1
+	// risk.propagate.propagate.4.bob.alice.0 sealed scores.0.2
+}
