@@ -17,7 +17,8 @@
 //
 // It is the only package that runs nats-server.
 //
-// This package is exported for riskprop's own commands. Programs should use
+// A program needs [Start], [Config] and [Server] to embed a server for a demo or a test. The rest is
+// exported for riskprop's own commands. Programs should start at
 // [riskprop/party/riskprop].
 package natsserver
 

@@ -148,7 +148,7 @@ func arrows() []row {
 		{"party/internal/monthreport", shell, "bus/disk party/analysis party/client party/config party/ledger " +
 			"party/propagate party/internal/datadir party/internal/notify party/internal/outcomes " +
 			"party/internal/step party/internal/store", std},
-		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", std},
+		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", "github.com/nats-io/nats.go"},
 		{"party/internal/replaytest", shell, "bus bus/mem schema party party/*", zerolog},
 		{"party/partytest/testbed", shell, "bus bus/* schema party party/*", zerolog},
 
@@ -171,6 +171,10 @@ func arrows() []row {
 		{"cmd/riskprop", shell, command + "/cli", std},
 		{command + "/cli", shell, command + "/* party party/* crypto/modular", "*"},
 		{command + "/cli/clitest", shell, command + "/cli bus/linktest party/ledger party/partytest/*", "*"},
+
+		// A user's program, which needs none of the lower-level packages.
+		{"cmd/example", shell, "party/riskprop party/config party/analysis bus/natsserver",
+			"github.com/nats-io/nats.go " + x},
 
 		// Data.
 		{"exampledata", shell, "", std},
@@ -222,7 +226,7 @@ func impure() []string {
 // owners are the modules that one folder keeps from all others, "*" notwithstanding.
 func owners() map[string]string {
 	return map[string]string{
-		"github.com/nats-io/nats.go":        "bus/jet party/internal/workers",
+		"github.com/nats-io/nats.go":        "bus/jet party/internal/workers party/riskprop cmd/example",
 		"github.com/nats-io/nats-server/v2": "bus/natsserver bus/jet",
 		"github.com/vmihailenco/msgpack/v5": "schema",
 		"github.com/goccy/go-yaml":          "party/config",

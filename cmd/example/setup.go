@@ -1,0 +1,53 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"riskprop/party/config"
+)
+
+const (
+	identityFile   = "identity.yaml"   // a party's secret, in a folder of its own
+	consortiumFile = "consortium.yaml" // the public keys of all parties
+)
+
+// createConsortium creates the identities and the consortium file in dir. Real banks each create
+// their own identity, and exchange only the public keys.
+func createConsortium(dir string) (*config.Consortium, error) {
+	roles := map[string]config.Role{"operator": config.Operator} // it administers the log, and has no key share
+	for _, name := range players {
+		roles[name] = config.Member
+	}
+	var publics []config.Public
+	for name, role := range roles {
+		public, err := config.CreateIdentity(filepath.Join(dir, name, identityFile), name, role, nil)
+		if err != nil {
+			return nil, err
+		}
+		publics = append(publics, public)
+	}
+	consortium, err := config.NewConsortium(publics, 1) // one bank cannot decrypt, any two can
+	if err != nil {
+		return nil, err
+	}
+	return consortium, os.WriteFile(filepath.Join(dir, consortiumFile), consortium.Marshal(), 0o644)
+}
+
+// loadConsortium reads the consortium in dir. If create is set, it creates a missing one.
+func loadConsortium(dir string, create bool) (*config.Consortium, error) {
+	consortium, err := config.Load(filepath.Join(dir, consortiumFile), config.ParseConsortium)
+	switch {
+	case !errors.Is(err, fs.ErrNotExist):
+		return consortium, err
+	case create:
+		return createConsortium(dir)
+	}
+	return nil, fmt.Errorf("%w: run with -setup first", err)
+}
+
+// logName returns a name that differs between consortia, so that they can share a server.
+func logName(c *config.Consortium) string { return "EXAMPLE-" + c.Fingerprint()[:9] }
