@@ -5,14 +5,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	_ "embed"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
-	"text/template"
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/flags"
@@ -28,6 +26,7 @@ type IdentityOptions struct {
 	Passphrase     bool         `xor:"passphrase" help:"Ask at the terminal for a passphrase, and encrypt the identity with it."`
 	PassphraseFile string       `xor:"passphrase" placeholder:"FILE" help:"Take the passphrase from the first line of a file of mode 0600."`
 	Renew          string       `placeholder:"FILE" help:"Keep the keys, the role and the passphrase of this identity, and give it new credentials for the servers."`
+	Connection
 	ui.Format
 }
 
@@ -36,9 +35,6 @@ const (
 	configFile   = "config.yaml"
 )
 
-//go:embed config.yaml.tmpl
-var configTemplate string
-
 // Run makes the identity of a party in a folder: the secret file, and the public one.
 // A new party also gets a configuration, unless the folder has one.
 func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
@@ -46,6 +42,10 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	dir := cmp.Or(string(c.Dir), name)
 	secret, public := filepath.Join(dir, identityFile), name+".pub.yaml"
 	if err := unused(dir, identityFile, public); err != nil {
+		return err
+	}
+	configuration, err := c.configFiles(dir)
+	if err != nil {
 		return err
 	}
 	id, phrase, err := c.identity(ctx, u, secret)
@@ -68,12 +68,8 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 		{Path: public, Data: text, Mode: disk.Public},
 	}
 	report := map[string]any{"name": name, "role": id.Role, "identity": secret, "public": filepath.Join(dir, public)}
-	if c.Renew == "" && unused(dir, configFile) == nil {
-		var draft bytes.Buffer
-		if err := template.Must(template.New("").Parse(configTemplate)).Execute(&draft, c); err != nil {
-			return err
-		}
-		files = append(files, disk.File{Path: configFile, Data: draft.Bytes(), Mode: disk.Public})
+	if configuration != nil {
+		files = append(files, configuration...)
 		report["config"] = filepath.Join(dir, configFile)
 	}
 	if err := disk.CreateAll(dir, files); err != nil {
@@ -81,11 +77,19 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	u.Note("wrote %s, the secret of %s: give it to nobody, and keep a backup, since it cannot be restored",
 		secret, name)
-	if id.Role == config.Operator {
+	consortium := filepath.Join(dir, "consortium.yaml")
+	switch {
+	case c.Server != nil && id.Role == config.Operator:
+		u.Note("next, combine all public files with riskprop consortium, save its output as %s, "+
+			"send that to every party, and run riskprop log create", consortium)
+	case c.Server != nil:
+		u.Note("next, send %s to the operator, and save the file that it returns as %s "+
+			"(docs/nats.md#one-run-between-three-organisations)", report["public"], consortium)
+	case id.Role == config.Operator:
 		u.Note("next, collect the other parties' public files, and give them with %s to riskprop server-config "+
 			"and riskprop invite",
 			report["public"])
-	} else {
+	default:
 		u.Note("next, send %s to the operator, and accept its invitation with riskprop join", report["public"])
 	}
 	if !u.Live() || u.Verbose() { // scripts take the public file from standard output

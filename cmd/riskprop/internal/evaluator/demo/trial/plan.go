@@ -13,6 +13,7 @@ import (
 	"text/template"
 
 	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/engine/cost"
 	"riskprop/party/config"
 )
@@ -48,7 +49,7 @@ func (t Trial) plan(ca string) (*plan, error) {
 	}
 	shared := []disk.File{{Path: "session.yaml", Data: sessionText}}
 	if ca != "" {
-		roots, err := readCertificates(ca)
+		roots, err := flags.ReadCertificates(ca)
 		if err != nil {
 			return nil, err
 		}

@@ -2,15 +2,9 @@ package trial
 
 import (
 	"cmp"
-	"encoding/pem"
-	"errors"
-	"fmt"
-	"net/url"
-	"slices"
-	"strings"
 
+	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/client"
 	"riskprop/party/config"
 )
 
@@ -37,7 +31,8 @@ func (s Servers) operatorConfig(u *ui.UI, log string) (*config.Party, error) {
 	if env.Selected && env.URL == "" && s.Server == nil {
 		u.Warn("ignoring the context from nats context select: to use it, put its name into NATS_CONTEXT")
 	}
-	addresses, err := s.addresses(env)
+	env.TLS = env.TLS || s.CA != ""
+	addresses, err := flags.ServerAddresses(s.Server, env, s.AllowNonTLS)
 	if err != nil {
 		return nil, err
 	}
@@ -51,45 +46,4 @@ func (s Servers) operatorConfig(u *ui.UI, log string) (*config.Party, error) {
 	p.CA = cmp.Or(s.CA, env.CA)
 	u.WarnEach(p.IgnoredSettings())
 	return p, nil
-}
-
-// addresses returns those of the servers, without any login that they have in env. As in other NATS
-// clients, a CA, a client certificate or one tls:// address turns on TLS for all.
-func (s Servers) addresses(env config.Environment) ([]string, error) {
-	source, list := "--server", strings.Join(s.Server, ",")
-	if s.Server == nil {
-		source, list = env.URLSource, cmp.Or(env.URL, "nats://127.0.0.1:4222")
-	}
-	urls, err := config.ParseServerURLs(list)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", source, err)
-	}
-	secure := env.TLS || s.CA != "" || slices.ContainsFunc(urls, func(u *url.URL) bool { return u.Scheme == "tls" })
-	var addresses []string
-	for _, address := range urls {
-		if address.User != nil && s.Server != nil {
-			return nil, errors.New("--server has a login, which other users of this machine can see: " +
-				"move it to NATS_USER and NATS_PASSWORD, or to NATS_TOKEN")
-		}
-		address.User = nil
-		if secure && address.Scheme == "nats" {
-			address.Scheme = "tls"
-		}
-		if err := config.CheckServer(address.String(), s.AllowNonTLS); err != nil {
-			return nil, fmt.Errorf("%s: %w", source, err)
-		}
-		addresses = append(addresses, address.String())
-	}
-	return addresses, nil
-}
-
-// readCertificates returns the certificates of a CA's file, without any private key beside them.
-func readCertificates(file string) (certificates []byte, err error) {
-	data, err := client.ReadRoots(file)
-	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			certificates = append(certificates, pem.EncodeToMemory(block)...)
-		}
-	}
-	return certificates, err
 }

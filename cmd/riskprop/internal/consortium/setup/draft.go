@@ -1,0 +1,67 @@
+package setup
+
+import (
+	"bytes"
+	"cmp"
+	_ "embed"
+	"errors"
+	"text/template"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/party/config"
+)
+
+// Connection has the flags with which init writes a complete configuration. Without them, it writes
+// a draft that join completes.
+type Connection struct {
+	Server        []string `placeholder:"URL" help:"For a run without an invitation: the address of each NATS server."`
+	SharedAccount bool     `help:"With --server: all parties use one NATS account, in which each can block or delete the log."`
+	CA            string   `name:"ca" placeholder:"FILE" help:"With --server: the servers' CA, which turns on TLS (default: the system's)."`
+	AllowNonTLS   bool     `name:"allow-non-tls" help:"With --server: accept nats:// for another machine, on a private network."`
+	Log           string   `placeholder:"NAME" help:"With --server: the name of the log, the same at all parties (default: RISK)."`
+}
+
+// Validate returns an error for flags that would have no effect.
+func (c *IdentityOptions) Validate() error {
+	switch {
+	case c.Server == nil && (c.SharedAccount || c.CA != "" || c.AllowNonTLS || c.Log != ""):
+		return errors.New("--shared-account, --ca, --allow-non-tls and --log need --server")
+	case c.Server != nil && c.Renew != "":
+		return errors.New("--renew writes no configuration: omit --server")
+	}
+	return nil
+}
+
+//go:embed config.yaml.tmpl
+var configTemplate string
+
+// configFiles returns the configuration of a new party, and the copy of the CA that it names. It
+// returns none if the party keeps a configuration that it has.
+func (c IdentityOptions) configFiles(dir string) (files []disk.File, err error) {
+	if c.Server == nil && (c.Renew != "" || unused(dir, configFile) != nil) {
+		return nil, nil
+	}
+	if c.Server != nil {
+		c.Server, err = flags.ServerAddresses(c.Server, config.Environment{TLS: c.CA != ""}, c.AllowNonTLS)
+		if err != nil {
+			return nil, err
+		}
+	}
+	if c.CA != "" {
+		certificates, err := flags.ReadCertificates(c.CA)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, disk.File{Path: "servers-ca.pem", Data: certificates, Mode: disk.Public})
+	}
+	c.Log = cmp.Or(c.Log, config.DefaultLog)
+	var text bytes.Buffer
+	if err := template.Must(template.New("").Parse(configTemplate)).Execute(&text, c); err != nil {
+		return nil, err
+	}
+	if _, err := config.ParseParty("the new configuration", text.Bytes()); err != nil {
+		return nil, err
+	}
+	return append(files, disk.File{Path: configFile, Data: text.Bytes(), Mode: disk.Public}), unused(dir, configFile)
+}
