@@ -1,0 +1,83 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/analysis"
+	"riskprop/party/partytest/long"
+)
+
+// runOnStockServer runs a script beside a stock server without logins, and waits for its background
+// jobs, which must all succeed.
+func runOnStockServer(t *testing.T, script string) *terminal {
+	port := clitest.FreePorts(t, 1)
+	s := newTerminal(t, fmt.Sprint("NATS_URL=127.0.0.1:", port))
+	s.start(fmt.Sprint("nats-server -js -a 127.0.0.1 -p ", port))
+	clitest.Check(t, os.CopyFS(filepath.Join(s.dir, "exampledata"), os.DirFS("../../exampledata")))
+	script = shellPrelude + "until (: </dev/tcp/127.0.0.1/4222); do sleep 0.1; done\n" + script + "wait $pids\n"
+	script = strings.NewReplacer(":4222", fmt.Sprint(":", port), "/4222)", fmt.Sprint("/", port, ")"),
+		" &\n", " & pids+=\" $!\"\n").Replace(script)
+	clitest.Check(t, os.WriteFile(filepath.Join(s.dir, "script"), []byte(script), 0o600))
+	s.run("bash script")
+	return s
+}
+
+// TestOneRunOfTheManual runs the recipe for three organisations, and then moves to an invitation.
+func TestOneRunOfTheManual(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	section := pageSection(t, "docs/nats.md", "## One run between three organisations")
+	s := runOnStockServer(t, strings.Join(codeBlocks(section, "sh test"), ""))
+	s.run("riskprop plain --data exampledata --alert-share 0.1 --out plain")
+	for _, bank := range []string{"alice", "bob", "charlie"} {
+		data := filepath.Join(s.dir, "exampledata", bank)
+		got, err := analysis.Read(data, filepath.Join(s.dir, "pilot", bank, "scores/run-1"))
+		clitest.Check(t, err)
+		want, err := analysis.Read(data, filepath.Join(s.dir, "plain", bank))
+		clitest.Check(t, err)
+		for i, a := range got.Accounts[:3] {
+			if b := want.Accounts[i]; a.ID != b.ID || !(math.Abs(a.Final-b.Final) < 1e-5) {
+				t.Errorf("got %s with %v, want %s with %v", a.ID, a.Final, b.ID, b.Final)
+			}
+		}
+	}
+	s.run("riskprop doctor -c pilot/alice --session pilot/run.yaml")
+
+	clitest.Check(t, os.CopyFS(filepath.Join(s.dir, "configs"), os.DirFS("../../configs")))
+	s.run("riskprop invite -c pilot/operator --shared-account --server nats://$NATS_URL " +
+		"--session configs/monthly.yaml --codes configs/codes.yaml pilot/*/*.pub.yaml > invited.txt")
+	s.run("riskprop log create -c pilot/operator")
+	s.run("riskprop join -c pilot/alice pilot/operator/invitation.txt --fingerprint $(tail -1 invited.txt)")
+	s.run("riskprop replay -c pilot/alice --session run-1")
+}
+
+// TestLibraryExampleOfTheManual runs cmd/example as separate processes, alone and with the command.
+func TestLibraryExampleOfTheManual(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	script := strings.Join(codeBlocks(readPage(t, "docs/library.md"), "sh test"), "")
+	example := fmt.Sprintf("%q >> printed.txt", clitest.Build(t, "riskprop/cmd/example"))
+	s := runOnStockServer(t, strings.ReplaceAll(script, "go run ./cmd/example", example))
+	printed := s.run("cat printed.txt")
+	for line := range strings.Lines(codeBlocks(readPage(t, "docs/library.md"), "text")[0]) {
+		want := 2
+		if strings.HasPrefix(line, "charlie") { // the command takes its place in the second session
+			want = 1
+		}
+		if strings.Count(printed, line) != want {
+			t.Errorf("want %q %d times in\n%s", line, want, printed)
+		}
+	}
+	charlie := filepath.Join(s.dir, "players/charlie")
+	result, err := analysis.Read(charlie, filepath.Join(charlie, "scores/mixed"))
+	clitest.Check(t, err)
+	if got := result.Accounts[0].Final; !(math.Abs(got-0.46) < 1e-6) {
+		t.Errorf("the command gives c1 the score %v", got)
+	}
+}
