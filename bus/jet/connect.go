@@ -35,8 +35,8 @@ type Conn = nats.Conn
 // keys and certificates. handlers are called for asynchronous errors, and when the connection is
 // lost.
 //
-// The connection reconnects forever. While it is down it does not buffer messages, because a
-// publish that its caller has given up must not be sent later. It only uses inboxes under
+// The connection reconnects forever. While it is down it does not buffer messages, because
+// every request is retried anyway, and its copies would pile up. It only uses inboxes under
 // InboxPrefix(name), so that the server's permissions can name them.
 func Options(name string, handlers ...func(error)) []nats.Option {
 	report := func(err error) {

@@ -40,6 +40,10 @@ type guarded struct {
 // each error on to the previous handler.
 func newGuard(nc *nats.Conn, borrowed bool) *guard {
 	prefix := cmp.Or(nc.Opts.InboxPrefix, strings.TrimSuffix(nats.InboxPrefix, "."))
+	if borrowed && !nc.Opts.UseOldRequestStyle { // the caller may have other subjects under the prefix
+		reply := nc.NewRespInbox()
+		prefix = reply[:strings.LastIndex(reply, ".")]
+	}
 	g := &guard{nc: nc, borrowed: borrowed, inbox: `Subscription to "` + prefix + ".", ops: make(map[*guarded]struct{})}
 	if borrowed {
 		return g

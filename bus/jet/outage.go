@@ -14,6 +14,9 @@ import (
 // errDisconnected means that the client library is trying to reconnect.
 var errDisconnected = fmt.Errorf("no server is connected: %w", nats.ErrDisconnected)
 
+// errClosed means that the connection is closed, or is being drained.
+var errClosed = fmt.Errorf("%w: %w", bus.ErrClosed, nats.ErrConnectionClosed)
+
 // Outage is a period in which the log does not answer, because no server can be reached, the
 // streams have no leader, or the servers are overloaded. Running calls keep retrying, see
 // [Config].RetryFor.

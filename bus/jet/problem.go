@@ -139,7 +139,7 @@ func translate(err error) error {
 	}
 	switch {
 	case errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrConnectionDraining):
-		return fmt.Errorf("%w: %w", bus.ErrClosed, err)
+		return errClosed
 	case errors.Is(err, nats.ErrReconnectBufExceeded): // Options disables this buffer
 		return errDisconnected
 	case errors.Is(err, nats.ErrMaxPayload):

@@ -168,8 +168,8 @@ func (r *reader) receive(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
 		return ended(ctx)
-	case errors.Is(err, nats.ErrConnectionClosed), errors.Is(err, nats.ErrBadSubscription):
-		return fmt.Errorf("%w: %w", bus.ErrClosed, err)
+	case errors.Is(err, nats.ErrConnectionClosed), errors.Is(err, nats.ErrBadSubscription): // closed or drained
+		return errClosed
 	case err != nil, r.log.reconnects() != r.connection: // the message may come from another log
 		r.synced = false
 		return nil
