@@ -54,7 +54,9 @@ type Session struct {
 	Kind    string // schema.Keygen or schema.Propagate; read-only
 	ID      string // names one run; set it to start another with the same parameters
 
-	// Changing these affects only how long this party waits. It still signs the original values.
+	// A change to these is not signed, but the party acts on it: at its Deadline it aborts the
+	// session for all, and after its Grace it votes to exclude silent members. To pause a run,
+	// cancel its context instead.
 	Deadline time.Time     // UTC; zero: none
 	Grace    time.Duration // how long the opening of the scores waits for silent members
 
@@ -63,7 +65,7 @@ type Session struct {
 	// These terms of a month are not in the manifest. [Terms.Digest] covers them.
 	StartBy   time.Time      // from then on the month may run without some members; zero: never
 	Ceilings  map[string]int // by member: the most accounts that it may announce; nil: none are agreed
-	MeanScore float64        // to which each bank scales its initial scores; 0: no scaling
+	MeanScore float64        // to which a month scales the initial scores; a party only checks it; 0: none
 
 	file      string                   // for errors
 	keygen    schema.KeygenManifest    // if the file has no threshold, it is 0 here, and it has no roster

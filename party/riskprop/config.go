@@ -3,13 +3,14 @@ package riskprop
 import (
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+	"syscall"
 
 	"riskprop/bus/disk"
-	"riskprop/party/config"
-	"riskprop/party/human"
+	"riskprop/party/internal/sent"
 )
 
 // checkConfig makes the checks that a configuration has missed if a program has built it without
@@ -21,45 +22,45 @@ func (p *Party) checkConfig() error {
 		return errors.New("a party needs a configuration and a session: set Config and Session, or use LoadParty")
 	case c.Name == "" || c.Identity == "" || c.Consortium == "":
 		return errors.New("the configuration is incomplete: set Name, Identity and Consortium")
-	case c.Workers == nil:
-		return nil
 	}
-	servers := c.Servers
-	if p.Conn != nil {
-		servers = p.Conn.Servers()
+	storesLog := func(server string) bool {
+		return slices.Contains(c.Servers, server) || (p.Conn != nil && slices.Contains(p.Conn.Servers(), server))
 	}
-	for _, server := range c.Workers.Servers {
-		if slices.ContainsFunc(servers, func(s string) bool { return strings.EqualFold(s, server) }) {
-			return errors.New("the workers use a server of the consortium, and jobs reveal the bank's data: " +
-				"see riskprop worker-config")
-		}
+	if c.Workers != nil && slices.ContainsFunc(c.Workers.Servers, storesLog) {
+		p.Hooks.Notify(Warning, "the workers use a server of the consortium, and jobs reveal the bank's data: "+
+			"see riskprop worker-config")
 	}
 	return nil
 }
 
-// withState returns c, or if its State is empty, a copy with the default: the identity's folder.
+// setDefaultState makes the identity's folder the state folder, unless the configuration names one.
 //
-// Releases up to 0.5.0 used the working directory in that case. The guards in it are adopted, and
-// it remains in use if the identity's folder is read-only.
-func withState(c *config.Party, hooks Hooks) (*config.Party, error) {
+// Releases up to 0.5.0 used the working directory in that case. So the guards in it are adopted,
+// and it remains in use if nothing can be stored beside the identity.
+func (r *run) setDefaultState() error {
+	c := r.Config // the member's own copy
 	if c.State != "" {
-		return c, nil
+		return nil
 	}
-	c = new(*c)
 	c.State = filepath.Dir(c.Identity)
 	other := "."
-	probe := disk.Output{Dir: c.State, Private: true, Shared: true}
-	if err := probe.Check(c.Name + ".state"); err != nil {
-		hooks.Notify(Warning, "using the working directory for the rollback and max_runs guards (%v): "+
-			"set Config.State to a permanent folder", err)
+	if !canStoreBeside(c.Identity) {
+		r.Notify(Warning, "cannot write beside %s, so the rollback and max_runs guards are in the working directory: "+
+			"set Config.State to a permanent folder", c.Identity)
 		c.State, other = other, c.State
 	}
-	copied, err := c.Store().AdoptState(other)
-	if err != nil {
-		return nil, fmt.Errorf("cannot copy the state files of %s from %q: %w: set Config.State", c.Name, other, err)
+	if err := sent.Adopt(c, r.session, other); err != nil {
+		return fmt.Errorf("cannot copy the guards of %s from %q to %q: %w", c.Name, other, c.State, err)
 	}
-	if copied > 0 {
-		hooks.Notify(Info, "Copied %s from %q to %q.", human.Count(copied, "state file"), other, c.State)
+	return nil
+}
+
+// canStoreBeside reports whether path is a regular file in a folder that is not read-only. Other
+// errors, such as a full disk, may be temporary, and must not move the guards elsewhere.
+func canStoreBeside(path string) bool {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return false
 	}
-	return c, nil
+	err := disk.Output{Dir: filepath.Dir(path), Private: true, Shared: true}.Check("probe.watermark")
+	return !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.EROFS)
 }

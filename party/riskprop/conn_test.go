@@ -1,10 +1,11 @@
 package riskprop_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
+	"net"
 	"strings"
 	"sync"
 	"testing"
@@ -23,13 +24,14 @@ func TestRunsLeaveTheConnectionAsItWas(t *testing.T) {
 	t.Parallel()
 	onError := func(_ *nats.Conn, _ *nats.Subscription, err error) { t.Error(err) }
 	s := startPlayers(t, nats.ErrorHandler(onError), nats.NoEcho(), nats.CustomInboxPrefix("app.replies"))
-	nc := s.conns["alice"]
+	nc := s.conns["bob"]           // not used so far
 	options := fmt.Sprint(nc.Opts) // prints the addresses of the handlers
+	check(riskprop.CreateLog(t.Context(), nc, s.consortium, "", 0))
 	subscriptions := nc.NumSubscriptions()
 	for i := range 6 {
 		s.run(fmt.Sprint("run-", i%3), func(p *riskprop.Party) { p.Conn = nc })
 	}
-	if fmt.Sprint(nc.Opts) != options || reflect.ValueOf(nc.ErrorHandler()).Pointer() != reflect.ValueOf(onError).Pointer() {
+	if fmt.Sprint(nc.Opts) != options {
 		t.Error("an option or a handler has changed")
 	}
 	if err := nc.Flush(); err != nil || nc.NumSubscriptions() != subscriptions || nc.Stats().Reconnects != 0 {
@@ -76,6 +78,75 @@ func TestRunBuffersNothingDuringAnOutage(t *testing.T) {
 	s.run("run") // begins while the connections are still down
 }
 
+// delayedLink holds back all outgoing data from the first publish whose subject begins with
+// trigger.
+type delayedLink struct {
+	net.Conn
+	trigger string
+	onHold  func()
+
+	mu       sync.Mutex
+	held     []byte
+	released bool
+}
+
+func (l *delayedLink) Dial(network, address string) (_ net.Conn, err error) {
+	l.Conn, err = net.Dial(network, address)
+	return l, err
+}
+
+func (l *delayedLink) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.released || (l.held == nil && !bytes.Contains(p, []byte("HPUB "+l.trigger))) {
+		return l.Conn.Write(p)
+	}
+	l.held = append(l.held, p...)
+	l.onHold()
+	return len(p), nil
+}
+
+func (l *delayedLink) release() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	must(l.Conn.Write(l.held))
+	l.held = nil
+	l.released = true
+}
+
+// A write from the reconnect buffer can arrive while a later Run repeats the same round. Round 0 has
+// fresh randomness, so there the two records differ.
+func TestLateWriteDoesNotDisturbTheNextRun(t *testing.T) {
+	t.Parallel()
+	s := startPlayers(t)
+	for _, round := range []int{0, 2} {
+		for _, stream := range []string{"parts", "heads"} {
+			session := fmt.Sprint(stream, round)
+			ctx, cancel := context.WithCancel(s.context())
+			subject := fmt.Sprintf("%s.RISK.risk.%s.propagate.%d.", stream, session, round)
+			link := &delayedLink{trigger: subject, onHold: cancel}
+			nc := s.connect(s.server.URL(), nats.SetCustomDialer(link))
+			var first sync.WaitGroup
+			for _, name := range playerNames {
+				p := s.party(name, session)
+				if name == "alice" {
+					p.Conn = nc
+				}
+				first.Go(func() {
+					if _, err := p.Run(ctx); !errors.Is(err, context.Canceled) {
+						t.Errorf("%s in %s: %v", name, session, err)
+					}
+				})
+			}
+			first.Wait()
+			s.run(session, inRound(round, func() {
+				link.release()
+				check(nc.Flush())
+			}))
+		}
+	}
+}
+
 func TestRunResumesOnANewConnection(t *testing.T) {
 	t.Parallel()
 	s := startPlayers(t)
@@ -84,6 +155,12 @@ func TestRunResumesOnANewConnection(t *testing.T) {
 	}
 	if _, err := s.try("run"); !errors.Is(err, nats.ErrConnectionClosed) {
 		t.Fatalf("closed before the run: %v", err)
+	}
+	s.conns["alice"] = s.connect(s.server.URL())
+	p := s.party("alice", "drained")
+	inRound(0, func() { time.AfterFunc(200*time.Millisecond, func() { check(p.Conn.Drain()) }) })(p)
+	if _, err := p.Run(s.context()); !errors.Is(err, nats.ErrConnectionClosed) {
+		t.Fatalf("drained during the run: %v", err)
 	}
 	s.conns["alice"] = s.connect(s.server.URL())
 	s.run("run")
@@ -159,6 +236,21 @@ func TestDefaultConnectionSurvivesALeaderChange(t *testing.T) {
 	}
 }
 
+// On its own connection, a party would try another server after ten seconds without an answer.
+func TestRunNeverForcesAReconnect(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	s := startPlayers(t)
+	p := s.party("alice", "run")
+	p.Conn = s.connect(fmt.Sprintf("%s,localhost:%d", s.server.URL(), s.port))
+	p.Trace.Connected = func(*jet.Log) { check(must(jetstream.New(p.Conn)).DeleteStream(t.Context(), "RISK")) }
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	if _, err := p.Run(ctx); !errors.Is(err, context.DeadlineExceeded) || p.Conn.Stats().Reconnects > 0 {
+		t.Errorf("%v, after %d reconnects", err, p.Conn.Stats().Reconnects)
+	}
+}
+
 func TestCreateLog(t *testing.T) {
 	t.Parallel()
 	s := startPlayers(t)
@@ -170,14 +262,14 @@ func TestCreateLog(t *testing.T) {
 	quota := func(log string) int64 {
 		return must(js.Stream(t.Context(), jet.PartsStream(log, "bob"))).CachedInfo().Config.MaxBytes
 	}
-	if create("a.b", 0) == nil || create("NEW", -1) == nil || create("NEW", 1<<50) == nil {
+	if create("a.b", 0) == nil || create("NEW", 1) == nil || create("NEW", 1<<50) == nil {
 		t.Error("an invalid name or quota is accepted")
 	}
-	if err := create("NEW", 1<<20); err != nil || quota("NEW") != 1<<20 {
+	if err := create("NEW", 1<<24); err != nil || quota("NEW") != 1<<24 {
 		t.Errorf("after a failure: %v", err)
 	}
 	s.run("run")
-	if err := create("", 1<<20); err != nil || quota("RISK") != -1 {
+	if err := create("", 1<<24); err != nil || quota("RISK") != -1 {
 		t.Errorf("an existing log: %v, with the quota %d", err, quota("RISK"))
 	}
 

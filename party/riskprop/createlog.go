@@ -16,6 +16,9 @@ import (
 	"riskprop/schema"
 )
 
+// minQuota is the smallest quota in bytes, as for the command log create.
+const minQuota = 10_000_000
+
 // CreateLog creates the streams and consumers of a consortium's log, in the account of nc. One
 // party calls it once, and the log then serves any number of sessions. On a cluster, it has three
 // replicas. An empty name means RISK. quota is the number of bytes that each member may store, which
@@ -33,8 +36,12 @@ func CreateLog(ctx context.Context, nc *nats.Conn, c *config.Consortium, name st
 		return errors.New("an invitation names its own logs: create them with riskprop log create")
 	case len(name) > schema.MaxName || schema.ValidateSession(name) != nil:
 		return fmt.Errorf("invalid log name %.40q: use up to %d letters, digits, - or _", name, schema.MaxName)
+	case quota != 0 && quota < minQuota:
+		return fmt.Errorf("the quota must be 0 or at least %d bytes, got %d", minQuota, quota)
 	}
-	log := jet.LogConfig{Name: name, Members: c.Roster().Names(), NewQuota: quota, Owner: client.Owner(c), Borrowed: true}
+	log := jet.LogConfig{
+		Name: name, Members: c.Roster().Names(), NewQuota: quota, Owner: client.Owner(c), Borrowed: true,
+	}
 	if c.Auditor != nil {
 		log.Auditors = []string{c.Auditor.Name}
 	}

@@ -43,7 +43,8 @@ func (d Dir) read(r cache.Reader, rules ledger.Rules, bank string, banks []strin
 
 // Records are a bank's data in memory. They pass through the same reader as its files, so they give
 // the same scores and can be audited against such files. An error names the element with index i
-// as line i+2.
+// as line i+2. As in a file, ids lose surrounding spaces, and an account with a placeholder such as
+// N/A for an id is dropped with a warning.
 type Records struct {
 	Accounts []Account // every account of the bank
 	Payments []Payment // from and to these accounts

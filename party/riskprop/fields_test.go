@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,7 +37,7 @@ func TestSettingTheSessionIDStartsANewRun(t *testing.T) {
 }
 
 // A deadline or grace that a program sets is not signed, so it may differ between parties.
-func TestChangedTimeoutsStayLocal(t *testing.T) {
+func TestChangedTimeoutsAreNotSigned(t *testing.T) {
 	t.Parallel()
 	startPlayers(t).run("run", func(p *riskprop.Party) {
 		p.Session.Grace = time.Duration(len(p.Config.Name)) * time.Hour
@@ -60,8 +61,9 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		"Conn":               func(p *riskprop.Party) { p.Conn = nil },
 		"SharedAccount":      separateAccounts,
 		"CreateLog":          func(p *riskprop.Party) { p.Config.Log = "MISSING" },
-		"worker-config":      func(p *riskprop.Party) { p.Config.Workers = &config.Workers{Servers: p.Conn.Servers()} },
-		"OwnFunds":           func(p *riskprop.Party) { p.Data = account(riskprop.Account{ID: "x", OwnFunds: math.NaN()}) },
+		"OwnFunds": func(p *riskprop.Party) {
+			p.Data = account(riskprop.Account{ID: "x", OwnFunds: math.NaN()})
+		},
 		"PrivateScore": func(p *riskprop.Party) {
 			p.Data = account(riskprop.Account{ID: "x", PrivateScore: math.NaN()})
 		},
@@ -74,7 +76,8 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 	}
 	p := s.party("alice", "run")
 	p.Data = account(riskprop.Account{ID: "x", Score: 47.11})
-	if _, err := p.Run(s.context()); !errors.As(err, new(*ledger.ValueError)) || strings.Contains(err.Error(), "47.11") {
+	_, err := p.Run(s.context())
+	if !errors.As(err, new(*ledger.ValueError)) || strings.Contains(err.Error(), "47.11") {
 		t.Errorf("an invalid score: %v", err)
 	}
 	s.run("run") // no refusal has used up the id
@@ -82,6 +85,42 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 	if outcome, err := new(riskprop.Month).Run(t.Context()); err == nil || outcome.State != "failed" {
 		t.Errorf("a Month literal: %v, %+v", err, outcome)
 	}
+}
+
+func TestDoubtfulFieldsGetAWarning(t *testing.T) {
+	t.Parallel()
+	s := startPlayers(t)
+	for want, change := range map[string]func(*riskprop.Party){
+		"worker-config": func(p *riskprop.Party) { p.Config.Workers = &config.Workers{Servers: p.Conn.Servers()} },
+		"3 periods": func(p *riskprop.Party) {
+			p.Session = must(riskprop.Parameters{ReferenceRules: true}.Session("run", 3))
+		},
+	} {
+		p := s.party("alice", "run")
+		p.DryRun = true
+		change(p)
+		var warned atomic.Bool
+		p.Hooks.Progress = func(e riskprop.Event) {
+			if e.Kind == riskprop.Warning && strings.Contains(e.Text, want) {
+				warned.Store(true)
+			}
+		}
+		if _, err := p.Run(s.context()); !warned.Load() {
+			t.Errorf("no warning has %q; the error is %v", want, err)
+		}
+	}
+}
+
+func TestBanksDoNotOverwriteEachOthersResults(t *testing.T) {
+	t.Parallel()
+	s := startPlayers(t)
+	for range 2 { // found at the end of the session, and then before it
+		_, err := s.try("run", func(p *riskprop.Party) { p.Config.Scores = s.path("scores") })
+		if err == nil || !strings.Contains(err.Error(), "its own folder") {
+			t.Fatal(err)
+		}
+	}
+	s.run("run", func(p *riskprop.Party) { p.Config.Scores = s.path(p.Config.Name + "/scores") })
 }
 
 func TestDeadlineParameter(t *testing.T) {

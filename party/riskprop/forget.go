@@ -57,10 +57,6 @@ type RemainingPath struct {
 // run again, and so that any later call completes an interrupted one.
 // It is exported for riskprop's own commands.
 func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, error) {
-	c, err := withState(c, Hooks{})
-	if err != nil {
-		return nil, err
-	}
 	earlier, err := c.Forgotten()
 	if err != nil {
 		return nil, err

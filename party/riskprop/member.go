@@ -30,7 +30,7 @@ type member struct {
 }
 
 // openMember loads the identity. The consortium, unless nil, replaces the configuration's latest.
-func (p *Party) openMember(ctx context.Context, consortium *config.Consortium) (_ *member, err error) {
+func (p *Party) openMember(ctx context.Context, consortium *config.Consortium) (*member, error) {
 	if err := p.checkConfig(); err != nil {
 		return nil, err
 	}
@@ -47,21 +47,15 @@ func (p *Party) openMember(ctx context.Context, consortium *config.Consortium) (
 	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		if err != nil {
-			c.Wipe()
-		}
-	}()
 	if log == "" && c.Consortium.Invitation != nil {
+		c.Wipe()
 		return nil, errors.New("an invitation has no default log: set Config.Log, or use LoadParty")
 	}
 	c.Conn = p.Conn
 	c.Consortium = cmp.Or(consortium, c.Consortium)
 	identity, err := c.Member()
 	if err != nil {
-		return nil, err
-	}
-	if c.Config, err = withState(c.Config, p.Hooks); err != nil {
+		c.Wipe()
 		return nil, err
 	}
 	return &member{client: c, identity: identity, trace: p.Trace, dry: p.DryRun}, nil

@@ -129,12 +129,18 @@ func (m *Month) Name() string {
 //
 // The callbacks of Trace may be called once for each attempt.
 func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {
-	current, err := m.checked()
-	if err != nil {
+	if m.loaded == nil || m.Session == nil || m.Config == nil || m.Config.Invitation == nil || m.Config.Monthly == nil {
+		err := errors.New("a month needs its configuration file: use LoadMonth")
 		return &MonthOutcome{State: "failed", Reason: err.Error()}, err
 	}
+	if m.Data != nil {
+		m.Hooks.Notify(Warning, "ignoring Data, since a month reads the bank's export: to use it, run a Party")
+	}
+	if m.Config.State == "" {
+		m.Hooks.Notify(Warning, "Config.State was cleared, so the month's guards are in the working directory")
+	}
 	cacheFailed := cacheWarning(m.Hooks)
-	for {
+	for current := *m; ; {
 		w := newMonthWork(&current, cacheFailed)
 		state, err := w.run(ctx)
 		if !errors.Is(err, errReloaded) {
@@ -147,19 +153,6 @@ func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {
 		current.Session = w.reloaded.Session
 		current.loaded = w.reloaded.loaded
 	}
-}
-
-// checked checks the fields that a program may have changed, and returns a copy with their defaults.
-func (m *Month) checked() (checked Month, err error) {
-	if m.loaded == nil || m.Session == nil || m.Config == nil || m.Config.Invitation == nil || m.Config.Monthly == nil {
-		return Month{}, errors.New("a month needs its configuration file: use LoadMonth")
-	}
-	if m.Data != nil {
-		m.Hooks.Notify(Warning, "ignoring Data, since a month reads the bank's export: to use it, run a Party")
-	}
-	checked = *m
-	checked.Config, err = withState(m.Config, m.Hooks)
-	return checked, err
 }
 
 func (m *Month) files() store.Bank { return m.Config.Store() }

@@ -67,7 +67,7 @@ func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	if r.data == nil {
 		if r.Config.Data == "" || r.Config.Scores == "" {
-			return nil, fmt.Errorf("the configuration of %s lacks data or scores: a member that propagates needs both",
+			return nil, fmt.Errorf("the configuration of %s lacks data or scores: set both, or in Go set Party.Data",
 				r.Config.Name)
 		}
 		manifest, err := r.session.Propagation()

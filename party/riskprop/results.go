@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/party"
@@ -150,7 +151,7 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	}
 	r.outcome.Accounts = len(done.Scores)
 	if r.Config.Scores != "" {
-		if err := r.output.Write(files...); err != nil {
+		if err := r.writeResults(ctx, files); err != nil {
 			return fmt.Errorf("%w: %s", err, remedy)
 		}
 		r.Notify(Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.output.Path(files[0].Path))
@@ -185,6 +186,23 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
 	}
 	return nil
+}
+
+// writeResults writes the files, unless they would replace those of another bank. Banks that share
+// a folder by mistake finish at the same moment, so it locks the folder where the system can.
+func (r *run) writeResults(ctx context.Context, files []disk.File) error {
+	if folder, err := os.Open(r.Config.Scores); err == nil {
+		defer disk.UnlockAndClose(folder)
+		for range 100 { // bounded, since another program may hold a lock on the folder
+			if locked, err := disk.Lock(folder); locked || err != nil || sleep(ctx, 50*time.Millisecond) != nil {
+				break
+			}
+		}
+	}
+	if err := r.Config.Store().CheckRunOwner(r.session.ID); err != nil {
+		return err
+	}
+	return r.output.Write(files...)
 }
 
 // reportSingleSources says how many accounts could reveal the score of one foreign account.

@@ -103,6 +103,9 @@ func (o *Outcome) conclude(hooks Hooks, begun time.Time, err error) {
 
 // connectAndRun connects to the log and runs the session.
 func (r *run) connectAndRun(ctx context.Context) error {
+	if err := r.setDefaultState(); err != nil {
+		return err
+	}
 	if err := r.load(ctx); err != nil {
 		return err
 	}
@@ -188,6 +191,10 @@ func (r *run) prepare() error {
 	r.covers = manifest.Covers
 	warnings := slices.Concat(r.ledger.SessionWarnings(r.covers), r.session.Warnings, nearCeiling,
 		r.session.ScaleWarnings(l))
+	if l.Len() > 0 && l.Periods() == 1 && manifest.Periods > 1 && !manifest.OwnFunds {
+		warnings = append(warnings, fmt.Sprintf("the session has %d periods, but all payments of %s are in period 0: "+
+			"under the reference rules, each empty period lowers the scores", manifest.Periods, r.Config.Name))
+	}
 	if dir, ok := r.data.(Dir); ok {
 		warnings = append(warnings, config.IgnoredFiles(string(dir))...)
 	}
@@ -216,6 +223,9 @@ func (r *run) prepareScores() error {
 	}
 	if err := disk.MakeFolder(r.Config.Scores); err != nil { // stays, since other parties may write beside it
 		return fmt.Errorf("cannot make the folder for the scores: %w", err)
+	}
+	if err := r.Config.Store().CheckRunOwner(r.session.ID); err != nil {
+		return err
 	}
 	r.output = disk.Output{Dir: r.Config.Scores, Private: true, Shared: true}
 	return r.output.Check(analysis.JointPaths(r.session.ID)...)

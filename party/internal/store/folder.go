@@ -123,6 +123,15 @@ func moveAside(path string, moved Moved) error {
 	return nil
 }
 
+// CheckRunOwner returns an error if the folder for a session's results has those of another bank.
+func (b Bank) CheckRunOwner(session string) error {
+	run := readRun(b.RunDir(session), (*Run).decodeHeader)
+	if run.Err == nil && run.Session == session && run.Bank != b.Name {
+		return fmt.Errorf("%s has the results of %.40q: give %s its own folder for scores", run.Dir, run.Bank, b.Name)
+	}
+	return nil
+}
+
 // ClaimRunDir moves the folder of a session's results aside if it is a copy of another session's.
 func (b Bank) ClaimRunDir(session string, moved Moved) error {
 	run := ReadRun(b.RunDir(session))
