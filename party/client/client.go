@@ -7,7 +7,9 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"time"
 
 	"riskprop/bus/jet"
@@ -42,6 +44,9 @@ func Load(ctx context.Context, configFile string, hooks Hooks) (*Client, error) 
 // Open reads the consortium and the identity that a configuration names. The caller calls Wipe.
 func Open(ctx context.Context, p *config.Party, hooks Hooks) (*Client, error) {
 	consortium, err := config.Load(p.Consortium, config.ParseConsortium)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: get this file from the operator, or join an invitation", err)
+	}
 	if err != nil {
 		return nil, err
 	}

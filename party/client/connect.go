@@ -76,7 +76,8 @@ func checkExists(ctx context.Context, log *jet.Log, name string) error {
 	if exists, err := log.Answers(ctx, nil); exists || err != nil {
 		return nil
 	}
-	remedy := "the operator runs riskprop log create (in Go, CreateLog), or log restore if it was lost"
+	remedy := "check that the operator uses the same name, and has run riskprop log create (in Go, CreateLog), " +
+		"or log restore if it was lost"
 	if jet.IsTrialName(name) {
 		remedy = "use the login of the trial's setup, or run riskprop demo --setup again"
 	}

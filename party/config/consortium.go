@@ -53,7 +53,8 @@ func NewConsortium(publics []Public, threshold int) (*Consortium, error) {
 	}
 	switch {
 	case len(operators) == 0:
-		return nil, errors.New("there is no operator: make one with riskprop init NAME --role operator --dir NAME")
+		return nil, errors.New("there is no operator: " +
+			"add its public file, which comes from riskprop init NAME --role operator")
 	case len(operators) > 1:
 		return nil, fmt.Errorf("there are %d operators (%s): only one is allowed",
 			len(operators), strings.Join(operators, ", "))

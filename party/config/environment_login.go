@@ -195,16 +195,20 @@ func (p *Party) whyIgnored(s natsSettings, key string) string {
 	case key == "tls_first": // Dial detects such servers
 	case key == "url":
 		overridden = len(p.ownAddresses(s[key])) == 0
+	case key == "ca" && p.CA == "":
+		return "to use a private CA, set ca: FILE in the configuration"
 	case key == "ca":
-		overridden = p.CA == "" || !readPool(p.CA).Equal(readPool(s[key].path()))
+		overridden = !readPool(p.CA).Equal(readPool(s[key].path()))
 	case key == "inbox_prefix":
 		overridden = p.InboxPrefix != s[key].value
 	case key == "cert", key == "key":
 		overridden = p.CertFile != ""
 	case !isLoginKey(key):
 		return "not supported by riskprop; see docs/nats.md#variables-and-contexts"
-	case !p.SharedAccount, p.JWT+p.Creds+p.User+p.TokenFile+p.NKeyFile != "":
+	case p.JWT+p.Creds+p.User+p.TokenFile+p.NKeyFile != "":
 		overridden = true
+	case !p.SharedAccount:
+		return "a login from the environment applies only in a shared account"
 	case p.urlUser(s) != nil, !slices.Contains(s.loginKind(), key):
 		return "this login is incomplete, or another one in the environment takes precedence"
 	}

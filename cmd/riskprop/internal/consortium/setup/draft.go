@@ -5,11 +5,14 @@ import (
 	"cmp"
 	_ "embed"
 	"errors"
+	"fmt"
 	"text/template"
 
 	"riskprop/bus/disk"
+	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/party/config"
+	"riskprop/schema"
 )
 
 // Connection has the flags with which init writes a complete configuration. Without them, it writes
@@ -56,6 +59,9 @@ func (c IdentityOptions) configFiles(dir string) (files []disk.File, err error) 
 		files = append(files, disk.File{Path: "servers-ca.pem", Data: certificates, Mode: disk.Public})
 	}
 	c.Log = cmp.Or(c.Log, config.DefaultLog)
+	if schema.ValidateSession(c.Log) != nil || (jet.LogConfig{Name: c.Log}).Validate() != nil {
+		return nil, fmt.Errorf("invalid --log %.40q: use a name such as PILOT", c.Log)
+	}
 	var text bytes.Buffer
 	if err := template.Must(template.New("").Parse(configTemplate)).Execute(&text, c); err != nil {
 		return nil, err
