@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"errors"
 
 	"riskprop/crypto/fixed"
@@ -115,8 +114,7 @@ func (p Parameters) setMethod(m *schema.PropagateManifest) error {
 		return errors.New("the alert share is above 0 and at most 1, such as 0.02")
 	}
 	if p.AlertShare > 0 {
-		m.Version, m.KeySession = schema.ManifestVersion3, ""
-		m.KeyBits, m.Threshold = uint32(cmp.Or(p.KeyBits, DefaultKeyBits)), uint32(p.Threshold)
+		p.useOwnKey(m)
 		useAlerts(m, fixed.Millionths(p.AlertShare))
 	}
 	return errors.Join(setMinAmount(m, p.MinAmount), setNoise(m, p.Noise))

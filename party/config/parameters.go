@@ -137,6 +137,14 @@ func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 	return m, nil
 }
 
+// useOwnKey makes a propagation generate its own key.
+func (p Parameters) useOwnKey(m *schema.PropagateManifest) {
+	m.Version = schema.ManifestVersion3
+	m.KeySession = ""
+	m.KeyBits = uint32(cmp.Or(p.KeyBits, DefaultKeyBits))
+	m.Threshold = uint32(p.Threshold)
+}
+
 // Session returns a propagation that generates its own key, as a session file of version 3 with the
 // same values does. Every party must use the same arguments, and an id names one run: running it
 // again resumes it, or returns its result. The payments' periods are numbered from 0 to periods-1.
@@ -145,19 +153,15 @@ func (p Parameters) Session(id string, periods int) (*Session, error) {
 	if p.HubLimit > 0 {
 		return nil, errors.New("each bank chooses its own hub limit: move HubLimit from Parameters to config.Party")
 	}
-	key, err := p.Keygen(schema.MaxMembers) // the threshold is checked again with the consortium
-	if err != nil {
+	if _, err := p.Keygen(schema.MaxMembers); err != nil { // the threshold is checked again with the consortium
 		return nil, err
 	}
 	m, err := p.Propagate(periods)
 	if err != nil {
 		return nil, err
 	}
-	m.Version = schema.ManifestVersion3
 	m.Session = id
-	m.KeySession = ""
-	m.KeyBits = key.KeyBits
-	m.Threshold = uint32(p.Threshold)
+	p.useOwnKey(&m)
 	if err := m.Validate(); err != nil {
 		return nil, err
 	}

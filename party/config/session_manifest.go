@@ -44,7 +44,9 @@ func (s *Session) Propagation() (schema.PropagateManifest, error) {
 		return schema.PropagateManifest{}, fmt.Errorf("%s: this session makes a key: name the file of a propagation",
 			s.file)
 	}
-	return s.Renamed(s.ID).propagate, nil // the caller may have changed ID
+	manifest := s.propagate
+	manifest.Session = s.ID // the caller may have changed it
+	return manifest, nil
 }
 
 // Differences returns the names of the parameters in which the file differs from a signed manifest.
