@@ -32,23 +32,28 @@ func Adopt(c *config.Party, s *config.Session, dir string) error {
 			return err
 		}
 	}
-
 	manifest, _ := s.Propagation() // a key generation covers nothing
-	periods := map[string]bool{manifest.Covers: true}
+	return adoptAllRuns(c.Store(), old, manifest.Covers)
+}
+
+// adoptAllRuns calls adoptRuns for each value of covers in old. Unreadable records are an error
+// only for the value current.
+func adoptAllRuns(bank, old store.Bank, current string) error {
+	covered := map[string]bool{current: true}
 	paths, err := old.SentFiles()
 	if err != nil {
 		return err
 	}
 	for _, path := range paths {
 		if record, err := store.ReadSent(path); err == nil {
-			periods[record.Covers] = true
+			covered[record.Covers] = true
 		}
 	}
-	for covers := range periods {
+	for covers := range covered {
 		records, _, err := old.SentRecords(covers)
 		if err == nil {
-			err = adoptRuns(c.Store(), covers, records)
-		} else if covers != manifest.Covers {
+			err = adoptRuns(bank, covers, records)
+		} else if covers != current {
 			continue
 		}
 		if err != nil {
@@ -72,10 +77,13 @@ func adoptWatermark(bank store.Bank, mark store.Watermark) error {
 
 // adoptRuns records those of the runs that the bank has no record of.
 func adoptRuns(bank store.Bank, covers string, runs []store.Sent) error {
+	if len(runs) == 0 {
+		return nil
+	}
 	contains := func(list []store.Sent, s store.Sent) bool {
 		return slices.ContainsFunc(list, func(other store.Sent) bool { return Run(s).MayBe(Run(other)) })
 	}
-	for len(runs) > 0 {
+	for {
 		own, next, err := bank.SentRecords(covers)
 		missing := slices.IndexFunc(runs, func(s store.Sent) bool { return !contains(own, s) })
 		if err != nil || missing < 0 {
@@ -93,5 +101,4 @@ func adoptRuns(bank store.Bank, covers string, runs []store.Sent) error {
 			return err
 		}
 	}
-	return nil
 }
