@@ -97,9 +97,12 @@ func TestLoadedPartyUsesASharedKey(t *testing.T) {
 	dir, stop := startCluster()
 	defer stop()
 	var outcome *riskprop.Outcome
-	for _, session := range []string{"keys.yaml", "run.yaml"} {
-		p := must(riskprop.LoadParty(filepath.Join(dir, "bob.yaml"), filepath.Join(dir, session)))
+	for _, session := range []string{"keys", "run"} {
+		p := must(riskprop.LoadParty(filepath.Join(dir, "bob.yaml"), filepath.Join(dir, session+".yaml")))
 		outcome = must(p.Run(t.Context()))
+		if outcome.Session != session || outcome.Verdict != "done" || (outcome.Result != nil) != (session == "run") {
+			t.Errorf("%s: %+v", session, outcome)
+		}
 	}
 	first := outcome.Result.Accounts[0]
 	if got := fmt.Sprintf("%s %s %.4f", outcome.Verdict, first.ID, first.Final); got != "done NL-BOB-0021 0.4800" {
