@@ -125,14 +125,18 @@ func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 		return m, err
 	}
 	packing, bits := propagate.ScorePacking(m), cmp.Or(p.KeyBits, DefaultKeyBits)
+	advice := ""
+	if periods > 1 {
+		advice = "; for one period, prepare the data with time.period: all in the mapping"
+	}
 	if err := packing.Validate(); err != nil {
-		return m, err
+		return m, fmt.Errorf("%w%s", err, advice)
 	}
 	if _, err := packing.PerCiphertext(bits); err != nil {
 		// PerCiphertext advises to change the bits of a weight, which is no parameter here.
 		return m, fmt.Errorf("%s make scores of %d bits, too long for a key of %d: "+
-			"use a longer key, or fewer iterations or periods",
-			human.Iterations(m.Iterations(), periods), packing.SlotBits(), bits)
+			"use a longer key, or fewer iterations or periods%s",
+			human.Iterations(m.Iterations(), periods), packing.SlotBits(), bits, advice)
 	}
 	return m, nil
 }

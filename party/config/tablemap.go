@@ -204,7 +204,7 @@ func (m *mapping) mapTransactions() TransactionColumns {
 		t.exclude("name either source and destination, or account and counterparty",
 			"source", "source_bank", "destination", "destination_bank")
 		c.Account = t.text("account")
-		if m.prefix == "" || t.has("counterparty_bank") { // a source of cash or cards has none
+		if t.has("counterparty_bank") { // otherwise optional: a table of cash or cards has none
 			t.require("counterparty")
 		}
 		c.Counterparty, c.CounterpartyBank = t.textOr("counterparty", ""), t.textOr("counterparty_bank", "")

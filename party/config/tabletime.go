@@ -18,7 +18,7 @@ const (
 
 // Time says how times are written, and how long a period is. With the zero value there is one period.
 type Time struct {
-	Layout string        // of the date, such as DD.MM.YYYY, or unix; empty: numbers
+	Layout string        // of the date, such as DD.MM.YYYY, or unix or serial; empty: numbers
 	Unit   time.Duration // of the numbers; 0: they are periods
 	Days   int           // length of a period; 0: a month of the calendar
 	Start  time.Time     // when period 0 begins; zero: the first day in the tables, or day 0 of one bank's numbers
@@ -29,6 +29,7 @@ type Time struct {
 	ExportZone *time.Location // of times without an offset; nil: Zone
 
 	InFileName string // the number of the period is in the name of the file, after this text
+	OnePeriod  bool   // all days are in period 0, and Days is unused
 }
 
 // mapTime reads the fields about time.
@@ -52,12 +53,7 @@ func (m *mapping) mapTime(described *Map) {
 	} else if !m.mapTimeLayout(f, described) {
 		return
 	}
-	days, err := periodDays(f.text("period"))
-	if err == nil && days == 0 && t.Unit > 0 {
-		err = errors.New("a number of days or hours has no month: write 30d, for example")
-	}
-	f.check("period", err)
-	t.Days = days
+	f.check("period", t.setPeriod(f.text("period")))
 	t.Start, t.End = f.mapDate("start", t), f.mapDate("end", t)
 	if !t.End.IsZero() && t.End.Before(t.Start) {
 		f.refuse("end", "this is before time.start: write the last day that counts")
@@ -66,6 +62,7 @@ func (m *mapping) mapTime(described *Map) {
 	if t.ExportZone != nil && t.Zone == nil {
 		f.refuse("export_zone", "name the consortium's time zone, too: time.zone")
 	}
+	var err error
 	t.Margin, err = strconv.Atoi(strings.TrimSuffix(f.textOr("margin", strconv.Itoa(defaultMargin)), "d"))
 	if err != nil || t.Margin < 0 || t.Margin > maxMargin {
 		f.check("margin", fmt.Errorf("this must be a number of days from 0 to %d, such as 5d", maxMargin))
@@ -87,6 +84,8 @@ func (m *mapping) mapTimeLayout(f *mapping, described *Map) bool {
 		t.Unit = 24 * time.Hour
 	case "hours":
 		t.Unit = time.Hour
+	case "serial":
+		t.Layout = layout
 	case "unix":
 		t.Layout = layout
 		if described.Transactions.TimeOfDay != "" {
@@ -143,19 +142,26 @@ func dateLayout(layout string) (string, error) {
 	if found == nil ||
 		!strings.Contains(found[1], "Y") || !strings.Contains(found[1], "M") || !strings.Contains(found[1], "D") {
 		return "", errors.New("this must be days, hours, periods, unix, or the form of a date made of YYYY or YY, " +
-			"MM or MMM, and DD, such as YYYY-MM-DD or DD-MMM-YY")
+			"MM or MMM, and DD, such as YYYY-MM-DD or DD-MMM-YY; for a spreadsheet's day numbers, write serial")
 	}
 	return strings.TrimRight(found[1], "-/.,: "), nil
 }
 
-// periodDays returns the days of a period such as 7d, or 0 for a month.
-func periodDays(text string) (int, error) {
-	if text == "month" {
-		return 0, nil
+// setPeriod parses the length of a period: all, month, or a number of days such as 7d.
+func (t *Time) setPeriod(text string) error {
+	switch text {
+	case "all":
+		t.OnePeriod = true
+	case "month":
+		if t.Unit > 0 {
+			return errors.New("a number of days or hours has no month: write 30d, for example")
+		}
+	default:
+		days, err := strconv.Atoi(strings.TrimSuffix(text, "d"))
+		if err != nil || days < 1 || days > 36500 || !strings.HasSuffix(text, "d") {
+			return errors.New("this must be a number of days such as 7d, or month, or all for a single period")
+		}
+		t.Days = days
 	}
-	days, err := strconv.Atoi(strings.TrimSuffix(text, "d"))
-	if err != nil || days < 1 || days > 36500 || !strings.HasSuffix(text, "d") {
-		return 0, errors.New("this must be a number of days such as 7d, or month")
-	}
-	return days, nil
+	return nil
 }

@@ -25,7 +25,7 @@ func TestColumn(t *testing.T) {
 			slices.Repeat([]uint32{refused}, 8)},
 		{"MM/DD/YYYY", "03/10/2026|14/10/2026|2026-10", []uint32{20260310, refused, 20261000}},
 		{"MMM-YY", "Jan-26|2026-10-03|2026-10-15", []uint32{20260100, 20261003, 20261015}},
-		{"unix", "1790812800|1790812800000", []uint32{20261001, refused}},
+		{"unix", "1790812800|1790812800000|17908128000", []uint32{20261001, 20261001, refused}},
 	} {
 		values := strings.Split(c.values, "|")
 		column := NewColumn(c.layout, values)

@@ -46,13 +46,19 @@ var layoutField = regexp.MustCompile(`Y+|M+|D+`)
 
 // Parser parses the dates of a layout. It never guesses the order of day and month.
 type Parser struct {
-	forms []dateForm
-	zones map[string]*time.Location // a cache
-	Typed bool                      // the text is from a date cell, to which the layout does not apply
+	forms  []dateForm
+	serial bool                      // numbers are serial dates
+	zones  map[string]*time.Location // a cache
+	Typed  bool                      // the text is from a date cell, to which the layout does not apply
 }
 
-// NewParser returns a parser for a layout such as DD.MM.YYYY.
+// NewParser returns a parser for a layout such as DD.MM.YYYY, or for the layout "serial": the numbers
+// that spreadsheets store dates as.
 func NewParser(layout string) *Parser {
+	if layout == "serial" {
+		forms := []dateForm{yearFirst, dayAndName, nameAndDay}
+		return &Parser{forms: forms, serial: true, zones: map[string]*time.Location{}}
+	}
 	order, compact := "", strings.Trim(layout, "YMD") == ""
 	pattern := layoutField.ReplaceAllStringFunc(regexp.QuoteMeta(layout), func(field string) string {
 		order += field[:1]
@@ -88,6 +94,11 @@ func (d *Parser) Parse(text string) (Stamp, bool) {
 	if s, ok := parseISO(text); ok && (d.Typed || d.forms[0].order != "YDM") {
 		return s, true
 	}
+	if d.serial {
+		if s, ok := parseSerial(text); ok {
+			return s, true
+		}
+	}
 	for _, form := range d.forms {
 		found := form.pattern.FindStringSubmatch(text)
 		if found == nil {
@@ -109,14 +120,37 @@ func (d *Parser) Parse(text string) (Stamp, bool) {
 	return Stamp{}, false
 }
 
-// ParseUnix parses the seconds since 1970.
+// ParseUnix parses the seconds since 1970. A number of 13, 16 or 19 digits is in milliseconds,
+// microseconds or nanoseconds, and must be before the year 2100.
 func ParseUnix(text string) (Stamp, bool) {
+	const year2100 = "4102444800"
+	if whole := strings.TrimSuffix(text, ".0"); len(whole) == 13 || len(whole) == 16 || len(whole) == 19 {
+		if isDigits(whole) && whole[0] != '0' && whole < year2100 {
+			text = whole[:len(year2100)]
+		}
+	}
 	seconds, _ := strconv.ParseFloat(text, 64)
-	if !(seconds >= 1e8 && seconds < 1e10) { // neither YYYYMMDD nor milliseconds
+	if !(seconds >= 1e8 && seconds < 1e10) { // excludes YYYYMMDD, with or without a time of day
 		return Stamp{}, false
 	}
 	return Stamp{Wall: time.Unix(int64(seconds), 0).UTC(), Timed: true, Zone: time.UTC}, true
 }
+
+// parseSerial parses a spreadsheet's serial date: five digits that count the days since
+// 30 December 1899, and an optional fraction for the time of day.
+func parseSerial(text string) (Stamp, bool) {
+	whole, fraction, _ := strings.Cut(strings.Replace(text, ",", ".", 1), ".")
+	if len(whole) != 5 || whole[0] == '0' || !isDigits(whole) || !isDigits(fraction) {
+		return Stamp{}, false
+	}
+	share, _ := strconv.ParseFloat("0."+fraction, 64) // only digits, so it cannot fail
+	const day = 24 * time.Hour
+	clock := min(time.Duration(share*float64(day)).Round(time.Second), day-time.Second)
+	date := time.Date(1899, time.December, 30+digits(whole), 0, 0, 0, 0, time.UTC)
+	return Stamp{Wall: date.Add(clock), Timed: share > 0}, true
+}
+
+func isDigits(text string) bool { return strings.Trim(text, "0123456789") == "" }
 
 // parseISO is the fast path for the most common forms.
 func parseISO(text string) (Stamp, bool) {

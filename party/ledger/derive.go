@@ -87,7 +87,8 @@ func (f Files) ReadOnePeriod(rules Rules, bank string, banks []string) (*Ledger,
 func (l *Ledger) CheckPeriods() error {
 	if l.Rules.Neighbourhood && l.Periods() > 1 {
 		return fmt.Errorf("%s has payments in period %d, but the method neighbourhood takes one period: "+
-			"remove the column period from its transactions, or prepare them as one period", l.Bank, l.Periods()-1)
+			"remove the column period from its transactions, or prepare them as one period (time.period: all)",
+			l.Bank, l.Periods()-1)
 	}
 	return nil
 }

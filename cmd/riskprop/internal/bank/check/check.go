@@ -326,10 +326,11 @@ func (f *facts) refusals(t terms) (reasons []string) {
 	switch {
 	case f.Periods > 1 && t.Neighbourhood:
 		add("the last period is %d, and the method neighbourhood takes one period: "+
-			"remove the column period from the transactions, or prepare them as one period", f.Periods-1)
+			"remove the column period from the transactions, or prepare them as one period (time.period: all)",
+			f.Periods-1)
 	case f.Periods > int(t.Periods):
 		add("the last period is %d, and the session has the periods 0 to %d: "+
-			"leave out the later ones, or agree on more",
+			"leave out the later ones, or agree on more, or prepare them as one (time.period: all)",
 			f.Periods-1, t.Periods-1)
 	}
 	for _, peer := range f.Peers {

@@ -119,7 +119,7 @@ func TestJoin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if draft := l.read("dora/mapping.yaml"); m.Banks != nil || !m.Time.Start.IsZero() ||
+	if draft := l.read("dora/mapping.yaml"); m.Banks != nil || !m.Time.Start.IsZero() || m.Time.OnePeriod ||
 		!strings.Contains(draft, "amount: Amount") || !strings.Contains(draft, "id: Account") {
 		t.Errorf("the draft is\n%s", draft)
 	}
@@ -130,7 +130,8 @@ func TestJoin(t *testing.T) {
 	l.edit("dora/exports/2025-01/payments.csv", "Amount", "Sum")
 	clitest.Check(t, l.command("dora", "join", l.path(sent), "--fingerprint", second).Run())
 	m, err = config.LoadMap(l.path("dora/mapping.yaml"))
-	if err != nil || len(m.Sources) != 2 || m.Sources[0].Name != m.Sources[1].Name || m.Banks != nil {
+	if err != nil || len(m.Sources) != 2 || m.Sources[0].Name != m.Sources[1].Name || m.Banks != nil ||
+		m.Time.OnePeriod {
 		t.Errorf("%v: the draft is\n%s", err, l.read("dora/mapping.yaml"))
 	}
 }

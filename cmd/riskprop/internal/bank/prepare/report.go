@@ -35,6 +35,10 @@ func report(u *ui.UI, dir string, r *convert.Result) error {
 	reportTotals(u, r)
 	reportFolders(u, r.Folders)
 	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, r.Folders[0].Bank))
+	if r.HasDays && r.Periods > 1 {
+		u.Say("The payments are divided into %d periods, and scores decay in each. "+
+			"One period usually finds more: use a mapping with time.period: all.", r.Periods)
+	}
 
 	written := make(map[string]map[string]int)
 	records := make(map[string]*convert.Record)

@@ -250,6 +250,7 @@ func (j *joining) startFiles(ctx context.Context) error {
 			draft, from = all, m.Exports
 		}
 	}
+	draft = onePeriod.ReplaceAll(draft, []byte("  period: month"))
 	draft = j.withoutRates(draft, filepath.Base(months[0]))
 	j.Say("Drafted %s from %s. Check its lines marked UNSURE, then run riskprop monthly --dry-run.", m.Mapping, from)
 	return disk.Create(m.Mapping, shared.ReplaceAll(draft, nil), disk.Secret)
@@ -269,6 +270,9 @@ func (j *joining) suggest(ctx context.Context, exports ...string) ([]byte, error
 
 // shared matches the lines of a drafted mapping that the invitation and the month make needless.
 var shared = regexp.MustCompile(`(?m)^(?:  # (?:start|end|zone|UNSURE: add start).*\n|(?:# )?banks:.*\n(?:  .*\n)*)`)
+
+// onePeriod matches the period that is drafted for several months. monthly reads one at a time.
+var onePeriod = regexp.MustCompile(`(?m)^  period: all\b.*`)
 
 var draftedRates = regexp.MustCompile(`(?m)^rates:.*\n(?:  .*\n)*`)
 

@@ -2,7 +2,6 @@ package convert
 
 import (
 	"fmt"
-	"hash/fnv"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
@@ -37,9 +36,7 @@ func (r *accountReader) account(idColumn, bankColumn int) uint32 {
 	case r.banks.own != "":
 		k.bank = r.ownBank()
 	case r.banks.dealt > 0:
-		hash := fnv.New32a()
-		_, _ = hash.Write([]byte(k.id)) // never fails
-		k.bank = hash.Sum32() % uint32(r.banks.dealt)
+		k.bank = r.banks.dealtBank(k.id)
 	default:
 		r.row.fail(bankColumn, "the bank is missing")
 	}
@@ -89,6 +86,9 @@ func (r *accountReader) checkBank(k key) {
 
 // checkID notes a new id that may stand for no account, or may be a number that was mangled.
 func (r *accountReader) checkID(id string) {
+	if cell.IsGroupedNumber(id) {
+		r.findings.groupedIDs.addValue(r.row, id)
+	}
 	_, fraction := cell.CutFraction(id)
 	switch repeated := strings.Trim(id, id[:1]) == ""; {
 	case repeated && len(id) >= 6 && strings.Contains("9Xx", id[:1]), repeated && id[0] == '0', id == "-1":

@@ -94,15 +94,28 @@ func (t *accountTable) all(yield func(uint32, account) bool) {
 }
 
 // findPadded counts the pairs of ids at one bank that differ only in leading zeros.
-func (t *accountTable) findPadded(padded *tally) {
+func (t *accountTable) findPadded(padded *tally, banks *bankTable) {
 	for _, a := range t.all {
 		for id := a.id; strings.HasPrefix(id, "0"); {
 			id = id[1:]
-			if t.known.get(key{a.bank, id}) != 0 {
+			bank := a.bank
+			if int(bank) < banks.dealt {
+				bank = banks.dealtBank(id)
+			}
+			if t.known.get(key{bank, id}) != 0 {
 				padded.addAt("the form " + ledger.Quote(a.id) + " and " + ledger.Quote(id))
 			}
 		}
 	}
+}
+
+// groupingIsConsistent reports whether ids such as 123.456.789 seem to be the banks' own notation:
+// no long id has only digits, and none is grouped by commas, which only number formats use.
+func (t *accountTable) groupingIsConsistent() bool {
+	return !slices.ContainsFunc(t.list, func(a account) bool {
+		plain := len(a.id) > 3 && strings.Trim(a.id, "0123456789") == ""
+		return plain || (strings.Contains(a.id, ",") && cell.IsGroupedNumber(a.id))
+	})
 }
 
 // place moves accounts from a stand-in to their real bank, if other rows name the bank of the same

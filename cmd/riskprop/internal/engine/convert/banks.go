@@ -3,6 +3,7 @@ package convert
 import (
 	"cmp"
 	"fmt"
+	"hash/fnv"
 	"maps"
 	"slices"
 	"strings"
@@ -123,6 +124,13 @@ func (b *bankTable) dealTo(count int) {
 	for i := range count {
 		b.index(fmt.Sprintf("bank-%d", i+1))
 	}
+}
+
+// dealtBank returns the made-up bank of an account id.
+func (b *bankTable) dealtBank(id string) uint32 {
+	hash := fnv.New32a()
+	_, _ = hash.Write([]byte(id)) // never fails
+	return hash.Sum32() % uint32(b.dealt)
 }
 
 // index returns the index of a bank, and adds the bank if it is new.

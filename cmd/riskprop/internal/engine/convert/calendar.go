@@ -66,7 +66,8 @@ func month(d cell.Day) int {
 // calendar divides days into periods.
 type calendar struct {
 	*window
-	first cell.Day
+	first cell.Day // the start of period 0
+	last  cell.Day // the day of the last payment
 }
 
 // period returns the period of a day that is not before the first.
@@ -74,6 +75,8 @@ func (c calendar) period(d cell.Day) int {
 	switch {
 	case !c.hasDays():
 		return int(d)
+	case c.OnePeriod:
+		return 0
 	case c.Days > 0:
 		return int(d-c.first) / c.Days
 	}
@@ -82,6 +85,9 @@ func (c calendar) period(d cell.Day) int {
 
 // lastDay returns the day on which a period ends.
 func (c calendar) lastDay(period int) cell.Day {
+	if c.OnePeriod {
+		return c.last
+	}
 	if c.Days > 0 {
 		return c.first + cell.Day((period+1)*c.Days-1)
 	}

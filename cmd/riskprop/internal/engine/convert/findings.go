@@ -13,7 +13,7 @@ type findings struct {
 	withoutHolder, returns, undirected, unlistedD      tally
 	cashWithoutAccount, cashWithoutIBAN                tally
 	unbooked, unmarkedReversals, unconverted           tally
-	movedToUTC, unreadZone                             tally
+	movedToUTC, unreadZone, groupedIDs                 tally
 
 	subaccounts bool // an id such as 41.1 has shown that 41.0 may be a subaccount, not a float
 }

@@ -59,7 +59,10 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 			"export them as text (in pandas: dtype=str)", n.findings.floatIDs.first)
 	}
 	n.duplicates.finish()
-	n.accounts.findPadded(&n.findings.paddedIDs)
+	n.accounts.findPadded(&n.findings.paddedIDs, n.banks)
+	if n.findings.groupedIDs.count > 0 && n.accounts.groupingIsConsistent() {
+		n.findings.groupedIDs = tally{}
+	}
 	if len(n.banks.standIn) > 0 {
 		moved := n.accounts.place(n.banks, n.journal.payments)
 		n.journal.renumber(moved)
@@ -90,7 +93,7 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 // calendar returns the division into periods. Without time.start, it depends on the rows that were
 // read.
 func (n *network) calendar() calendar {
-	c := calendar{&n.journal.window, n.journal.counted.First}
+	c := calendar{&n.journal.window, n.journal.counted.First, n.journal.counted.Last}
 	switch {
 	case !c.Start.IsZero():
 		c.first = cell.DayOf(c.Start)
@@ -141,7 +144,7 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	}
 	if periods := n.calendar().period(j.counted.Last); periods > ledger.MaxPeriod {
 		p.Addf("the payments span %d periods, from %s to %s, and there can be %d: "+
-			"is a date wrong, or the period too short? "+
+			"is a date wrong, or time.period too short? "+
 			"The last is in %s", periods+1, j.window.format(j.counted.First), j.window.format(j.counted.Last),
 			ledger.MaxPeriod+1, j.latest)
 	}

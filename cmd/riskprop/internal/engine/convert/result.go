@@ -7,6 +7,7 @@ type Result struct {
 	Read, Kept        int    // rows of transactions
 	FirstDay, LastDay string // of the rows that count: a date, "day 3" or "period 3"
 	HasDays           bool   // the tables have days, not just periods
+	Periods           int    // from period 0 to that of the last payment
 	Accounts, Banks   int    // including those without a folder
 	Currency          string // of the written amounts; empty: unknown
 
@@ -71,6 +72,9 @@ func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *R
 		ExportedTwice: n.duplicates.exportedTwice(fates[fateRead].rows),
 		Notes:         n.review(banks, sums),
 		ControlSum:    j.totals.control.amount(),
+	}
+	if count := len(sums.payments); count > 0 {
+		r.Periods = sums.periodOf(sums.payments[count-1]) + 1
 	}
 	r.LeftOut.Filtered = fates[fateFiltered].rows
 	r.LeftOut.Repeated = fates[fateRepeated].rows

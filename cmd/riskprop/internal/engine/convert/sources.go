@@ -78,7 +78,8 @@ func (l *layout) open(file string) (*cursor, error) {
 		err = fmt.Errorf("the path does not match files: %s", ledger.QuoteAll(c.Patterns))
 	}
 	if err == nil && !c.IsList && l.oneSided() && l.Files == nil && sniff.NamesSeveralParties(c.Header) {
-		err = errors.New("the table seems to name a second party: if not, give the source a pattern under files")
+		err = errors.New("the table seems to name a second party: map it as transactions.counterparty, " +
+			"or else describe the table under sources, with a pattern under files")
 	}
 	if err != nil {
 		return c, errors.Join(err, c.Close())

@@ -187,6 +187,8 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 			"if they stand for no account, list them under missing"},
 		{f.floatIDs, "account ids that look like floating-point numbers",
 			"they count as written, so export ids as text"},
+		{f.groupedIDs, "account ids with thousands separators",
+			"the same number without them is another account, so export ids as text"},
 		{f.paddedIDs, "pairs of ids that differ only in leading zeros",
 			"they are two accounts, so export all ids in one form if they are not"},
 		{f.cashWithoutAccount, "rows of cash that have no account on the usual side",
@@ -214,6 +216,10 @@ func (out *notes) warnOfLayout(l *layout, isSource bool) {
 	if slices.Min(l.sides[:]) == 0 && slices.Max(l.sides[:]) > 1 && !l.oneSided() {
 		out.warn("all rows%s have the same direction: if a column tells debits from credits, name it under "+
 			"transactions.direction, and list its values under direction.debit and direction.credit", of)
+	}
+	if l.oneSided() && !isSource {
+		out.warn("each row has only one account, so risk cannot spread: " +
+			"if the table has the other party's account, map it as transactions.counterparty")
 	}
 	if l.clock.AtMidnight() {
 		out.warn("all times%s are at the same hour, as local midnight is in UTC, so dates may be a day early: "+

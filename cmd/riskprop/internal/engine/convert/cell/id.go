@@ -27,6 +27,19 @@ func AsWhole(text string) string {
 	return text
 }
 
+var hasDigitGroups = Matcher(`^[1-9]\d{0,2}(([,.'’\pZ]\d{3})+|(,\d\d)+,\d{3})([.,]00?)?$`)
+
+// IsGroupedNumber reports whether text is a whole number with thousands separators, such as
+// 4,410,023 or the Indian 44,10,023.
+func IsGroupedNumber(text string) bool {
+	// The first separator follows one to three digits. Checking that spares most ids the pattern.
+	digits := 0
+	for digits < min(4, len(text)) && IsDigit(text[digits]) {
+		digits++
+	}
+	return digits > 0 && digits < 4 && hasDigitGroups(text)
+}
+
 // NormalAccountID returns the spelling in which the ids of accounts are compared.
 func NormalAccountID(id string) string {
 	if rest, marked := strings.CutPrefix(id, "'"); marked && IsIBAN(rest) { // a spreadsheet's mark for text

@@ -57,20 +57,42 @@ func (c *Clock) Read(text string) (Day, error) {
 		return d, nil
 	}
 	d, err := c.parse(text)
-	if err == nil && !c.Unread && !c.Moved {
+	if err != nil {
+		if layout := NumericLayout(text); layout != "" {
+			err = fmt.Errorf("%w; this value fits time.layout: %s", err, layout)
+		}
+		return 0, err
+	}
+	if !c.Unread && !c.Moved {
 		if len(c.cache) == 4096 {
 			clear(c.cache)
 		}
 		c.cache[strings.Clone(key)] = d
 	}
-	return d, err
+	return d, nil
+}
+
+var (
+	isUnix   = Matcher(`^1\d{9}(\.\d+|(\d{3}){1,3}(\.0)?)?$`)  // 2001 to 2033
+	isSerial = Matcher(`^(3[3-9]|4\d|5[0-4])\d{3}([.,]\d+)?$`) // 1990 to 2050
+)
+
+// NumericLayout returns the layout in which a number is a plausible date: unix, serial, or "".
+func NumericLayout(text string) string {
+	switch {
+	case isUnix(text):
+		return "unix"
+	case isSerial(text):
+		return "serial"
+	}
+	return ""
 }
 
 func (c *Clock) parse(text string) (Day, error) {
 	if c.Layout == "unix" {
 		s, ok := dates.ParseUnix(text)
 		if !ok {
-			return 0, errors.New("a time is the seconds since 1970 here, such as 1790812800")
+			return 0, errors.New("a time is the seconds since 1970 here, such as 1790812800, or the milliseconds")
 		}
 		return c.inZone(s)
 	}
@@ -79,6 +101,8 @@ func (c *Clock) parse(text string) (Day, error) {
 	}
 	n, err := strconv.ParseUint(strings.TrimSuffix(text, ".0"), 10, 31)
 	switch {
+	case errors.Is(err, strconv.ErrRange):
+		return 0, errors.New("the number is too large to count days, hours or periods")
 	case err != nil:
 		return 0, errors.New("a time is a whole number here")
 	case c.Unit == 0 && n > ledger.MaxPeriod:
@@ -90,7 +114,7 @@ func (c *Clock) parse(text string) (Day, error) {
 }
 
 var exampleDate = strings.NewReplacer("YYYY", "2026", "YY", "26", "MMMM", "December", "MMM", "Dec",
-	"MM", "12", "M", "12", "DD", "31", "D", "31")
+	"MM", "12", "M", "12", "DD", "31", "D", "31", "serial", "46387")
 
 func (c *Clock) parseDate(text string) (Day, error) {
 	s, ok := c.dates.Parse(text)

@@ -20,7 +20,7 @@ type draft struct {
 
 	common     *draft // of a source: takes the lines that belong at the top of the mapping
 	currencies *profile
-	oneSided   bool // of a source: its rows name no other party
+	oneSided   bool // the rows name no other party
 }
 
 func (d *draft) addf(format string, args ...any) { fmt.Fprintf(&d.text, format+"\n", args...) }

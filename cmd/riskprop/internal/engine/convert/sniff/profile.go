@@ -43,6 +43,7 @@ type sample struct {
 	delimiter rune
 	form      string // see formOf
 	rows      int
+	partial   bool  // the tables have more rows than the sample
 	places    []Row // the file and line of each row
 	fault     error // of the first row that cannot be read
 }
@@ -144,6 +145,7 @@ func (s *sample) read(t *tables.Table, err error) {
 			s.add(t)
 		}
 	}
+	s.partial = s.partial || err != io.EOF
 }
 
 func (s *sample) add(r *tables.Table) {
@@ -265,6 +267,9 @@ var (
 		bookedWords, `birth`, func(text string) bool { return isDate(text) || isUnix(text) }, true)
 	clockRole = newRole(`time(ofday)?|(uhr)?zeit|tijd|heure`, bookedWords, "",
 		func(text string) bool { return cell.IsTimeOfDay(text) && strings.Contains(text, ":") && !isDate(text) }, true)
+	// Many ids look like numeric dates, so this role needs a clearer name than timeRole.
+	numericTimeRole = newRole(`^dat(e|um)|(date|datum|dt|time(stamp)?|tag|day|ed(at|on)|^ts)(ms|utc|serial)?$`,
+		bookedWords, `birth|mandat`, func(text string) bool { return isDate(text) || cell.NumericLayout(text) != "" }, true)
 	stepRole = newRole(`^(step|time|timestamp|day|period)$`, "", "", isNumber, true)
 	kindRole = newRole(`kind|type|categor(y|ie)?|kategorie|buchungstext|(umsatz)?art$|soort|nature|^code$|format$`,
 		`^(kind|type)$|trans|payment|buchung|soort`, accountWords, nil, false)
@@ -305,8 +310,8 @@ func anyText(string) bool { return true }
 var isDate = cell.Matcher(`^(\d{1,4}[-./]\d\d?[-./]\d{1,4}\b|\d{4}-\d\d-\d\dT|(19|20)\d\d[01]\d[0-3]\d$|` +
 	`\d\d?[-. ]*\pL{3,9}[-. ]*\d\d(\d\d)?\b|\pL{3,9} \d\d?, \d{4})`)
 
-// isUnix matches the seconds since 1970 of a time from 2001 to 2033.
-var isUnix = cell.Matcher(`^1\d{9}(\.0)?$`)
+func isUnix(text string) bool   { return cell.NumericLayout(text) == "unix" }
+func isSerial(text string) bool { return cell.NumericLayout(text) == "serial" }
 
 // choice is the column for a role, or none.
 type choice struct {

@@ -52,6 +52,7 @@ func (d *draft) single(own string) {
 		d.addf("# The header fits --from %s, which needs no mapping.", name)
 	}
 	d.addf("version: 1")
+	d.oneSided = d.namesOnlyHolder()
 	d.transactions(own)
 }
 
@@ -75,7 +76,7 @@ func (d *draft) transactions(own string) {
 	d.format()
 	reserved := d.reserveFlags()
 	movements := d.movements().take()
-	when := cmp.Or(d.byName(timeRole), d.byName(stepRole), d.byValues(isDate)).take()
+	when := d.timeColumn().take()
 	direction := d.find(directionRole).take()
 	amount := d.byName(amountRole)
 	debit := d.byName(debitRole)
@@ -169,7 +170,11 @@ func (d *draft) currency(amount choice) choice {
 // sign or a side.
 func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 	if d.oneSided {
-		return []*profile{d.required("account", d.find(holderRole))}, true
+		own := d.find(holderRole)
+		if d.common == nil && own.profile != nil {
+			own.warning = "this may be the counterparty; risk spreads only if rows have both accounts"
+		}
+		return []*profile{d.required("account", own)}, true
 	}
 	payer, payee := d.byName(payerRole), d.byName(payeeRole)
 	named := payer.profile != nil && payee.profile != nil && payer.profile != payee.profile

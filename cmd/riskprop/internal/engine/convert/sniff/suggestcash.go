@@ -39,6 +39,12 @@ func (s *sample) hasTwoSides() bool {
 	return s.namesTwoSides() || ibans > 1 || ibans+others != 1 && !known
 }
 
+// namesOnlyHolder reports whether each row has one account, which is neither payer nor payee.
+func (s *sample) namesOnlyHolder() bool {
+	isSide := func(c *profile) bool { return partyRole.fits(c.folded) && namesSide(c.folded) }
+	return partyRole.count(s.header) == 1 && !slices.ContainsFunc(s.columns, isSide) && !s.hasTwoSides()
+}
+
 func paysOut(kind string) bool { return isWithdrawal(kind) || isPayout(kind) }
 
 // movements returns the column whose words distinguish deposits from withdrawals. A column with
@@ -66,12 +72,18 @@ func (s *sample) purpose() purpose {
 // cashOrCards drafts the key cash for a table that names no other party.
 func (d *draft) cashOrCards(kinds *profile) {
 	use := d.purpose()
+	// Beside a table of transfers, a table with an unrevealing name probably lists cash. On its own,
+	// it probably lists all kinds of payments.
+	general := use == unknownPurpose && d.common == nil
 	in := kinds.some(func(text string) bool {
 		return (isDeposit(text) || strings.EqualFold(text, "D")) && !paysOut(text) && !namesIncome(text) &&
 			(use != forSpending || cell.IsCash(text))
 	})
 	if use == forCash && len(in) == 0 && len(kinds.some(paysOut)) > 0 {
 		in = kinds.some(func(text string) bool { return !paysOut(text) && !namesIncome(text) && !namesSpending(text) })
+	}
+	if general && len(kinds.some(cell.IsCash)) > 0 {
+		in = kinds.some(func(text string) bool { return cell.IsCash(text) && !paysOut(text) })
 	}
 	var lists []string
 	if len(in) > 0 {
@@ -86,7 +98,7 @@ func (d *draft) cashOrCards(kinds *profile) {
 	switch {
 	case lists != nil && use != forIncome:
 		d.add("cash: {"+strings.Join(lists, ", ")+"}", "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
-	case use == forSpending || use == forIncome:
+	case use == forSpending || use == forIncome || general:
 		d.add("# cash: all", "the rows name no other party, and are not taken for cash")
 	default:
 		d.add("cash: all", "credits are taken for cash deposits; for withdrawals or cards, see docs/data.md")

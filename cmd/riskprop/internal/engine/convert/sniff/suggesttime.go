@@ -12,6 +12,48 @@ import (
 	"riskprop/party/dates"
 )
 
+// timeColumn returns the column with the dates or time steps of the payments.
+func (s *sample) timeColumn() choice {
+	c := cmp.Or(s.byName(timeRole), s.byName(stepRole), s.byValues(isDate))
+	if numeric := s.byName(numericTimeRole); c.profile == nil && numeric.profile != nil && numeric.filled > 0 {
+		return numeric
+	}
+	return c
+}
+
+// readDays returns how many distinct values of the column fit layout, and their range.
+func (c *profile) readDays(layout string) (read int, days cell.Span) {
+	clock := cell.NewClock(config.Time{Layout: layout})
+	for text := range c.values {
+		if d, err := clock.Read(text); err == nil {
+			days.Add(d)
+			read++
+		}
+	}
+	return read, days
+}
+
+// hasSerialDates reports whether the column has a spreadsheet's serial dates, perhaps among others.
+func (c *profile) hasSerialDates() bool {
+	read, _ := c.readDays("serial")
+	return numericTimeRole.fits(c.folded) && len(c.some(isSerial)) > 0 && (c.mostly(isSerial) || read == len(c.values))
+}
+
+// period drafts time.period for a sample whose rows span days. Scores decay in every period, so
+// tables that may span several months get a single one.
+func (d *draft) period(days cell.Span) {
+	if d.partial || dates.Month(days.First.Date()) != dates.Month(days.Last.Date()) {
+		d.onePeriod("month")
+	} else {
+		d.addf("  period: month")
+	}
+}
+
+// onePeriod drafts a single period, and names an alternative value.
+func (d *draft) onePeriod(alternative string) {
+	d.add("  period: all", "or "+alternative+", but scores decay in every period; the same at all banks")
+}
+
 // layoutsOf returns the date layouts that parse the most values of a column, and the range of days
 // by the first. Of layouts that give the same range, it keeps one.
 func layoutsOf(c *profile) (layouts []string, days cell.Span) {
@@ -21,15 +63,7 @@ func layoutsOf(c *profile) (layouts []string, days cell.Span) {
 		"YYYY-MM-DD", "DD.MM.YYYY", "DD/MM/YYYY", "MM/DD/YYYY", "DD-MM-YYYY", "MM-DD-YYYY", "MM.DD.YYYY",
 		"DD-MMM-YY", "DD MMM YY", "DDMMMYY", "YY-MM-DD", "YY/MM/DD", "YY.MM.DD",
 	} {
-		clock := cell.NewClock(config.Time{Layout: layout})
-		read := 0
-		result := cell.Span{}
-		for text := range c.values {
-			if d, err := clock.Read(text); err == nil {
-				result.Add(d)
-				read++
-			}
-		}
+		read, result := c.readDays(layout)
 		if read > most {
 			most = read
 			layouts = nil
@@ -65,11 +99,16 @@ func (d *draft) time(c *profile, timed bool) {
 		return
 	case c.mostly(isUnix):
 		d.addf("  layout: unix")
-		top.addf("  period: month\n  # UNSURE: add start, end and zone, the same at all banks")
+		_, days = c.readDays("unix")
+		top.period(days)
+		top.addf("  # UNSURE: add start, end and zone, the same at all banks")
 		return
+	case c.hasSerialDates():
+		d.add("  layout: serial", "the numbers look like a spreadsheet's dates; or days, or hours")
+		_, days = c.readDays("serial")
 	case layouts == nil:
 		d.add("  layout: days", "or hours, or the form of a date such as DD.MM.YYYY")
-		top.add("  period: 30d", "the same at all banks")
+		top.onePeriod("a length such as 30d")
 		return
 	case len(layouts) > 1:
 		d.add("  layout: "+layouts[0], "the dates also fit "+strings.Join(layouts[1:], " and "))
@@ -78,7 +117,7 @@ func (d *draft) time(c *profile, timed bool) {
 	default:
 		d.addf("  layout: %s", layouts[0])
 	}
-	top.addf("  period: month")
+	top.period(days)
 	margin := min(7, (days.Last-days.First)/2) // an export may reach into the months around it
 	first, last := (days.First + margin).Date(), (days.Last - margin).Date()
 	start, end := first.AddDate(0, 0, 1-first.Day()), last.AddDate(0, 0, 1-last.Day()).AddDate(0, 1, -1)
