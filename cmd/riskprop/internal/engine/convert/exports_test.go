@@ -37,7 +37,7 @@ func TestCodesAsFloats(t *testing.T) {
 		"kind: k, direction: d} / " +
 		"direction: {debit: [1], credit: [2]} / cash: {in: [10], out: [11]} / skip: {st: [9, '8.0']}"
 	runExamples(t, mapping, "f,t,tb,x,k,d,st", []example{{
-		name: "all", want: ",,1,a,7,0,10.0 / 1,a,2,b,3,0,",
+		name: "all", want: ",,1,a,7,0,10.0 / 1,a,2,b,3,0,", warning: "payee was dropped: 1,",
 		rows: "1,2,b,3,,1.0,9.5 / 1,2,b,4,,1.0,9.0 / 1,2,b,5,,1.0,8.0 / 1,,,7,10.0,2.0, / 1,2,b,6,11.0,1.0,",
 	}})
 }

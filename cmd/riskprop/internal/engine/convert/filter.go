@@ -7,6 +7,7 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/config"
+	"riskprop/party/ledger"
 )
 
 // classify applies the mapping's conditions to the current row. It reports whether the row passes
@@ -39,7 +40,9 @@ func (p *paymentParser) classify() (counts, reversal bool) {
 func (p *paymentParser) checkStatus() {
 	for _, field := range p.row.status {
 		if cell.IsUnbooked(p.row.Row[field]) {
-			p.findings.unbooked.addValue(p.row, p.row.Row[field])
+			if found := &p.findings.unbooked; found.add(p.row) {
+				found.first += " (" + ledger.Quote(p.row.Row[field]) + "), column " + ledger.Quote(p.row.Header[field])
+			}
 			return
 		}
 	}

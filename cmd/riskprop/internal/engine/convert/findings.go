@@ -12,6 +12,7 @@ type findings struct {
 	placeholderIDs, floatIDs, paddedIDs, bankConflicts tally
 	withoutHolder, returns, undirected, unlistedD      tally
 	cashWithoutAccount, cashWithoutIBAN                tally
+	droppedPayers, droppedPayees                       tally // by cash.in and cash.out
 	unbooked, unmarkedReversals, unconverted           tally
 	movedToUTC, unreadZone, groupedIDs                 tally
 

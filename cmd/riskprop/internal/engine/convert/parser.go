@@ -59,6 +59,28 @@ func (p *paymentParser) parse() {
 	} else {
 		r.paidOut = p.paymentSides(&r.payment)
 	}
+	if k := &p.kinds.list[r.kind]; (k.cashIn || k.cashOut) && p.namesTwoAccounts() {
+		if r.paidOut {
+			p.findings.droppedPayees.addValue(p.row, k.name)
+		} else {
+			p.findings.droppedPayers.addValue(p.row, k.name)
+		}
+	}
+}
+
+// namesTwoAccounts reports whether the current row names two different accounts.
+func (p *paymentParser) namesTwoAccounts() bool {
+	first := ""
+	for _, column := range columns.Accounts {
+		switch id := p.row.text(column); {
+		case p.row.blank(column):
+		case first == "":
+			first = id
+		case cell.NormalAccountID(id) != cell.NormalAccountID(first):
+			return true
+		}
+	}
+	return false
 }
 
 // statementSides sets the accounts of a row of a statement. Cash has one account, whatever the row

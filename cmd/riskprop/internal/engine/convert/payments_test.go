@@ -64,7 +64,7 @@ func TestStatements(t *testing.T) {
 		{name: "there and back", rows: "1,2,a,-5,1.10.26, / 1,2,a,5,1.10.26,", want: "2,a,1,a,5,0, / 1,a,2,a,5,0,"},
 		{name: "unknown counterparty", rows: "1,2,,-5,1.10.26,", want: "1,a,2,(outside),5,0,", warning: `"2"`},
 		{name: "cash", mapping: "cash: {in: [ATM]}", rows: "1,9,a,5,1.10.26,atm / 1,,,-3,1.10.26,atm / 1,,,2,1.10.26,interest",
-			want: ",,1,a,5,0,atm / (no payer),(outside),1,a,2,0,interest"},
+			want: ",,1,a,5,0,atm / (no payer),(outside),1,a,2,0,interest", warning: "payer was dropped: 1,"},
 		{name: "reversal", mapping: "reversals: {kind: return}",
 			rows: "1,2,b,-5,1.10.26, / 1,2,b,2,1.10.26, / 1,2,b,2,3.10.26,return",
 			want: "2,b,1,a,2,0, / 1,a,2,b,3,0,"},

@@ -32,6 +32,7 @@ func (out *notes) warn(format string, args ...any) {
 func (n *network) review(banks []uint32, sums *periodSums) []Note {
 	out := new(notes)
 	out.reportPayerless(n.kinds)
+	out.warnOfDropped(n.findings, n.layouts[0].preset)
 	if n.banks.own != "" {
 		out.reportMargin(n.journal, sums.calendar)
 	}
@@ -89,6 +90,26 @@ func (out *notes) reportPayerless(kinds *kindTable) {
 	if cash != nil {
 		out.warn("money without a payer counts as cash, also of the kinds %s: "+
 			"list the kinds that are cash under cash.in", ledger.QuoteAll(cash))
+	}
+}
+
+// warnOfDropped counts the rows from which a cash rule removed one of two accounts.
+func (out *notes) warnOfDropped(f *findings, preset string) {
+	for _, w := range []struct {
+		tally
+		rows, party, key string
+	}{
+		{f.droppedPayers, "deposits", "payer", "cash.in"},
+		{f.droppedPayees, "withdrawals", "payee", "cash.out"},
+	} {
+		remedy := fmt.Sprintf("if these are transfers, remove their kind from %s; "+
+			"if the %s is a till, list it under missing", w.key, w.party)
+		if preset != "" {
+			remedy = "that is intended with --from " + preset
+		}
+		if w.count > 0 {
+			out.warn("cash %s whose %s was dropped: %d, the first in %s; %s", w.rows, w.party, w.count, w.first, remedy)
+		}
 	}
 }
 

@@ -25,9 +25,20 @@ func IsCurrency(text string) bool {
 	return err == nil && n.Currency == text
 }
 
-// IsStatusHeader reports whether a header names a column with the status of a payment.
-var IsStatusHeader = Matcher(
-	`(?i)statu|(^|[^aeiour])sts|^((txn?|payment|transaction)[_ ]?)?state?$|^(info|[eé]tat)$`)
+const (
+	paymentWords = `txn?|trx|trn|trans?|transac(tion|tie)|transaktion|payment|pmt|pay|transfer|wire|sepa|swift|` +
+		`book(ing)?|posting|e?ntry|settlement|clearing|processing|execution|operation|` +
+		`buchung|zahlung|umsatz|boeking|betaling|paiement|virement`
+	statusWords = `status|statut|sts|state?|etat`
+)
+
+var namesPaymentStatus = Matcher(`^(info|reply|response|result)$|` +
+	`(^(current|final|last|latest|code)?|(` + paymentWords + `)s?)` +
+	`(` + statusWords + `)((of|de[lr]?|dela|du|van)?(` + paymentWords + `))?(code|cd|name|text|desc(ription)?)?$`)
+
+// IsStatusHeader reports whether name is the header of a payment's own status, as opposed to that
+// of an alert, a review or an account.
+func IsStatusHeader(name string) bool { return namesPaymentStatus(tabular.Fold(name)) }
 
 // appendLower appends a text in lower case. A buffer on the stack saves an allocation for each row.
 func appendLower(buffer []byte, text string) []byte {
@@ -60,9 +71,14 @@ func IsPending(status string) bool {
 var IsReversal = Matcher(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|` +
 	`terugboek|extourne|annulation`)
 
+var (
+	hasCashWord = Matcher(`(?i)cash($|[^bl])|\batm\b|^bar($|geld($|[^l])|ein|aus)|geldautoma|contant|` +
+		`^storting|esp[eè]ces`)
+	deniesCash = Matcher(`(?i)(non|\bnot?|niet|hors).?(cash|contant|esp)|cashier.{0,3}che|cash.?(app|back|pool)`)
+)
+
 // IsCash reports whether the name of a kind suggests cash.
-var IsCash = Matcher(`(?i)cash($|[^bl])|\batm\b|^bar($|geld($|[^l])|ein|aus)|geldautoma|contant|` +
-	`^storting|esp[eè]ces`)
+func IsCash(kind string) bool { return hasCashWord(kind) && !deniesCash(kind) }
 
 // Direction is the side of an account on which a row is booked.
 type Direction uint8

@@ -133,6 +133,8 @@ func (d *draft) ignored(id *profile) {
 		switch {
 		case !c.taken && cell.IsStatusHeader(c.name):
 			advice = "skip what was not booked"
+		case !c.taken && strings.Contains(c.folded, "statu"):
+			advice = "only if this is the status of the payment itself, skip what was not booked"
 		case !c.isCode(), moneyRole.fits(c.folded) && !c.mostly(isFlag):
 		case id != nil && c.differsWithin(id):
 			advice = "rows with the same id differ here: list any value that marks a replaced row"

@@ -273,8 +273,9 @@ var (
 	stepRole = newRole(`^(step|time|timestamp|day|period)$`, "", "", isNumber, true)
 	kindRole = newRole(`kind|type|categor(y|ie)?|kategorie|buchungstext|(umsatz)?art$|soort|nature|^code$|format$`,
 		`^(kind|type)$|trans|payment|buchung|soort`, accountWords, nil, false)
-	reversalRole = newRole(`revers|rvsl|storno|extourne`, "", "", nil, false)
-	undoneRole   = newRole(`^(is|was|ist)?(manuallyadjustedor)?`+
+	reversalRole = newRole(`revers(al|ed|e(fla?g|ind\w*)?$)|rvsl|storno|extourne`, "",
+		`allow|eligib|possib|request|^can`, nil, false)
+	undoneRole = newRole(`^(is|was|ist)?(manuallyadjustedor)?`+
 		`(reversed|cancell?ed|void(ed)?|storniert|gestorneerd|annulee?)(flag|ind|yn)?$`, "", "", nil, false)
 	labelRole    = newRole(`^is(sar|fraud|.*laundering)`, `laundering`, "", nil, false)
 	scoreRole    = newRole(`score|risk|risiko|risico|risque`, "", "", isScore, true)

@@ -135,7 +135,7 @@ func (d *draft) transactions(own string) {
 	if d.oneSided {
 		d.cashOrCards(kinds)
 	} else {
-		d.cash(kinds, statement)
+		d.cash(kinds, sides[0], sides[1], statement)
 	}
 	d.bankless()
 	cmp.Or(d.common, d).banks(sides, own)

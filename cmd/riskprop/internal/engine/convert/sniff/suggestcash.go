@@ -6,6 +6,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 var (
@@ -105,19 +106,71 @@ func (d *draft) cashOrCards(kinds *profile) {
 	}
 }
 
-func (d *draft) cash(kinds *profile, statement bool) {
-	in := kinds.some(func(text string) bool { return cell.IsCash(text) && !isWithdrawal(text) })
-	if len(in) == 0 {
+// isPlainCash matches the folded name of a kind that says no more than that cash is paid in or out.
+var isPlainCash = cell.Matcher(`^(cash|atm|bar|geld|automaa?t|contante?|especes|branch|counter|teller|at|en|d|` +
+	`dep(osit|ot)?|in|out|withdraw(al)?|(ein|aus)zahlung|abhebung|storting|opname|versement|retrait)+$`)
+
+// keepsEdges reports whether listing a kind as cash would lose no payment between customers. A cash
+// rule drops the account in the column other. That is safe if the rows name none, or if the kind is
+// clearly cash and they name a single account that has only cash rows: the bank's till.
+func keepsEdges(kinds *profile, kind string, own, other *profile) bool {
+	if own.cells == nil || other.cells == nil {
+		return true
+	}
+	till := ""
+	for row, id := range other.cells {
+		if !strings.EqualFold(kinds.cells[row], kind) || id == "" || own.cells[row] == "" || id == own.cells[row] {
+			continue
+		}
+		if till != "" && id != till {
+			return false
+		}
+		till = id
+	}
+	if till == "" {
+		return true
+	}
+	for row, text := range kinds.cells {
+		if (own.cells[row] == till || other.cells[row] == till) && !cell.IsCash(text) {
+			return false
+		}
+	}
+	return isPlainCash(tabular.Fold(kind))
+}
+
+// cash drafts the key cash for a table with two parties: payer and payee, or account and
+// counterparty. Doubtful kinds appear only in a comment.
+func (d *draft) cash(kinds, first, second *profile, statement bool) {
+	candidates := kinds.some(cell.IsCash)
+	safe := slices.DeleteFunc(slices.Clone(candidates), func(kind string) bool {
+		if first.key == "account" || isWithdrawal(kind) {
+			return !keepsEdges(kinds, kind, first, second)
+		}
+		return !keepsEdges(kinds, kind, second, first)
+	})
+	if slices.ContainsFunc(safe, func(kind string) bool { return !isWithdrawal(kind) }) {
+		d.add(cashLine(safe), "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
+	} else {
 		assumed := "every row without a payer counts as cash"
 		if statement {
 			assumed = "no row counts as cash"
 		}
 		d.add("# cash: {in: []}", assumed+"; list the kinds that are cash deposits")
-		return
 	}
-	line := "in: " + sequence(in)
-	if out := kinds.some(func(text string) bool { return cell.IsCash(text) && isWithdrawal(text) }); len(out) > 0 {
-		line += ", out: " + sequence(out)
+	if len(safe) < len(candidates) {
+		d.add("# "+cashLine(candidates),
+			"use this instead only if all are cash: some rows name two accounts, and would lose one")
 	}
-	d.add("cash: {"+line+"}", "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
+}
+
+// cashLine returns the key cash for kinds of deposits and withdrawals.
+func cashLine(kinds []string) string {
+	var lists []string
+	if in := slices.DeleteFunc(slices.Clone(kinds), isWithdrawal); len(in) > 0 {
+		lists = append(lists, "in: "+sequence(in))
+	}
+	if out := slices.DeleteFunc(slices.Clone(kinds), func(k string) bool { return !isWithdrawal(k) }); len(out) > 0 {
+		lists = append(lists, "out: "+sequence(out))
+	}
+	return "cash: {" + strings.Join(lists, ", ") + "}"
 }

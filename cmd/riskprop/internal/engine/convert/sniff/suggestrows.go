@@ -44,19 +44,20 @@ func (d *draft) paymentID(sides []*profile, amounts ...*profile) *profile {
 // isCode reports whether a column is unused, and has as few values as a status or a flag.
 func (c *profile) isCode() bool { return !c.taken && len(c.values) <= 8 && !c.mostly(isDate) }
 
-// status returns the column that says whether a payment was booked, by its name or its values.
-func (s *sample) status() *profile {
-	if at := slices.IndexFunc(s.header, cell.IsStatusHeader); at >= 0 {
-		return s.columns[at]
-	}
-	// "Pending" alone proves nothing: it may be the status of a review.
-	refused := func(text string) bool { return cell.IsUnbooked(text) && !cell.IsPending(text) }
+var isBooked = cell.Matcher(`(?i)^(book|post|settl|execut|complet|succe|process|paid|cleared|done|ok$|ac[cs]c$)|` +
+	`gebucht|ausgef|geboekt|verwerkt|comptabilis|exécut`)
+
+// status returns the column whose name and values both show which payments were not booked, or
+// nil. "Pending" may be the status of a review, so it needs a value such as "booked" beside it.
+func (s *sample) status() (best *profile) {
+	conclusive := func(text string) bool { return isBooked(text) || (cell.IsUnbooked(text) && !cell.IsPending(text)) }
 	for _, c := range s.columns {
-		if c.isCode() && len(c.some(refused)) > 0 {
-			return c
+		moreSpecific := best == nil || len(c.folded) > len(best.folded) // payment_status beats status
+		if cell.IsStatusHeader(c.folded) && moreSpecific && len(c.some(conclusive)) > 0 {
+			best = c
 		}
 	}
-	return nil
+	return best
 }
 
 // differsWithin reports whether two rows with the same id differ in a column.

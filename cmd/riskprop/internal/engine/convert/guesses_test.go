@@ -1,0 +1,87 @@
+package convert_test
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
+	table := func(header, first, second string) string {
+		return "payer,payee,amount," + header + " / 1,2,5," + first + " / 3,4,7," + second
+	}
+	for _, name := range []string{"alert_status", "KYC Status", "reviewStatus", "account_status", "payee_status",
+		"reconciliation_status", "payment_review_status", "alert.status", "status_aml", "screening_result"} {
+		t.Run(name, func(t *testing.T) {
+			rows := table(name, "Pending", "failed")
+			_, o := prepareDraft(t, rows)
+			wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,5,0,\n3,a,4,a,7,0,\n")
+			if o.stderr != "" || !strings.Contains(suggestFor(t, lines(rows)).stdout, "# skip: {"+name) {
+				t.Errorf("want a commented filter and no warning, got %s", o.stderr)
+			}
+		})
+	}
+	for _, name := range []string{"Status", "state", "txn_status", "SEPA transfer status", "Ntry.Sts.Cd", "status_code",
+		"Buchungsstatus", "Statut de l'opération", "État"} {
+		t.Run(name, func(t *testing.T) {
+			for _, value := range []string{"rejected", "pending"} {
+				prepareDraft(t, table("kyc_status,"+name, "failed,booked", "ok,"+value))
+				wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,5,0,\n")
+			}
+		})
+	}
+	m, o := prepareDraft(t, table("status", "Pending", "Closed")) // perhaps the status of a review
+	if m.Skip != nil || !strings.Contains(o.stderr, `t1.csv:2 ("Pending"), column "status"`) {
+		t.Errorf("want a warning instead of the filter %v, got %s", m.Skip, o.stderr)
+	}
+	for _, name := range []string{"reversible", "reverse_charge"} {
+		if m, _ := prepareDraft(t, table(name, "true", "false")); m.Reversals != nil {
+			t.Errorf("%s marks reversals", name)
+		}
+	}
+}
+
+func TestDraftTakesCashOnlyOnEvidence(t *testing.T) {
+	const payments, statement = "payer,payee,amount,type / 1,2,5,wire / ", "account,counterparty,amount,type / 1,2,-5,wire / "
+	for table, want := range map[string]string{
+		payments + ",1,9,Cash / 3,4,8,Non-cash":                           "CASH",
+		payments + ",1,9,Non-cash / ,1,9,Cashier's check / ,1,9,Cash App": "",
+		payments + "3,4,8,Cash App / 5,6,8,ATM transfer":                  "",
+		payments + "3,4,8,Cash sweep / 3,5,8,Cash sweep":                  "",
+		payments + "3,4,8,Cash / 5,6,8,Cash":                              "",
+		payments + "1,4,8,Cash":                                           "",
+		payments + "3,4,8,CASH_OUT / 5,6,8,CASH_OUT":                      "",
+		payments + "T1,4,8,Cash deposit / T1,5,8,Cash deposit":            "CASH DEPOSIT",
+		payments + "4,4,8,Cash lodged / 5,5,8,Cash lodged":                "CASH LODGED",
+		payments + ",1,9,Cash / 1,T1,8,ATM withdrawal":                    "CASH,ATM WITHDRAWAL",
+		payments + ",1,9,Cash / 1,7,8,Cash payout":                        "CASH",
+		statement + "1,,9,Bareinzahlung / 1,3,8,Cash concentration":       "BAREINZAHLUNG",
+	} {
+		m, _ := prepareDraft(t, table)
+		got := slices.AppendSeq(slices.Collect(maps.Keys(m.CashIn)), maps.Keys(m.CashOut))
+		if strings.Join(got, ",") != want {
+			t.Errorf("%s: cash is %q, want %q", table, got, want)
+		}
+	}
+}
+
+func TestCashRulesReportDroppedAccounts(t *testing.T) {
+	const cash = ", amount: x, kind: k} / cash: {in: [in], out: [out]}"
+	for _, c := range []struct{ mapping, rows string }{
+		{"{source: a, destination: b" + cash, "T,1,5,in / T,2,5,in / ,1,5,in / 1,1,5,in / 1,T,5,out / 1,,5,out"},
+		{"{account: a, counterparty: b" + cash, "1,T,5,in / 2,T,5,in / 1,,5,in / 1,1,5,in / 1,T,-5,out / 1,,-5,out"},
+	} {
+		mapping, table := "version: 1 / transactions: "+c.mapping, lines("a,b,x,k / "+c.rows)
+		o := prepare(t, lines(mapping), table)
+		for _, want := range []string{`payer was dropped: 2, the first in t1.csv:2 ("in")`,
+			`payee was dropped: 1, the first in t1.csv:6 ("out")`} {
+			if !strings.Contains(o.stderr, want) {
+				t.Errorf("%s: want %s in\n%s", c.mapping, want, o.stderr)
+			}
+		}
+		if o := prepare(t, lines(mapping+" / missing: [T]"), table); o.err != nil || o.stderr != "" {
+			t.Errorf("%s: with the till under missing: %v %s", c.mapping, o.err, o.stderr)
+		}
+	}
+}
