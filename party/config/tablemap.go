@@ -50,6 +50,8 @@ type Map struct {
 
 	Sources      []Source // further layouts of transactions; if there are any, Transactions may be zero
 	AccountFiles []string // like Source.Files, for the tables of accounts
+
+	Dismiss []string // suspected shapes of table that the user has ruled out, such as change-feeds
 }
 
 // OutsideBank stands in for a bank that an export does not name. No member can have this name.
@@ -113,7 +115,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 	m := open(&document{file: file, limits: mapLimits}, data, []string{
 		"delimiter", "decimal", "encoding", "sheet", "header", "missing", "transactions", "accounts", "negative",
 		"direction", "reversals", "only", "skip", "time", "rates", "banks", "bank_zeros", "cash", "score",
-		"sources", "currency",
+		"sources", "currency", "dismiss",
 	})
 	described := &Map{StripZeros: m.choice("bank_zeros", "keep", "strip") == "strip"}
 	if m.has("transactions") || !m.has("sources") {
@@ -136,10 +138,25 @@ func ParseMap(file string, data []byte) (*Map, error) {
 	m.checkSourceTimes(described)
 	m.mapMoney(described)
 	described.Banks = m.banks()
+	described.Dismiss = m.dismissed()
 	if err := m.verdict(nil); err != nil {
 		return nil, err
 	}
 	return described, nil
+}
+
+// dismissed reads the optional field dismiss.
+func (m *mapping) dismissed() []string {
+	if !m.has("dismiss") {
+		return nil
+	}
+	shapes := []string{"one-number-under-two-codes", "double-entry-books", "accounts-in-two-columns", "change-feeds"}
+	return m.texts("dismiss", len(shapes), func(name string) error {
+		if !slices.Contains(shapes, name) {
+			return errors.New("this must be one of " + strings.Join(shapes, ", "))
+		}
+		return nil
+	})
 }
 
 // mapFormat reads how the cells of a table are written.

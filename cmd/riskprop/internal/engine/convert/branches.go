@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
@@ -20,6 +21,10 @@ type branchTable struct {
 	byCode map[string]branch // by the normalised text
 	codes  []branchCode      // by branch
 	found  sniff.Finding
+
+	// misattributed is set if a statement's own account has another member's code. That column then
+	// belongs to the counterparty, and found is unreliable.
+	misattributed bool
 }
 
 // branch is the index of a code. It is 0 for a text that cannot distinguish a member's accounts.
@@ -42,6 +47,7 @@ type branchText struct {
 	text    string
 	bank    uint32
 	certain bool
+	holder  bool // the account is that of a statement
 }
 
 func newBranchTable(banks *bankTable) *branchTable {
@@ -70,6 +76,9 @@ func (t *branchTable) distinguishes(b branchText, form cell.CodeForm) bool {
 // add returns the branch of a new text, and remembers it.
 func (t *branchTable) add(b branchText) (index branch) {
 	b.text = strings.Clone(b.text)
+	if member := t.banks.directory.byText(t.banks.stripped(b.text)); b.holder && member != "" && member != t.banks.own {
+		t.misattributed = true
+	}
 	if normal, form := cell.NormalBranchCode(b.text); t.distinguishes(b, form) {
 		if t.byCode[normal] == 0 && len(t.codes) <= math.MaxUint16 {
 			t.byCode[normal] = branch(len(t.codes))
@@ -109,7 +118,7 @@ func (r *accountReader) branchOf(k key, column int) branch {
 		if !code.Certain && len(t.listed) == 0 {
 			continue
 		}
-		text := branchText{r.row.Row[code.Field], k.bank, code.Certain}
+		text := branchText{r.row.Row[code.Field], k.bank, code.Certain, column == columns.Account}
 		b, cached := t.byText[text]
 		if !cached && len(text.text) <= ledger.MaxID && len(t.byText) < maxBanks && !r.row.abortFork() {
 			b = t.add(text)

@@ -45,8 +45,10 @@ func (c *cursor) watchCodes(accounts ...int) (fields []int) {
 // since a shape may be its cause.
 func (b *booker) examine(r *parsedRow) {
 	row := sniff.Row{Cells: b.row.Row, File: b.row.Name, Line: b.row.Line, Filtered: r.filtered}
-	switch k := &b.kinds.list[r.kind]; {
-	case r.filtered, (k.cashIn || k.cashOut) && !b.row.layout.AllCash:
+	k := &b.kinds.list[r.kind]
+	row.Cash = k.cashIn || k.cashOut
+	switch {
+	case r.filtered, row.Cash && !b.row.layout.AllCash:
 	case b.row.failed:
 		row.NoPayer, row.NoPayee = true, true
 	case (r.source == 0 || r.destination == 0) && r.amount > 0 && b.journal.window.covers(r.day):
@@ -56,10 +58,10 @@ func (b *booker) examine(r *parsedRow) {
 	b.row.shapes.Add(&row)
 }
 
-// reportShapes warns of the shapes that the tables have, and keeps a caveat for each.
+// reportShapes warns of the shapes that the tables seem to have, and keeps a caveat for each.
 func (n *network) reportShapes(log Logger) {
 	var found []sniff.Finding
-	if n.branches.found.Rows > 0 {
+	if n.branches.found.Rows > 0 && !n.branches.misattributed {
 		found = append(found, n.branches.found)
 	}
 	for _, l := range n.layouts {
@@ -67,6 +69,9 @@ func (n *network) reportShapes(log Logger) {
 		l.shapes = sniff.Detectors{} // frees its memory
 	}
 	for _, f := range found {
+		if slices.Contains(n.mapping.Dismiss, string(f.Shape)) {
+			continue
+		}
 		log.Warn("%s", f.Warning())
 		n.addCaveat(string(f.Shape), f.Summary())
 	}

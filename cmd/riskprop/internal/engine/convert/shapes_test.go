@@ -107,6 +107,16 @@ func TestOneNumberUnderTwoCodes(t *testing.T) {
 			table: "transit number,account,counterparty,amount / 00011,1,@B,5 / 00022,1,@B,-5"},
 		{name: "branches visited", mapping: legsMap + "}" + sortCodes,
 			table: "teller branch,account,counterparty,amount / 30-11,1,@B,5 / 30-22,1,@B,-5"},
+		{name: "the counterparty's", mapping: legsMap + "}",
+			table: "account,counterparty,amount,ifsc_code / 1,2,5,HDFC0000011 / 1,3,-5,HDFC0000022"},
+		{name: "another member's", mapping: legsMap + "}" + sortCodes, draftDiffers: true,
+			table: "sort code,account,counterparty,amount / 30-11,1,2,5 / 30-22,1,3,-5 / 40-11,1,4,5"},
+		{name: "listed, in the last column", mapping: legsMap + "}" + sortCodes, line: 3, draftDiffers: true,
+			table: "account,counterparty,amount,sort code / 1,@B,5,30-11 / 1,@B,-5,30-22"},
+		{name: "routing column", mapping: legsMap + "}",
+			table: "routing number,account,counterparty,amount / 111,1,@B,5 / 222,1,@B,-5"},
+		{name: "routing numbers", mapping: strings.Replace(m, "40-11: b", "'121000358': a, '026009593': a", 1),
+			table: under("1", "121000358", "026009593")},
 		{name: "spellings", mapping: m,
 			table: under("1", "30-11", "3011", "a", "AAAANL2A", "aaaanl2axxx", "AAAANL2A001")},
 		{name: "IBAN", mapping: m, table: under("@A", "30-11", "30-22")},
@@ -119,6 +129,7 @@ func TestOneNumberUnderTwoCodes(t *testing.T) {
 func TestOppositeLegs(t *testing.T) {
 	const byID, byName = legsMap + ", id: reference}", legsMap + "}"
 	const h = legsHeader
+	const allCash = "transactions: {account: account, amount: amount} / cash: all"
 	runShapes(t, sniff.TwoLegs, []shaped{
 		{name: "by id", mapping: byID, table: h + "1,,-5,R1 / 2,,5,R1", line: 3},
 		{name: "unmapped", mapping: byName, table: h + "2,,5.00,R1 / 1,,-5,R1", line: 3},
@@ -135,6 +146,15 @@ func TestOppositeLegs(t *testing.T) {
 		{name: "free text", mapping: byName, table: h + "1,,-5,May 2026 / 2,,5,May 2026"},
 		{name: "other amounts", mapping: byName, table: h + "1,,-5,R1 / 2,,6,R1"},
 		{name: "line numbers", mapping: byName, table: h + "1,,-5,1" + strings.Repeat(" / 1,@B,1,", 12) + " / 2,,5,1"},
+		{name: "month", mapping: byName, table: h + "1,,-5,2026-11 / 2,,5,2026-11"},
+		{name: "reused before", mapping: byName, table: h + "3,,-7,FEES11 / 1,,-5,FEES11 / 2,,5,FEES11"},
+		{name: "reused after", mapping: byName, table: h + "1,,-5,FEES11 / 2,,5,FEES11 / 3,,-5,FEES11"},
+		{name: "two pairs", mapping: byName, table: h + "1,,-5,R1 / 2,,5,R1 / 1,,-1,R1 / 3,,1,R1", line: 3},
+		{name: "beside a reused one", mapping: byName, line: 3,
+			table: h + "1,,-5,R1 / 2,,5,R1" + strings.Repeat(" / 3,,-7,FEES11", 20)},
+		{name: "cash machine", mapping: allCash, table: "account,amount,ref / 1,-5,ATM42 / 2,5,ATM42", draftDiffers: true},
+		{name: "taken for cash", mapping: allCash, line: 3,
+			table: "account,amount,ref / 1,-5,R1 / 2,5,R1 / 1,-6,R2 / 2,6,R2 / 1,-7,R3 / 2,7,R3"},
 		{name: "till", mapping: legsMap + ", kind: kind} / cash: {in: [cash]}",
 			table: "account,counterparty,amount,ref,kind / 1,,-5,R1,cash / 2,,5,R1,cash"},
 	})
@@ -153,6 +173,14 @@ func TestAccountsInTwoColumns(t *testing.T) {
 		{name: "holder", mapping: legsMap + "}", line: 3, refused: true,
 			table: "account,counterparty,amount,bban / @A,@B,5, / ,@B,-5,7700"},
 		{name: "by its values", mapping: m, table: with("postings.payer.id", "", "sct,7700412"), line: 3},
+		{name: "side last", mapping: m, table: with("Kontonummer Auftraggeber", "", "sct,7700412"), line: 3},
+		{name: "ISO 20022", mapping: m, table: with("DbtrAcct.Id.Othr.Id", "", "sct,7700412"), line: 3},
+		{name: "warehouse key", mapping: m, table: with("payer_account_key", "17", "sct,7700412")},
+		{name: "negative", mapping: m, table: with("payer_account_id", "17", "sct,-1000")},
+		{name: "nines", mapping: m, table: with("payer_account_id", "17", "sct,999999")},
+		{name: "ledger", mapping: m, table: with("offset_account", "", "interest,7700412")},
+		{name: "tax id", mapping: m, table: with("payer_tax_id", "", "deposit,7700412")},
+		{name: "phone", mapping: m, table: with("payer account holder phone", "", "deposit,7700412")},
 		{name: "short code", mapping: m, table: with("payer mcc", "", "sct,5411")},
 		{name: "fee", mapping: m, table: with("fee account", "", "sct,7700412")},
 		{name: "cheque", mapping: "transactions: {source: from number, destination: to number, amount: amount}",
@@ -194,6 +222,12 @@ func TestChangeFeeds(t *testing.T) {
 		{name: "deposit", mapping: m, table: feed("operation", "D", "I", "W")},
 		{name: "no deletion", mapping: m, table: feed("deleted_at", "", "9999-12-31")},
 		{name: "debit", mapping: m, table: feed("operation", "C", "D")},
+		{name: "retention", mapping: m, table: feed("deletion_date", "2020-12-31", "2021-12-31")},
+		{name: "future", mapping: m, table: feed("deleted_at", "", "2099-12-31", "31.12.2090")},
+		{name: "transfer", mapping: m, table: feed("op", "D", "W", "T", "I")},
+		{name: "truncation", mapping: m, table: feed("op", "c", "u", "d", "t"), line: 4},
+		{name: "listed as cash", mapping: partiesMap + ", kind: op} / cash: {in: [D]}", table: feed("op", "I", "D"),
+			draftDiffers: true},
 		{name: "domestic", mapping: m, table: feed("scope", "I", "D")},
 	})
 }
@@ -234,4 +268,22 @@ func TestShapesInParquet(t *testing.T) {
 	if !strings.Contains(o.stderr, `t1.csv:2 ("Pending: true")`) {
 		t.Errorf("the flag is not named: %s", o.stderr)
 	}
+}
+
+// The line that a warning suggests ends that warning and its caveat, and no other.
+func TestDismissShape(t *testing.T) {
+	mapping := lines("version: 1 / " + legsMap + "}")
+	table := lines("account,counterparty,amount,reference,op / 1,,-5,R1,I / 2,,5,R1,D")
+	advice := regexp.MustCompile(`dismiss: \[.*?\]`).FindAllString(prepare(t, mapping, table).stderr, -1)
+	if len(advice) != 2 {
+		t.Fatalf("got the advice %q, want one for each of two shapes", advice)
+	}
+	prepare(t, mapping+advice[0], table).wantShape(t, sniff.ChangeFeed, "t1.csv:3")
+	prepare(t, mapping+advice[1], table).wantShape(t, sniff.TwoLegs, "t1.csv:3")
+
+	all := fmt.Sprintf("dismiss: [%s, %s, %s, %s]", sniff.TwoCodes, sniff.TwoLegs, sniff.TwoColumns, sniff.ChangeFeed)
+	o := prepare(t, mapping+all, table)
+	o.wantSuccess(t)
+	o.wantShape(t, "", "")
+	prepare(t, mapping+"dismiss: [cut-off]", table).wantProblem(t, "map.yaml:3:")
 }

@@ -131,8 +131,8 @@ type Record struct {
 	Caveats []Caveat                `json:"caveats,omitempty"`
 }
 
-// Caveat is a problem of the export that affects the result. The investigators' report shows it at
-// the top.
+// Caveat is a suspected problem of the export that would affect the result. The investigators'
+// report shows it at the top.
 type Caveat struct {
 	Kind    string `json:"kind"`
 	Message string `json:"message"` // names no account

@@ -108,10 +108,23 @@ func NormalBranchCode(text string) (string, CodeForm) {
 		return code, HeadOfficeBIC
 	case HasBICForm(code):
 		return code, BranchBIC
-	case !strings.ContainsAny(code, "123456789"):
+	case !strings.ContainsAny(code, "123456789"), isRoutingNumber(code):
 		return code, NoCode
 	case IsIBANPrefix(code):
 		code = code[2:]
 	}
 	return strings.TrimLeft(code, "0"), NationalCode
+}
+
+// isRoutingNumber reports whether code has the nine digits and the checksum of a US routing number.
+// One account can have several, so they do not distinguish customers.
+func isRoutingNumber(code string) bool {
+	if len(code) != 9 || strings.Trim(code, "0123456789") != "" {
+		return false
+	}
+	sum := 0
+	for i, digit := range code {
+		sum += [...]int{3, 7, 1}[i%3] * int(digit-'0')
+	}
+	return sum%10 == 0
 }

@@ -12,14 +12,24 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
+const (
+	anyAccountWords = accountWords + `|cuenta|conto|bban|othr|acc(no|nr|num)|other|pro?xy`
+	numberWords     = `id(entifier|entification)?|no|nr|num(ber|mer|ero)?`
+)
+
 var (
 	namesPayer        = cell.Matcher(payerWords)
 	namesPayee        = cell.Matcher(payeeWords + "|^to(oth|bban|num|sort|branch)")
 	namesCounterparty = cell.Matcher(`counterp|^cp|partner|gegen|beteiligt|tegen|contrepartie|` +
 		`^other(party|acc|iban|bban)`)
-	namesAccount   = cell.Matcher(accountWords + `|bban|othr|acc(no|nr|num)|(other|pro?xy)(id)?$`)
-	namesNoAccount = cell.Matcher(notAnID + "|" + bankWords + `|branch|scheme|schme|issr|date|time|ref|zip|` +
-		`post(al)?code|passport|fee|charge|card|terminal|atm|merchant|loan|ledger|^gl|system|channel`)
+	hasAccountWord = cell.Matcher(anyAccountWords)
+	// namesAccount matches names that end in the account or its side, unlike payer_account_key.
+	namesAccount = cell.Matcher(`(` + anyAccountWords + `)(` + numberWords + `|local|domestic|de[rs]?|du)*` +
+		`(` + payerWords + `|` + payeeWords + `|counterparty|tegenpartij|contrepartie|to)?$`)
+	namesBareAccount = cell.Matcher(`^(` + anyAccountWords + `|` + numberWords + `|local|domestic)+$`)
+	namesBareSide    = cell.Matcher(`(` + payerWords + `|` + payeeWords + `|party|cpty)(` + numberWords + `)?$`)
+	namesNoAccount   = cell.Matcher(notAnID + "|" + bankWords + `|branch|scheme|schme|issr|date|time|ref|zip|` +
+		`post(al)?code|passport|fee|charge|card|terminal|atm|merchant|loan|ledger|^gl|glacc|offset|system|channel`)
 )
 
 // sideOf returns the column of the account that a folded name is about. A name without a side is
@@ -44,7 +54,7 @@ type alternative struct {
 }
 
 // alternativesIn pairs the mapped columns of accounts with the unused fields that are named as an
-// account, belong to the same side, or lie next to one in a table without a header.
+// account or as the id of the same side, or lie next to one in a table without a header.
 func alternativesIn(header []string, fields []int) (list []*alternative) {
 	for field, name := range header {
 		unnamed := columns.Position(name) >= 0
@@ -62,8 +72,10 @@ func alternativesIn(header []string, fields []int) (list []*alternative) {
 			switch {
 			case namesAccount(name) && (sameSide || side == column):
 				list = append(list, &alternative{column: column, field: field, named: true})
-			case unnamed && field != fields[column]+1 && field != fields[column]-1:
-			case namesAccount(name), sameSide, sharesWord(header[field], header[fields[column]]):
+			case unnamed && (field == fields[column]+1 || field == fields[column]-1),
+				namesBareAccount(name) && hasAccountWord(name),
+				sameSide && namesBareSide(name),
+				side == columns.Account && hasAccountWord(name) && sharesWord(header[field], header[fields[column]]):
 				list = append(list, &alternative{column: column, field: field})
 			}
 		}
@@ -74,8 +86,6 @@ func alternativesIn(header []string, fields []int) (list []*alternative) {
 var (
 	longWord     = regexp.MustCompile(`\pL{5,}`)
 	isCommonWord = cell.Matcher(`^(` + fillers + `|` + accountWords + `)$`)
-	// isLongNumber excludes the codes and amounts that rows without an account may have instead.
-	isLongNumber = cell.Matcher(`^([^.,]*\d){5}[^.,]*$`)
 )
 
 // sharesWord reports whether two names have a word in common, as iban_ordenante and
@@ -85,6 +95,17 @@ func sharesWord(a, b string) bool {
 		return !isCommonWord(word) && strings.Contains(strings.ToLower(b), word)
 	})
 }
+
+// isAccountNumber reports whether id can be an account, rather than a code, an amount, or a
+// placeholder such as -1 or 9999. A column that is not named as an account needs a longer number.
+func (a *alternative) isAccountNumber(id string) bool {
+	if id[0] == '-' || strings.Trim(id, "9") == "" || !isIdentifier(id) {
+		return false
+	}
+	return (a.named && len(id) >= 4) || isLongNumber(id)
+}
+
+var isLongNumber = cell.Matcher(`^([^.,]*\d){5}[^.,]*$`)
 
 // add examines a row, and returns false if it rules the field out.
 func (a *alternative) add(d *Detector, row *Row) bool {
@@ -97,7 +118,7 @@ func (a *alternative) add(d *Detector, row *Row) bool {
 		return a.named
 	}
 	isMapped := func(column int) bool { return strings.HasSuffix(d.text(row, column), id) } // also within an IBAN
-	isAccount := lacking && isIdentifier(id) && (a.named || isLongNumber(id))
+	isAccount := lacking && a.isAccountNumber(id)
 	if isAccount && !slices.ContainsFunc(columns.Accounts, isMapped) && a.found.Add(TwoColumns, row) {
 		a.found.Example = fmt.Sprintf("%.100q has no account, but %.100q has %s", // ISO 20022 has long names
 			d.header[d.fields[a.column]], d.header[a.field], ledger.Quote(id))

@@ -101,8 +101,8 @@ func (c *profile) hasOperations() bool {
 	name := markerNameOf(c.name)
 	var seen operation
 	for text := range c.values {
-		op, _ := parseOperation(otherName, text)
-		if op == 0 {
+		op, valid := parseOperation(otherName, text)
+		if !valid {
 			return name == sqlServerName
 		}
 		seen |= op

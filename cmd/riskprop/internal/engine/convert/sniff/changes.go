@@ -2,8 +2,10 @@ package sniff
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
@@ -55,26 +57,31 @@ const (
 	inserts operation = 1 << iota
 	updates
 	deletes
-	spelled // the deletion is not just the letter D
-	credits // the letter C, which may also stand for created
+	spelled   // the deletion is not just the letter D
+	unrelated // a value that suggests a type of payment, such as C for a credit or W for a withdrawal
+	dated     // the deletion is a time, not a flag
+	undeleted // a flag or time that marks no deletion
 )
 
 // parseOperation returns what a value of a field means, and false if a change feed has none like it.
 func parseOperation(name markerName, text string) (op operation, valid bool) {
 	switch name {
 	case deletedName:
-		if set, known := cell.ParseFlag(text); set || !known && isDeletionTime(text) {
+		switch set, known := cell.ParseFlag(text); {
+		case set:
 			return deletes, true
+		case !known && isDeletionTime(text):
+			return deletes | dated, true
 		}
-		return 0, true
+		return undeleted, true
 	case sqlServerName:
 		if text == "1" {
 			return deletes, true
 		}
 		return 0, true
 	}
-	if text == "C" {
-		return credits, true
+	if text == "C" { // it may also stand for created
+		return unrelated, true
 	}
 	switch strings.ToLower(text) {
 	case "i", "+i", "c", "r", "ins", "insert", "inserted", "create", "created", "add", "added", "new", "snapshot",
@@ -88,11 +95,20 @@ func parseOperation(name markerName, text string) (op operation, valid bool) {
 	case "-d", "del", "delete", "deleted", "remove", "removed":
 		return deletes | spelled, true
 	}
-	return 0, name == changeName || name == actionName && len(text) > 1 // TRUNCATE, but not W for a withdrawal
+	return unrelated, name == changeName || (name == actionName && len(text) > 1) // TRUNCATE, but not W
 }
 
-// isDeletionTime matches a time in this century, and so no placeholder such as 9999-12-31.
-var isDeletionTime = cell.Matcher(`^20\d\d|\b20\d\d\b|^1\d{9}`)
+var (
+	yearInText  = regexp.MustCompile(`^20\d\d|\b20\d\d\b`)
+	currentYear = time.Now().UTC().Add(24 * time.Hour).Format("2006") // in every time zone
+)
+
+// isDeletionTime reports whether text is a time from 2000 to the current year. A later one is the
+// end of a retention period, or a placeholder such as 2099-12-31.
+func isDeletionTime(text string) bool {
+	year := yearInText.FindString(text)
+	return (year != "" && year <= currentYear) || isUnix(text)
+}
 
 // changeMarker is a field that may say how a row of a change feed has changed.
 type changeMarker struct {
@@ -119,7 +135,11 @@ func markersIn(header []string, fields []int) (list []*changeMarker) {
 func (m *changeMarker) add(d *Detector, row *Row) bool {
 	text := row.Cells[m.field]
 	if text == "" {
+		m.seen |= undeleted
 		return m.name != otherName
+	}
+	if row.Cash && m.field == d.fields[columns.Kind] {
+		return false // the field has kinds of payments, in which D may be a deposit
 	}
 	op, valid := parseOperation(m.name, text)
 	m.seen |= op
@@ -138,13 +158,16 @@ func (m *changeMarker) add(d *Detector, row *Row) bool {
 // isConclusive reports whether the deletions are those of a change feed. A filter does not help
 // there, since the row that inserted the payment stays. It does if a flag is set in that row itself.
 func (m *changeMarker) isConclusive(partlyFiltered bool) bool {
-	switch m.name {
-	case deletedName:
-		return m.counts || partlyFiltered
-	case actionName:
-		return m.seen&(spelled|inserts|updates) != 0
-	case otherName: // D and I alone may be domestic and international
+	switch {
+	case m.name == deletedName:
+		retention := m.seen&dated != 0 && m.seen&undeleted == 0 // every row has a date
+		return !retention && (m.counts || partlyFiltered)
+	case m.name == otherName: // D and I alone may be domestic and international
 		return m.seen&(spelled|updates) != 0 && m.seen&inserts != 0
+	case m.seen&unrelated != 0: // D and I may be a deposit and interest
+		return m.seen&(spelled|updates) != 0
+	case m.name == actionName:
+		return m.seen&(spelled|inserts|updates) != 0
 	}
-	return m.seen != credits|deletes
+	return true
 }

@@ -34,70 +34,144 @@ func isSoleID(fields []int, field int) bool {
 	return field == fields[columns.ID] && fields[columns.IDPart] < 0
 }
 
-// leg is a debit or credit that names no other party.
-type leg struct {
-	key     uint64 // a hash of the reference
-	line    int32
-	account uint16 // a hash
-	debit   bool
+// legGroup summarises the legs under one reference. A leg is a debit or credit that names no other
+// party. The fields are narrow, so that a group takes 16 bytes.
+type legGroup struct {
+	key     uint64 // hash of the reference
+	balance uint16 // sum of the legs' hashed amounts and days, with debits negated
+	line    uint16 // low bits of the last leg's line
+	account uint16 // hash of the last leg's account
+	debit   bool   // side of the last leg
+	state   groupState
 }
 
-// legTable remembers legs in 4 MB. The recent ones show the pairs that are close together. A sample
-// by key shows pairs at any distance, and thins out as legs are added, so that few cost a cache miss.
+// groupState says whether the legs under a reference look like a transfer.
+type groupState uint8
+
+const (
+	singleLeg  groupState = iota
+	balanced              // opposite legs in different accounts cancel out
+	unbalanced            // unrelated rows share the reference, as they may share a cash machine
+	groupStates
+)
+
+// referenceEvidence is the evidence that one column links the legs of transfers.
+type referenceEvidence struct {
+	groups [groupStates]int // number of references by state; that of singleLeg is unused
+	cash   bool             // the mapping lists the rows as cash
+	found  Finding
+}
+
+// legTable remembers groups in 4 MB. The recent ones show the pairs that are close together. A
+// sample by key shows pairs at any distance, and thins out as legs are added, so that few cost a
+// cache miss.
 type legTable struct {
-	recent, sampled []leg
+	recent, sampled []legGroup
 	added           uint64
-	found           Finding
+	columns         []referenceEvidence // in the order of Detector.references
 }
 
-// swap stores a leg, and returns the last one with its key.
-func (t *legTable) swap(l leg) (earlier leg, found bool) {
+// slots returns the slots for key. The second is nil if the key is not sampled.
+func (t *legTable) slots(key uint64) (recent, sampled *legGroup) {
 	const recentLegs, sampledLegs = 1 << 10, 1 << 18
-	if t.added == 0 {
-		t.recent, t.sampled = make([]leg, recentLegs), make([]leg, sampledLegs)
+	if t.recent == nil {
+		t.recent, t.sampled = make([]legGroup, recentLegs), make([]legGroup, sampledLegs)
+	}
+	if bits.LeadingZeros64(key) >= bits.Len64(t.added/sampledLegs) {
+		sampled = &t.sampled[key%sampledLegs]
+	}
+	return &t.recent[key%recentLegs], sampled
+}
+
+func (t *legTable) get(key uint64) (g legGroup, found bool) {
+	slot, sampled := t.slots(key)
+	if slot.key != key && sampled != nil {
+		slot = sampled
+	}
+	return *slot, slot.key == key
+}
+
+func (t *legTable) put(g legGroup) {
+	recent, sampled := t.slots(g.key)
+	*recent = g
+	if sampled != nil && (sampled.key == 0 || g.key <= sampled.key) { // smaller keys stay sampled longer
+		*sampled = g
 	}
 	t.added++
-	earlier = t.recent[l.key%recentLegs]
-	t.recent[l.key%recentLegs] = l
-	if bits.LeadingZeros64(l.key) >= bits.Len64(t.added/sampledLegs) {
-		slot := &t.sampled[l.key%sampledLegs]
-		if earlier.key != l.key {
-			earlier = *slot
-		}
-		if slot.key == 0 || l.key <= slot.key { // the smaller key stays in the sample longer
-			*slot = l
-		}
-	}
-	return earlier, earlier.key == l.key
 }
 
-// addLeg looks for the opposite leg of a row, in another account. Unrelated rows may share a
-// reference that is not the mapped id, so they must then agree in amount and day too. If it is as
+// finding returns the evidence of the first column in which more than a fifth of the repeated
+// references balance. Cash needs several, since round amounts match by chance.
+func (t *legTable) finding() Finding {
+	const fewestOfCash = 3
+	for _, c := range t.columns {
+		if count := c.groups[balanced]; 4*count > c.groups[unbalanced] && (!c.cash || count >= fewestOfCash) {
+			c.found.Rows = count
+			return c.found
+		}
+	}
+	return Finding{}
+}
+
+// addLeg adds a row to the group of each of its references. Under the mapped id, any opposite legs
+// are a transfer. Under another reference, all legs must cancel out in amount and day. If it is as
 // short as a line number on a statement, they must also be close together.
 func (d *Detector) addLeg(row *Row) {
 	const shortReference, nearby = 4, 10
-	for _, field := range d.references {
+	for i, field := range d.references {
+		if i == len(d.legs.columns) {
+			d.legs.columns = append(d.legs.columns, referenceEvidence{})
+		}
 		reference := row.Cells[field]
 		exact := isSoleID(d.fields, field)
-		if d.isBlank(reference) || strings.Trim(reference, "0.") == "" || !exact && !isIdentifier(reference) {
+		if d.isBlank(reference) || strings.Trim(reference, "0.") == "" || (!exact && !isIdentifier(reference)) {
 			continue
 		}
-		l := leg{key: xxhash.Sum64String(reference), line: int32(row.Line), account: d.hashAccount(row),
-			debit: row.NoPayee}
-		if !exact {
-			l.key ^= row.Booking
+		g := d.newGroup(row, xxhash.Sum64String(reference)+uint64(i))
+		earlier, found := d.legs.get(g.key)
+		if found && (exact || len(reference) > shortReference || g.line-earlier.line <= nearby) {
+			g.join(earlier, exact)
+			if !exact && g.state == balanced && isMonthOrDay(reference) {
+				g.state = unbalanced
+			}
+			c := &d.legs.columns[i]
+			c.groups[earlier.state]--
+			c.groups[g.state]++
+			if g.state == balanced && c.found.Add(TwoLegs, row) {
+				c.cash = row.Cash && !exact
+				c.found.Example = fmt.Sprintf("a debit and a credit without a counterparty both have %s in %s",
+					ledger.Quote(reference), ledger.Quote(d.header[field]))
+			}
 		}
-		earlier, found := d.legs.swap(l)
-		near := l.line > earlier.line && l.line-earlier.line <= nearby
-		if !found || earlier.debit == l.debit || earlier.account == l.account ||
-			!exact && !near && len(reference) <= shortReference {
-			continue
-		}
-		if d.legs.found.Add(TwoLegs, row) {
-			d.legs.found.Example = fmt.Sprintf("a debit and a credit without a counterparty both have %s in %s",
-				ledger.Quote(reference), ledger.Quote(d.header[field]))
-		}
-		return
+		d.legs.put(g)
+	}
+}
+
+var isMonthOrDay = cell.Matcher(`^(20\d\d[-/.]?(0[1-9]|1[0-2])([-/.]\d\d)?|(\d\d?[-/.]){1,2}20\d\d)$`)
+
+// newGroup returns the group of a single leg.
+func (d *Detector) newGroup(row *Row, key uint64) legGroup {
+	const goldenRatio = 0x9e3779b97f4a7c15 // for multiplicative hashing
+	g := legGroup{key: key, line: uint16(row.Line), account: d.hashAccount(row), debit: row.NoPayee}
+	g.balance = max(1, uint16(row.Booking*goldenRatio>>48))
+	if g.debit {
+		g.balance = -g.balance
+	}
+	return g
+}
+
+// join adds the earlier legs of the same reference to g. exact says that this is the mapped id.
+func (g *legGroup) join(earlier legGroup, exact bool) {
+	g.balance += earlier.balance
+	transfer := g.account != earlier.account && g.balance == 0
+	if exact {
+		transfer = earlier.state == balanced || (g.account != earlier.account && g.debit != earlier.debit)
+	}
+	switch {
+	case transfer:
+		g.state = balanced
+	case !exact: // a repeated id is a duplicate, which is no evidence against other transfers
+		g.state = unbalanced
 	}
 }
 

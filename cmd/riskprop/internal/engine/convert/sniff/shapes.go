@@ -42,21 +42,21 @@ func (f *Finding) Add(shape Shape, row *Row) (first bool) {
 	return f.Rows == 1
 }
 
+// remedy says what to do if the suspicion is right, and if it is wrong.
 func (f Finding) remedy() string {
-	return "reshape the table with the SQL recipe in docs/data.md#" + string(f.Shape)
+	return fmt.Sprintf("if so, %s: reshape the table with the SQL recipe in docs/data.md#%s; "+
+		"if not, add dismiss: [%[2]s] to the mapping", descriptions[f.Shape].effect, f.Shape)
 }
 
 // Warning describes the finding with its example.
 func (f Finding) Warning() string {
-	d := descriptions[f.Shape]
-	return fmt.Sprintf("%s: %s: %s (rows like it: at least %d); this affects the result, since %s: %s",
-		f.Place, d.name, f.Example, f.Rows, d.effect, f.remedy())
+	return fmt.Sprintf("%s: this may be %s: %s (rows like it: at least %d); %s",
+		f.Place, descriptions[f.Shape].name, f.Example, f.Rows, f.remedy())
 }
 
 // Summary describes the finding without any value from the table.
 func (f Finding) Summary() string {
-	d := descriptions[f.Shape]
-	return fmt.Sprintf("%s shows %s, so %s: %s", f.Place, d.name, d.effect, f.remedy())
+	return fmt.Sprintf("%s may show %s; %s", f.Place, descriptions[f.Shape].name, f.remedy())
 }
 
 // Row is a row of transactions, and what a mapping makes of it.
@@ -66,6 +66,7 @@ type Row struct {
 	Line  int
 
 	Filtered         bool   // by only or skip
+	Cash             bool   // by its kind, or by cash: all
 	NoPayer, NoPayee bool   // both are false for a kind that is listed as cash
 	Booking          uint64 // equal for rows with the same amount and day; a draft ignores the day
 }
@@ -140,7 +141,7 @@ func (d *Detector) text(row *Row, column int) string {
 
 // Findings returns what the rows have shown.
 func (all *Detectors) Findings() []Finding {
-	list := []Finding{all.legs.found}
+	list := []Finding{all.legs.finding()}
 	for _, d := range all.list {
 		for _, a := range d.alternatives {
 			list = append(list, a.found)

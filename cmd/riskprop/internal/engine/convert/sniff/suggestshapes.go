@@ -39,9 +39,9 @@ func (d *draft) shapes() {
 		detector.Add(&row)
 	}
 	for _, f := range append(all.Findings(), d.twoCodes(fields)...) {
-		d.addf("# UNSURE: no mapping can describe %s.", descriptions[f.Shape].name)
+		d.addf("# UNSURE: this may be %s, which no mapping can describe.", descriptions[f.Shape].name)
 		d.addf("#   %s: %s.", human.Printable(f.Place), f.Example)
-		d.addf("#   As it is, %s: %s", descriptions[f.Shape].effect, f.remedy())
+		d.addf("#   %s.", human.Capitalize(f.remedy()))
 	}
 }
 
