@@ -25,7 +25,7 @@ func (m *mapping) ceilings(s *Session) {
 		switch err := schema.ValidateName(name); {
 		case number < 1 || number > schema.MaxAccounts || strconv.Itoa(number) != text:
 			m.doc.fail(at, fmt.Sprintf("max_accounts: give each member a whole number from 1 to %d, "+
-				"in digits only and without separators, as in alice: 50000", schema.MaxAccounts))
+				"in digits only and without separators or leading zeros, as in alice: 50000", schema.MaxAccounts))
 		case err != nil:
 			m.doc.fail(at, "max_accounts: "+err.Error())
 		case s.Ceilings[name] > 0:

@@ -249,7 +249,8 @@ func (m *mapping) count(key string, limit uint64) uint64 {
 	text := m.text(key)
 	number, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || number > limit || strconv.FormatUint(number, 10) != text {
-		m.refuse(key, fmt.Sprintf("this must be a whole number from 0 to %d, written in digits only", limit))
+		m.refuse(key, fmt.Sprintf("this must be a whole number from 0 to %d, written in digits only "+
+			"and without leading zeros", limit))
 	}
 	return number
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/consortium/status"
 	"riskprop/cmd/riskprop/internal/engine/convert/preset"
@@ -104,6 +105,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	for _, flag := range thousands.FindAllString(strings.Join(args, " "), -1) {
 		u.Warn("%s has a decimal point: write thousands without a separator", flag)
 	}
+	warnOfIgnoredFlags(u, command, &line)
 	command.BindTo(ctx, (*context.Context)(nil))
 	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {
 		u.Error(stopped(ctx, adviseConfig(err)))
@@ -127,6 +129,7 @@ func Parse(args []string) error {
 
 // newParser returns the parser of command lines. It panics if a tag of commandLine is wrong.
 func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
+	options = append(flags.Decimal(), options...)
 	return kong.Must(line, append([]kong.Option{
 		kong.Bind(ui.New(io.Discard, io.Discard, nil)), // unless the options bind another one
 		kong.Name("riskprop"),

@@ -63,6 +63,9 @@ func (o Options) Validate() error {
 // learns reports whether more than the features is wanted.
 func (o Options) learns() bool { return o.Out != "" || o.SaveModel != "" || o.SaveExperience != "" }
 
+// Trains reports whether the options make the command train a model.
+func (o Options) Trains() bool { return o.learns() && o.Model == "" }
+
 // From this size of the transactions on, garbage is collected earlier than by default.
 const largeFile = 50 << 20
 

@@ -3,6 +3,8 @@ package evaluate
 import (
 	"fmt"
 	"maps"
+	"math"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,7 +26,7 @@ type data struct {
 	files         []ledger.Files
 	labels        []labels
 	words         []map[string]string // of the labels, as the banks write them
-	marked        bool                // the files have no scores, so reported accounts get a score of 1
+	marked        bool                // reported accounts get a score of 1, which the files lack
 }
 
 // read returns the ledgers of all banks under some rules.
@@ -150,8 +152,40 @@ func (d *data) seekFilings(u *ui.UI) {
 	}
 }
 
-// readData is readBanks for a month that is to be measured.
-func readData(u *ui.UI, dir string) (*data, error) {
+// drawShare returns a random share of ids, which it shuffles.
+func drawShare(random *rand.Rand, ids []string, share float64) []string {
+	random.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
+	return ids[:int(math.Round(share*float64(len(ids))))]
+}
+
+// drawReports applies an explicit --reported to the data from dir: it labels that share of each
+// bank's launderers as reported, with a score of 1. Existing reports are not drawn again, since the
+// initial scores may depend on them.
+func (o Options) drawReports(u *ui.UI, d *data, dir string) {
+	if !o.reportedGiven {
+		return
+	}
+	if slices.ContainsFunc(d.labels, func(own labels) bool { return own.sought() < len(own) }) {
+		u.Warn("--reported has no effect on %s, whose labels already say which accounts are reported", dir)
+		return
+	}
+	random := rand.New(rand.NewPCG(o.Seed, 4))
+	drawn, launderers := 0, 0
+	for _, own := range d.labels {
+		launderers += len(own)
+		for _, id := range drawShare(random, slices.Sorted(maps.Keys(own)), o.Reported) {
+			own[id] = ledger.Reported
+			drawn++
+		}
+	}
+	d.marked = true
+	d.mark(d.Ledgers)
+	u.Note("drew %d of the %d launderers in %s as reported, with a score of 1 (seed %d)", drawn, launderers, dir, o.Seed)
+}
+
+// readData is readBanks for the month that is to be measured.
+func (o Options) readData(u *ui.UI) (*data, error) {
+	dir := string(o.Data)
 	d, err := readBanks(u, dir)
 	if err != nil {
 		return nil, err
@@ -159,16 +193,18 @@ func readData(u *ui.UI, dir string) (*data, error) {
 	if !d.seeks() {
 		d.seekFilings(u)
 	}
+	o.drawReports(u, d, dir)
 	if !d.seeks() {
 		return nil, fmt.Errorf("no %s in %s has a launderer who is not reported already: there is nothing to measure",
 			config.LabelsFile, dir)
 	}
-	d.marked = !d.scored()
-	if d.marked {
+	if !d.scored() {
+		d.marked = true
 		d.mark(d.Ledgers)
 		if !d.scored() {
 			return nil, fmt.Errorf(
-				"all initial scores in %s are 0, so there is nothing to propagate: put scores into %s",
+				"all initial scores in %s are 0, so there is nothing to propagate: put scores into %s, "+
+					"or let some launderers start with a score of 1, as with --reported 0.33",
 				dir, config.AccountsFile)
 		}
 		u.Note("all initial scores are 0, so reported accounts start with a score of 1")

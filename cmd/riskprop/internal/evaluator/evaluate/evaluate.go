@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/alecthomas/kong"
 	"golang.org/x/sync/errgroup"
 
 	"riskprop/cmd/riskprop/internal/cli/flags"
@@ -34,7 +35,7 @@ type Options struct {
 	Accounts     int          `default:"20000" help:"Accounts of all banks together."`
 	Banks        int          `default:"3" help:"Banks, 3 to 31."`
 	Scenario     string       `default:"base" placeholder:"NAME" help:"Kind of the generated networks, such as one-bank. An unknown name lists all."`
-	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With months, those of the first, which only train. With 0, scores come from cash."`
+	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With months, those of the first, which only train. With 0, scores come from cash. One month of --data gets reports only if you give this flag."`
 	WholeSchemes bool         `help:"Report each scheme whole or not at all."`
 	Data         flags.Folder `placeholder:"DIR" help:"Evaluate these data instead: a folder for each bank, with the known launderers in labels.csv; or months, as gen --months writes them."`
 	History      flags.Folder `placeholder:"DIR" help:"With --data: an earlier month of the same banks, whose reports train the models for the new month."`
@@ -49,8 +50,18 @@ type Options struct {
 	Cases        bool         `help:"Instead, measure how well the cases of the report match the schemes. With --data, only their sizes."`
 	ui.Format
 
-	meanScore float64 // of the loop over months
+	meanScore     float64 // of the loop over months
+	reportedGiven bool    // Reported is from the command line
 }
+
+// AfterApply is called by the parser of the command line.
+func (o *Options) AfterApply(c *kong.Context, u *ui.UI) error {
+	o.reportedGiven = flags.Given(c, "reported")
+	return o.Format.AfterApply(u)
+}
+
+// ReadsOneNetwork reports whether --data names the banks' folders, rather than months.
+func (o Options) ReadsOneNetwork() bool { return o.Data != "" && !o.overMonths() }
 
 const (
 	minSeeds = 2 // for an interval
@@ -230,7 +241,7 @@ func (o Options) generate(size exampledata.Size) (*exampledata.Network, *data, e
 // given measures the data of the user.
 func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 	u.Show("  measuring %s …", o.Data)
-	d, err := readData(u, string(o.Data))
+	d, err := o.readData(u)
 	if err != nil {
 		return nil, err
 	}
@@ -242,6 +253,7 @@ func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 		if !slices.Equal(earlier.banks, d.banks) {
 			return nil, fmt.Errorf("%s and %s have different banks: give both a folder for each", o.History, o.Data)
 		}
+		o.drawReports(u, earlier, string(o.History))
 	}
 	measured, err := o.try(ctx, d, earlier, o.Seed, nil)
 	if err != nil {

@@ -55,7 +55,7 @@ func (o Options) groupAll(ctx context.Context, u *ui.UI) ([]map[string]tallies, 
 			return o.groupGenerated(ctx, o.size(i))
 		})
 	}
-	d, err := readData(u, string(o.Data))
+	d, err := o.readData(u)
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"hash/crc32"
-	"math"
 	"math/rand/v2"
 	"slices"
 
@@ -90,8 +89,7 @@ func (d *draw) firstReports() (desks []*desk) {
 		ids := slices.DeleteFunc(accountIDs(l), func(id string) bool {
 			return !first.launders[ledger.Endpoint{Bank: l.Bank, ID: id}]
 		})
-		random.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
-		ids = ids[:int(math.Round(d.options.Reported*float64(len(ids))))]
+		ids = drawShare(random, ids, d.options.Reported)
 		taken := make(map[string]bool)
 		for _, id := range ids {
 			taken[id] = true
