@@ -158,7 +158,7 @@ func (r *localRun) read(bank string) (*ledger.Ledger, error) {
 		return nil, err
 	}
 	if dir, ok := data.(Dir); ok {
-		l.Warnings = append(l.Warnings, config.IgnoredFiles(string(dir))...)
+		l.Warnings = append(l.Warnings, config.FolderWarnings(string(dir))...)
 		if r.labels[bank], err = analysis.ReadLabels(string(dir), l); err != nil {
 			return nil, err
 		}

@@ -196,7 +196,7 @@ func (r *run) prepare() error {
 			"under the reference rules, each empty period lowers the scores", manifest.Periods, r.Config.Name))
 	}
 	if dir, ok := r.data.(Dir); ok {
-		warnings = append(warnings, config.IgnoredFiles(string(dir))...)
+		warnings = append(warnings, config.FolderWarnings(string(dir))...)
 	}
 	for _, warning := range warnings {
 		r.Notify(Warning, "%s", warning)

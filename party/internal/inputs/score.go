@@ -272,6 +272,9 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 		if err != nil {
 			return nil, err
 		}
+		for _, warning := range config.FolderWarnings(dir) {
+			s.Notifier.Notify(client.Warning, "%s", warning)
+		}
 		*sources = append(*sources, input.Accounts)
 		s.Notifier.Notify(client.Activity, "reading %s", name)
 		reader := s.Folders.Cache(dir)

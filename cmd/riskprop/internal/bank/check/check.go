@@ -287,7 +287,7 @@ func (r *report) look(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledger, 
 			fmt.Sprintf("%v; until then, alone and plain refuse the folder, and a party writes no report", err))
 	}
 	nearCeiling, overCeiling := t.session.CheckAccounts(b.name, f.Accounts)
-	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.IgnoredFiles(b.folder), t.session.Warnings,
+	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.FolderWarnings(b.folder), t.session.Warnings,
 		nearCeiling, f.Cost.warnings(), l.SessionWarnings(t.Covers), t.session.ScaleWarnings(l),
 		analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
 	r.Banks = append(r.Banks, f)

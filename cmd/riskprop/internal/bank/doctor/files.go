@@ -160,7 +160,7 @@ func (c *checker) checkData() {
 		report("data", "replace the files, or name the session with --session", "%v", err)
 		return
 	}
-	if warnings := slices.Concat(config.IgnoredFiles(dir), l.SessionWarnings(covers), l.Warnings); len(warnings) > 0 {
+	if warnings := slices.Concat(config.FolderWarnings(dir), l.SessionWarnings(covers), l.Warnings); len(warnings) > 0 {
 		c.warn("data", "check whether this is intended", "%s: %s", dir, warnings[0])
 		return
 	}

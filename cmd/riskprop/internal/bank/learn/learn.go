@@ -162,7 +162,7 @@ func read(ctx context.Context, u *ui.UI, dir flags.Folder, bank string) (ledger.
 		return input, nil, err
 	}
 	l := features.Ledger
-	u.WarnEach(config.IgnoredFiles(string(dir)), l.SessionWarnings(""), l.Warnings)
+	u.WarnEach(config.FolderWarnings(string(dir)), l.SessionWarnings(""), l.Warnings)
 	return input, features, nil
 }
 

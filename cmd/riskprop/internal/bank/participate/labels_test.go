@@ -3,10 +3,12 @@ package participate_test
 import (
 	"maps"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/partytest/long"
+	"riskprop/party/riskprop"
 )
 
 // TestStoryOfLabels: no fault of a bank's labels holds up a month, but a loss of reports does.
@@ -125,4 +127,30 @@ func TestReportsOfClosedAccountsAtTheEndOfAMonth(t *testing.T) {
 	}
 	l.label(reportsOf(0, 5, "2025-01-31T23:30:00-05:00") + reportsOf(6, 6, "2025-03-01"))
 	l.wantTrained(l.untilSession("2025-02"), map[string]int{"2025-01": 6})
+}
+
+func TestTruncatedEarlierMonth(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	l := newLeague(t)
+	l.edit("alice/config.yaml", "learn: false", "learn: true")
+	l.export("2025-01", 28, "alice")
+	l.export("2025-02", 28, "alice")
+	l.label(reportsOf(0, 5, "2025-01-20"))
+	l.untilSession("2025-01")
+	path := "alice/data/2025-01/alice/transactions.csv"
+	text := l.read(path)
+	l.write(path, text[:strings.LastIndex(text[:len(text)*9/10], "\n")+1])
+
+	var warnings atomic.Int32
+	l.untilSession("2025-02", func(m *riskprop.Month) {
+		m.Hooks.Progress = func(e riskprop.Event) {
+			if e.Kind == riskprop.Warning && strings.Contains(e.Text, "2025-01") && strings.Contains(e.Text, "totals.json") {
+				warnings.Add(1)
+			}
+		}
+	})
+	if warnings.Load() != 1 {
+		t.Errorf("got %d warnings about January, want 1", warnings.Load())
+	}
 }

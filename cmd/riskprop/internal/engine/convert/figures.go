@@ -1,6 +1,8 @@
 package convert
 
 import (
+	"encoding/json"
+
 	"gonum.org/v1/gonum/floats"
 
 	"riskprop/schema"
@@ -51,10 +53,12 @@ func (n *network) measure(bank uint32, known *index) *Record {
 	byAccount, byBank := make([]uint32, len(n.accounts.list)), make([]float64, len(n.banks.names))
 	var in, out flow
 	var cash float64
+	var written total
 	for _, p := range n.journal.payments {
 		if !n.journal.window.covers(p.day) || !n.accounts.involves(p, bank) {
 			continue
 		}
+		written.add(0, int64(p.amount))
 		rows := float64(p.rows)
 		r.Daily[max(0, min(p.day, period.Last)-period.First)] += rows
 		byAccount[p.source] += p.rows
@@ -75,6 +79,7 @@ func (n *network) measure(bank uint32, known *index) *Record {
 			byBank[bank] += rows
 		}
 	}
+	r.Written.Money = json.Number(written.amount().FloatString(4))
 	var accounts, several, old float64
 	for i, a := range n.accounts.all {
 		if a.bank != bank || byAccount[i] == 0 {

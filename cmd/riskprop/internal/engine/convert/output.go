@@ -54,7 +54,8 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 		}
 		add(config.AccountsFile, func(w io.Writer) error { return f.writeAccounts(w, bank) })
 		add(config.TransactionsFile, func(w io.Writer) error {
-			return f.writePayments(w, bank, f.sums.payments, f.sums.daily, step.report)
+			counted := countingWriter{w, &records[i].Written.Bytes} // for the next file
+			return f.writePayments(counted, bank, f.sums.payments, f.sums.daily, step.report)
 		})
 		add(config.TotalsFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(records[i]) })
 		if slices.ContainsFunc(f.sums.margin, func(p payment) bool { return f.accounts.involves(p, bank) }) {
@@ -70,6 +71,18 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 		}
 	}
 	return disk.Output{Dir: dir, Private: true}.Write(list...)
+}
+
+// countingWriter adds the number of bytes that it writes to count.
+type countingWriter struct {
+	to    io.Writer
+	count *int64
+}
+
+func (w countingWriter) Write(p []byte) (int, error) {
+	n, err := w.to.Write(p)
+	*w.count += int64(n)
+	return n, err
 }
 
 // writeTable writes a header, and then the rows for a number of items. It calls format concurrently

@@ -129,6 +129,13 @@ type Record struct {
 
 	Sources map[string]SourceRecord `json:"sources,omitempty"` // if the mapping has any
 	Caveats []Caveat                `json:"caveats,omitempty"`
+	Written Written                 `json:"written"`
+}
+
+// Written describes a bank's transactions file, so that its readers notice a truncation.
+type Written struct {
+	Bytes int64       `json:"bytes"`
+	Money json.Number `json:"money"` // without withdrawals
 }
 
 // Caveat is a suspected problem of the export that would affect the result. The investigators'

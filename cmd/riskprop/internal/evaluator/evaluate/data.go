@@ -117,7 +117,7 @@ func readBanks(u *ui.UI, dir string) (*data, error) {
 	}
 	d.Warn(u)
 	for _, l := range d.Ledgers {
-		u.WarnEach(config.IgnoredFiles(filepath.Join(dir, l.Bank)))
+		u.WarnEach(config.FolderWarnings(filepath.Join(dir, l.Bank)))
 		own, err := readLabels(u, l, config.LabelsOf(filepath.Join(dir, l.Bank)))
 		if err != nil {
 			return nil, err

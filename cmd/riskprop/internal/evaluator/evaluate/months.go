@@ -126,6 +126,9 @@ func (o Options) readMonths(ctx context.Context, u *ui.UI) (months []*month, err
 			return nil, fmt.Errorf("%s has other banks than %s: give every month a folder for each", dir, names[0])
 		}
 		m.Warn(u)
+		for _, bank := range m.Banks() {
+			u.WarnEach(config.FolderWarnings(filepath.Join(dir, bank)))
+		}
 	}
 	return months, readLaunderers(u, launderers, months)
 }

@@ -113,7 +113,7 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 	if err := r.ReadLabels(); err != nil {
 		return nil, err
 	}
-	u.WarnEach(config.IgnoredFiles(string(s.Data)), r.Labels.Warnings, r.Warnings())
+	u.WarnEach(config.FolderWarnings(string(s.Data)), r.Labels.Warnings, r.Warnings())
 	return r, nil
 }
 
