@@ -212,17 +212,7 @@ func checkExports(t *testing.T, folder, title string, all []transfer) {
 		want[filepath.Join(f.Bank, folder, "customers.csv")] = []byte(text)
 	}
 	for name, data := range want {
-		if *update {
-			if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(name, data, 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if got, err := os.ReadFile(name); err != nil || !bytes.Equal(got, data) {
-			t.Errorf("%s differs from the generated file (%v): run go test -update", name, err)
-		}
+		checkGenerated(t, name, data)
 	}
 	name := filepath.Join("charlie", folder, "payments.parquet") // only its rows are the same with every library
 	if *update {
@@ -233,4 +223,46 @@ func checkExports(t *testing.T, folder, title string, all []transfer) {
 	if got, err := parquet.ReadFile[warehouseRow](name); err != nil || !slices.Equal(got, charlieExport(all)) {
 		t.Errorf("%s differs from the generated file (%v): run go test -update", name, err)
 	}
+}
+
+// checkGenerated compares a file with data, or with -update rewrites it.
+func checkGenerated(t *testing.T, name string, data []byte) {
+	t.Helper()
+	if *update {
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, data, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := os.ReadFile(name); err != nil || !bytes.Equal(got, data) {
+		t.Errorf("%s differs from the generated file (%v): run go test -update", name, err)
+	}
+}
+
+// payments.csv has the booked payments of all banks in the quarter.
+func TestPooledFile(t *testing.T) {
+	text := []byte("date,payer,payer_bank,payee,payee_bank,amount,type\n")
+	id := func(h holder) string {
+		if h.bank == "" {
+			return ""
+		}
+		return fmt.Sprintf("NL-%s-%04d", strings.ToUpper(h.bank), h.number)
+	}
+	all := transfers(t)
+	slices.SortStableFunc(all, func(a, b transfer) int { return a.arrived.Compare(b.arrived) })
+	for _, p := range all {
+		recalled := p.from == holder{"alice", 17} && max(p.cents, -p.cents) == 490_000 && p.to == holder{"bob", 2}
+		if p.rejected || recalled || p.arrived.Month() < time.October {
+			continue
+		}
+		kind := "transfer"
+		if p.from.bank == "" {
+			kind = "cash deposit"
+		}
+		text = fmt.Appendf(text, "%s,%s,%s,%s,%s,%.2f,%s\n", p.arrived.Format(time.DateOnly),
+			id(p.from), p.from.bank, id(p.to), p.to.bank, float64(p.cents)/100, kind)
+	}
+	checkGenerated(t, "payments.csv", text)
 }

@@ -99,8 +99,12 @@ func (r *Result) Statuses() map[Status]int {
 // Summary counts the cases and alerts in a sentence. It names no account.
 func (r *Result) Summary() string {
 	open, s := len(r.OpenCases()), r.Statuses()
-	return fmt.Sprintf("%s has %s. Alerts: %d new, %d repeated, %d reported, %d cleared.", human.Printable(r.Run.Bank),
+	text := fmt.Sprintf("%s has %s. Alerts: %d new, %d repeated, %d reported, %d cleared.", human.Printable(r.Run.Bank),
 		human.Count(open, "open case"), s[StatusNew], s[StatusRepeated], s[StatusReported], s[StatusCleared])
+	if r.WhyEmpty() != "" {
+		text += " The result is empty: see the report."
+	}
+	return text
 }
 
 // Warnings name the lines of the data that the cases show only in part.

@@ -25,6 +25,11 @@ const (
 	ReasonsFile      = "reasons.csv" // optional: why a model gave the initial scores
 )
 
+// ScoresAdvice is the remedy in messages about data without initial scores.
+// It is exported for riskprop's own commands.
+const ScoresAdvice = "list the kinds of cash deposits under cash.in in the mapping, map your own scores as " +
+	"accounts.score, or give known bad accounts a risk_score of 1 in accounts.csv (docs/data.md#initial-scores)"
+
 // maxBankFile is the largest size of a file that is read, in bytes: some 800 million payments.
 const maxBankFile = 1 << 36
 

@@ -108,7 +108,27 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 			}
 		}
 	}
+	r.warnIfEmpty()
 	return &r.outcome, nil
+}
+
+// warnIfEmpty warns if the run had no risk to propagate, or if a bank's scores have decayed to 0.
+// A bank without initial scores is normal as long as another has some.
+func (r *localRun) warnIfEmpty() {
+	scored := false
+	for _, bank := range r.banks {
+		result := r.outcome.Results[bank]
+		if !slices.ContainsFunc(result.Accounts, func(a analysis.Account) bool { return a.Initial > 0 }) {
+			continue
+		}
+		scored = true
+		if why := result.WhyEmpty(); why != "" {
+			r.Hooks.Notify(Warning, "%s", why)
+		}
+	}
+	if !scored {
+		r.Hooks.Notify(Warning, "all initial scores are 0, so there is no risk to propagate: %s", config.ScoresAdvice)
+	}
 }
 
 // prepare reads the data, and checks everything that can be checked before the work begins.

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/config"
 	"riskprop/party/human"
 )
 
@@ -19,6 +20,7 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 	u.Say("Accounts with an initial score above 0: %d. With income: %d.", f.Scored, f.WithIncome)
 	if f.Scored == 0 {
 		u.Say("All initial scores are 0, so this bank has no risk to pass on. Is that intended?")
+		u.Say("If not, %s.", config.ScoresAdvice)
 	}
 	u.WarnEach(f.Warnings)
 	f.sayIncome(u, t)

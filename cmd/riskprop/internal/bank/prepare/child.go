@@ -56,5 +56,5 @@ func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply
 			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
 	}
 	totals.Alarms = nil // they are in the reply, and the report would repeat them as warnings
-	return reply, report(u, r.Out, result)
+	return reply, report(u, r.Out, result, false)
 }

@@ -27,7 +27,7 @@ type Options struct {
 	Map         string       `placeholder:"FILE" xor:"map" required:"" help:"Description of your own tables, in place of --from."`
 	Suggest     bool         `xor:"map,out,json" required:"" help:"Print a mapping for a table to start from, and write nothing."`
 	Out         flags.Folder `xor:"out" required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`
-	Bank        config.Name  `placeholder:"NAME" help:"The one bank whose files these are."`
+	Bank        config.Name  `placeholder:"NAME" help:"The one bank whose files these are. Omit it for a pooled file of several banks."`
 	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
 	Days        bool         `help:"Add up payments by day, not by period: write day and count for learn, and date for the report."`
 	Invitation  string       `and:"month" placeholder:"FILE" help:"Take the bank codes, time zone and currency from an invitation, as monthly does."`
@@ -53,6 +53,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 			return err
 		}
 		u.Answer("%s", draft)
+		u.Note("save the draft as mapping.yaml, check its lines marked UNSURE, and run: %s", o.nextCommand(draft))
 		return nil
 	}
 	for _, path := range o.Files {
@@ -64,7 +65,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	return report(u, string(o.Out), result)
+	return report(u, string(o.Out), result, o.Bank == "")
 }
 
 // convert loads the mapping, and has the banks' folders written.

@@ -11,8 +11,9 @@ import (
 	"riskprop/party/ledger"
 )
 
-// report says what was read, what was left out, and what was written to dir.
-func report(u *ui.UI, dir string, r *convert.Result) error {
+// report says what was read, what was left out, and what was written to dir. pooled says that the
+// tables are those of all banks.
+func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
 	u.Say("Rows of transactions: %d, from %s to %s. Accounts: %d at %d banks.",
 		r.Read, r.FirstDay, r.LastDay, r.Accounts, r.Banks)
 	leftOut := reportLeftOut(u, r.LeftOut)
@@ -34,11 +35,9 @@ func report(u *ui.UI, dir string, r *convert.Result) error {
 	}
 	reportTotals(u, r)
 	reportFolders(u, r.Folders)
-	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, r.Folders[0].Bank))
-	if r.HasDays && r.Periods > 1 {
-		u.Say("The payments are divided into %d periods, and scores decay in each. "+
-			"One period usually finds more: use a mapping with time.period: all.", r.Periods)
-	}
+	u.Say("Wrote %s. See what is in it: riskprop check --data %s",
+		dir, human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)))
+	reportNext(u, dir, r, pooled)
 
 	written := make(map[string]map[string]int)
 	records := make(map[string]*convert.Record)

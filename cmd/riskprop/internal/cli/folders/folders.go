@@ -18,6 +18,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 	"riskprop/party/riskprop"
@@ -39,6 +40,10 @@ func Find(dir string) (string, Banks, error) {
 	if dir == "" {
 		return "the built-in example", generated("exampledata", exampledata.Folders()), nil
 	}
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() && info.Name() != config.AccountsFile {
+		return "", nil, fmt.Errorf("%s is a file, not a folder: to convert a table of payments, "+
+			"start with riskprop prepare --suggest %s", dir, human.ShellWord(dir))
+	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return "", nil, fmt.Errorf("read the data folder: %w", err)
@@ -58,6 +63,11 @@ func Find(dir string) (string, Banks, error) {
 		}
 		banks[entry.Name()] = riskprop.Dir(path)
 	}
+	if own := singleBank(dir, banks); own != "" {
+		return "", nil, fmt.Errorf("%s holds 1 bank, but a joint run needs at least %d: to divide a pooled file among "+
+			"banks, run riskprop prepare without --bank (docs/data.md#from-one-file-to-a-report); "+
+			"to rank this bank by itself, run riskprop alone --data %s", dir, schema.MinMembers, human.ShellWord(own))
+	}
 	if len(banks) == 0 {
 		return "", nil, fmt.Errorf("%s holds 0 banks (no folder): give every bank a folder with %s and %s; "+
 			"riskprop prepare makes these from other tables", dir, config.AccountsFile, config.TransactionsFile)
@@ -69,6 +79,17 @@ func Find(dir string) (string, Banks, error) {
 			schema.MinMembers, schema.MaxMembers, config.AccountsFile, config.TransactionsFile)
 	}
 	return dir, banks, nil
+}
+
+// singleBank returns the bank's folder if dir is one or contains only one, and otherwise "".
+func singleBank(dir string, banks Banks) string {
+	if _, err := os.Stat(filepath.Join(dir, config.AccountsFile)); err == nil && len(banks) < schema.MinMembers {
+		return dir
+	}
+	if names := slices.Collect(maps.Keys(banks)); len(names) == 1 {
+		return filepath.Join(dir, names[0])
+	}
+	return ""
 }
 
 // New returns the input for some folders. Errors name files in root.

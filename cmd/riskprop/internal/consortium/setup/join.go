@@ -262,7 +262,7 @@ func (j *joining) suggest(ctx context.Context, exports ...string) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	args := append([]string{"prepare", "--suggest", "--bank=" + j.party.Name, "--"}, exports...)
+	args := append([]string{"prepare", "--suggest", "--quiet", "--bank=" + j.party.Name, "--"}, exports...)
 	child := exec.CommandContext(ctx, program, args...)
 	child.Stderr = j.Logs()
 	return child.Output()

@@ -128,5 +128,7 @@ func Run(ctx context.Context, job Job) (*Result, error) {
 	if err := folders.write(job.Out, banks, records, writing); err != nil {
 		return nil, err
 	}
-	return n.result(banks, records, sums), nil
+	result := n.result(banks, records, sums)
+	result.Scored = folders.scored.Load()
+	return result, nil
 }

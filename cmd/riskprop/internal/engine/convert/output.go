@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"riskprop/bus/disk"
@@ -33,6 +34,8 @@ type folderWriter struct {
 
 	withAdjacent bool // the tables have payments from outside the window
 	withLabels   bool // the mapping has a column of labels
+
+	scored atomic.Bool // an initial score above 0 was written
 }
 
 // write writes the folders of all banks, or none after an error. The records are in the order of
@@ -137,10 +140,18 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 			} else if !known {
 				continue // it only pays, so it needs no score
 			}
+			if !f.scored.Load() && isPositive(l.score) {
+				f.scored.Store(true)
+			}
 			row := []string{a.id, l.score, l.funds}
 			w.Write(row[:len(header)]...)
 		}
 	})
+}
+
+func isPositive(score string) bool {
+	x, _ := strconv.ParseFloat(score, 64) // scores were validated when they were read
+	return x > 0
 }
 
 // cashRatio returns the part of an account's money that was paid in as cash.

@@ -9,6 +9,8 @@ type Result struct {
 	HasDays           bool   // the tables have days, not just periods
 	Periods           int    // from period 0 to that of the last payment
 	Accounts, Banks   int    // including those without a folder
+	Dealt             bool   // accounts were divided among made-up banks
+	Scored            bool   // some account in the folders has an initial score above 0
 	Currency          string // of the written amounts; empty: unknown
 
 	LeftOut       LeftOut
@@ -88,6 +90,7 @@ func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *R
 	used := make(map[uint32]bool)
 	for i, bank := range banks {
 		used[bank] = true
+		r.Dealt = r.Dealt || int(bank) < n.banks.dealt
 		accounts, payments := n.accounts.count(bank, sums.payments)
 		r.Folders = append(r.Folders, Folder{n.banks.names[bank], accounts, payments, records[i]})
 	}

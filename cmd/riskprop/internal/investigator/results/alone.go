@@ -57,12 +57,7 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	for _, a := range first {
 		top = append(top, fields(a))
 	}
-	if result.Run.Rules.Neighbourhood {
-		o.sayNeighbourhood(u, result, first)
-	} else {
-		sayFlow(u, result, first)
-	}
-	u.Say("An account is new if its score has at least doubled, and known otherwise.")
+	o.sayRanking(u, result, first)
 	if !parameters.MinAmount.IsZero() {
 		u.Say("Edges below the minimum amount of %s, which are left out: %d.",
 			parameters.MinAmount, result.Run.LeftOut.Small)
@@ -96,6 +91,20 @@ func (o AloneOptions) banks(bank string, input ledger.Files) ([]string, error) {
 	}
 	slices.Sort(banks)
 	return slices.Compact(banks), nil
+}
+
+// sayRanking shows the first accounts, or why there is no ranking.
+func (o AloneOptions) sayRanking(u *ui.UI, r *analysis.Result, first []analysis.Account) {
+	switch why := r.WhyEmpty(); {
+	case why != "":
+		u.Warn("%s", why)
+		return
+	case r.Run.Rules.Neighbourhood:
+		o.sayNeighbourhood(u, r, first)
+	default:
+		sayFlow(u, r, first)
+	}
+	u.Say("An account is new if its score has at least doubled, and known otherwise.")
 }
 
 // sayFlow shows the first accounts by the method flow.

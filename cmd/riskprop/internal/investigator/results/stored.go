@@ -114,6 +114,9 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 		return nil, err
 	}
 	u.WarnEach(config.FolderWarnings(string(s.Data)), r.Labels.Warnings, r.Warnings())
+	if why := r.WhyEmpty(); why != "" {
+		u.Warn("%s", why)
+	}
 	return r, nil
 }
 

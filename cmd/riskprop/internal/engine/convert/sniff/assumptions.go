@@ -46,7 +46,7 @@ func (d *draft) units(amount *profile) {
 const ifCents = "if these are cents, name their currency and give it a rate of 0.01"
 
 // bankless says whose the accounts are that have neither an IBAN nor a column for their bank.
-func (d *draft) bankless() {
+func (d *draft) bankless(own string) {
 	if slices.ContainsFunc(d.columns, func(c *profile) bool { return strings.HasSuffix(c.key, "_bank") }) {
 		return
 	}
@@ -61,6 +61,8 @@ func (d *draft) bankless() {
 		whose := "your own"
 		if c.key == "counterparty" || d.own != nil {
 			whose = "outside the consortium, unless they are your own"
+		} else if own == "" {
+			whose += " with --bank, and are otherwise divided among made-up banks"
 		}
 		d.addf("# UNSURE: no bank is mapped, so accounts without an IBAN, such as %s, count as %s.",
 			ledger.Quote(ids[0]), whose)

@@ -137,7 +137,7 @@ func (d *draft) transactions(own string) {
 	} else {
 		d.cash(kinds, sides[0], sides[1], statement)
 	}
-	d.bankless()
+	d.bankless(own)
 	cmp.Or(d.common, d).banks(sides, own)
 	var unused []string
 	for _, c := range d.columns {
@@ -302,42 +302,5 @@ func (d *draft) rates(currencies *profile) {
 		if !strings.EqualFold(name, names[0]) {
 			d.add("  # "+scalar(name)+":", "what one is worth, the same at all banks")
 		}
-	}
-}
-
-// banks lists the bank codes in the columns of accounts and banks. A code that occurs in every row
-// is probably that of the own bank.
-func (d *draft) banks(sides []*profile, own string) {
-	counts, inIBANs := make(map[string]int), make(map[string]int)
-	sides = append(sides, d.own)
-	for i, c := range slices.DeleteFunc(sides, func(c *profile) bool { return c == nil }) {
-		for text, count := range c.values {
-			if code := cell.BankCodeOf(ledger.NormalizeID(text)); code != (cell.BankCode{}) {
-				inIBANs[code.Country+code.Code] += count
-			} else if i >= 2 && c != d.own {
-				counts[cell.FoldBankCode(text)] += count
-			}
-		}
-	}
-	for _, code := range mostFrequent(counts, cell.IsBIC) {
-		counts[code] = max(counts[code], inIBANs[code[4:6]+code[:4]])
-		delete(inIBANs, code[4:6]+code[:4])
-	}
-	for code, count := range inIBANs {
-		counts[code] += count
-	}
-	codes := mostFrequent(counts, anyText)
-	const warning = "give each member's codes its name in the consortium; other banks need no line"
-	switch {
-	case len(codes) == 0:
-	case own == "" || counts[cell.FoldBankCode(own)] > 0 || counts[codes[0]] < d.rows:
-		d.add("# banks:", warning)
-	default:
-		d.add("banks:", warning)
-		d.add("  "+scalar(codes[0])+": "+scalar(own), "the most frequent code")
-		codes = codes[1:]
-	}
-	for _, code := range codes {
-		d.addf("  # %s: NAME", scalar(code))
 	}
 }

@@ -1,0 +1,64 @@
+package prepare
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/convert"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// nextCommand returns the command that converts the files with a drafted mapping.
+func (o Options) nextCommand(draft string) string {
+	words := []string{"riskprop prepare --map mapping.yaml"}
+	if o.Bank != "" || hasStatements(draft) {
+		words = append(words, "--bank", cmp.Or(string(o.Bank), "mybank"))
+	}
+	words = append(words, "--days --out mydata")
+	for _, path := range o.Files {
+		words = append(words, human.ShellWord(path))
+	}
+	return strings.Join(words, " ")
+}
+
+// hasStatements reports whether a draft describes a table that belongs to one bank.
+func hasStatements(draft string) bool {
+	m, err := config.ParseMap("", []byte(draft))
+	isStatement := func(s config.Source) bool { return s.Transactions.Account != "" }
+	return err == nil && (m.Transactions.Account != "" || slices.ContainsFunc(m.Sources, isStatement))
+}
+
+// reportNext says what would spoil a result from the folders in dir, and which command computes it.
+func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
+	if r.Dealt {
+		u.Say("The mapping names no banks, so the accounts were divided among made-up ones.")
+	}
+	if pooled && r.Banks > len(r.Folders) {
+		u.Say("Only %d of %d banks got a folder (see --banks), and payments among the others are unused.",
+			len(r.Folders), r.Banks)
+	}
+	if r.HasDays && r.Periods > 1 {
+		u.Say("The payments are divided into %d periods, and scores decay in each. "+
+			"One period usually finds more: use a mapping with time.period: all.", r.Periods)
+	}
+	switch {
+	case r.Scored:
+	case pooled:
+		u.Warn("all initial scores are 0, so there is no risk to propagate: %s", config.ScoresAdvice)
+	default: // normal if a model or the other banks supply the risk
+		u.Say("All initial scores are 0, so any risk must come from other banks. To supply some, %s.",
+			config.ScoresAdvice)
+	}
+	if len(r.Folders) >= schema.MinMembers {
+		u.Say("Next, compute the joint scores: riskprop demo --data %s", human.ShellWord(dir))
+		return
+	}
+	u.Say("A joint run needs the folders of %d banks: see docs/data.md#from-one-file-to-a-report.", schema.MinMembers)
+	u.Say("Next, rank one bank's accounts: riskprop alone --data %s",
+		human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)))
+}

@@ -1,0 +1,78 @@
+package sniff
+
+import (
+	"fmt"
+	"slices"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+	"riskprop/schema"
+)
+
+// banks lists the bank codes in the columns of accounts and banks. A code that occurs in every row
+// is probably that of the own bank.
+func (d *draft) banks(sides []*profile, own string) {
+	if own == "" && d.folderNames() {
+		return
+	}
+	counts, inIBANs := make(map[string]int), make(map[string]int)
+	sides = append(sides, d.own)
+	for i, c := range slices.DeleteFunc(sides, func(c *profile) bool { return c == nil }) {
+		for text, count := range c.values {
+			if code := cell.BankCodeOf(ledger.NormalizeID(text)); code != (cell.BankCode{}) {
+				inIBANs[code.Country+code.Code] += count
+			} else if i >= 2 && c != d.own {
+				counts[cell.FoldBankCode(text)] += count
+			}
+		}
+	}
+	for _, code := range mostFrequent(counts, cell.IsBIC) {
+		counts[code] = max(counts[code], inIBANs[code[4:6]+code[:4]])
+		delete(inIBANs, code[4:6]+code[:4])
+	}
+	for code, count := range inIBANs {
+		counts[code] += count
+	}
+	codes := mostFrequent(counts, anyText)
+	const warning = "give each member's codes its name in the consortium; other banks need no line"
+	switch {
+	case len(codes) == 0:
+	case own == "" || counts[cell.FoldBankCode(own)] > 0 || counts[codes[0]] < d.rows:
+		d.add("# banks:", warning)
+	default:
+		d.add("banks:", warning)
+		d.add("  "+scalar(codes[0])+": "+scalar(own), "the most frequent code")
+		codes = codes[1:]
+	}
+	for _, code := range codes {
+		d.addf("  # %s: NAME", scalar(code))
+	}
+}
+
+// folderNames drafts the key banks for a pooled file in which a bank's name, such as "First
+// National", is invalid for a folder. It reports whether there is such a name.
+func (d *draft) folderNames() bool {
+	counts := make(map[string]int)
+	for _, c := range d.columns {
+		if c.key == "source_bank" || c.key == "destination_bank" {
+			for text, count := range c.values {
+				counts[text] += count
+			}
+		}
+	}
+	invalid := mostFrequent(counts, func(text string) bool { return schema.ValidateName(text) != nil })
+	if len(invalid) == 0 {
+		return false
+	}
+	d.add("banks:", "the names of their folders; give two spellings of one bank the same name")
+	for i, text := range invalid {
+		name := tabular.Fold(text)
+		for n := i + 1; schema.ValidateName(name) != nil || counts[name] > 0; n++ {
+			name = fmt.Sprintf("bank%d", n)
+		}
+		counts[name]++
+		d.addf("  %s: %s", scalar(text), scalar(name))
+	}
+	return true
+}
