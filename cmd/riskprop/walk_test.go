@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"riskprop/party/analysis"
@@ -46,5 +47,14 @@ func TestWalkthrough(t *testing.T) {
 				t.Errorf("%s has the score %v, and %v with clean data", s.ID, s.Final, want)
 			}
 		}
+	}
+}
+
+// The README and the manual show the same three commands, which TestWalkthrough runs.
+func TestPooledCommands(t *testing.T) {
+	t.Parallel()
+	readme := codeBlocks(pageSection(t, "README.md", "## Your own payments"), "sh")[0]
+	if manual := codeBlocks(readPage(t, "docs/data.md"), "sh test")[0]; strings.ReplaceAll(readme, "./", "") != manual {
+		t.Errorf("the README has\n%sand the manual\n%s", readme, manual)
 	}
 }
