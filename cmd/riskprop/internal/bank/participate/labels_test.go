@@ -145,7 +145,8 @@ func TestTruncatedEarlierMonth(t *testing.T) {
 	var warnings atomic.Int32
 	l.untilSession("2025-02", func(m *riskprop.Month) {
 		m.Hooks.Progress = func(e riskprop.Event) {
-			if e.Kind == riskprop.Warning && strings.Contains(e.Text, "2025-01") && strings.Contains(e.Text, "totals.json") {
+			if e.Kind == riskprop.Warning && strings.Contains(e.Text, "2025-01") &&
+				strings.Contains(e.Text, "totals.json") {
 				warnings.Add(1)
 			}
 		}

@@ -65,8 +65,9 @@ func Find(dir string) (string, Banks, error) {
 	}
 	if own := singleBank(dir, banks); own != "" {
 		return "", nil, fmt.Errorf("%s holds 1 bank, but a joint run needs at least %d: to divide a pooled file among "+
-			"banks, run riskprop prepare without --bank (docs/data.md#from-one-file-to-a-report); "+
-			"to rank this bank by itself, run riskprop alone --data %s", dir, schema.MinMembers, human.ShellWord(own))
+			"banks, run riskprop prepare without --bank and, if it names only one, without bank columns "+
+			"(docs/data.md#from-one-file-to-a-report); to rank this bank by itself, run riskprop alone --data %s",
+			dir, schema.MinMembers, human.ShellWord(own))
 	}
 	if len(banks) == 0 {
 		return "", nil, fmt.Errorf("%s holds 0 banks (no folder): give every bank a folder with %s and %s; "+

@@ -77,6 +77,19 @@ func TestPeriodAll(t *testing.T) {
 	wantFile(t, "a/transactions.csv", transactions+"1,a,3,b,2,0,\n1,a,3,b,4,1,\n")
 }
 
+func TestWrongDatesInOnePeriod(t *testing.T) {
+	with := func(date string) outcome {
+		return prepare(t, strings.Replace(plainMap, "7d", "all", 1), header+lines("1,a,2,b,1,2026-11-02 / 1,a,2,b,1,"+date))
+	}
+	with("9999-12-31").wantProblem(t, "t1.csv:3")
+	if o := with("1970-01-01"); !strings.Contains(o.stderr, "no payment is from 1970-01-02 to 2026-11-01") {
+		t.Errorf("no warning of the gap: %s %v", o.stderr, o.err)
+	}
+	if o := with("2025-11-02"); strings.Contains(o.stderr, "no payment") {
+		t.Errorf("a warning about one year: %s", o.stderr)
+	}
+}
+
 func TestDraftReadsNumericDates(t *testing.T) {
 	for _, c := range [][3]string{
 		{"timestamp", "1793613600000", "1795773600000"},
@@ -125,6 +138,11 @@ func TestOneAccountPerRow(t *testing.T) {
 	prepareDraft(t, "date,account,amount / 2026-11-01,K1,9000") // nothing suggests cash
 	wantFile(t, "a/accounts.csv", "id,risk_score\nK1,0.000000\n")
 
+	if o := suggestFor(t, lines("account,paid_to,amount / A1,A2,5 / A2,A1,6")); !strings.Contains(o.stdout, "FILL IN") {
+		t.Errorf("a second column of the same accounts is ignored:\n%s", o.stdout)
+	}
+	prepare(t, lines("version: 1 / transactions: {account: account, amount: amount}"),
+		lines("account,amount / 1,-5")).wantProblem(t, "without a payee: 1")
 	prepare(t, lines("version: 1 / transactions: {account: account, amount: amount}"),
 		lines("account,counterparty,amount / 1,2,5")).wantProblem(t, "transactions.counterparty")
 }

@@ -12,7 +12,8 @@ func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
 		return "payer,payee,amount," + header + " / 1,2,5," + first + " / 3,4,7," + second
 	}
 	for _, name := range []string{"alert_status", "KYC Status", "reviewStatus", "account_status", "payee_status",
-		"reconciliation_status", "payment_review_status", "alert.status", "status_aml", "screening_result"} {
+		"reconciliation_status", "payment_review_status", "alert.status", "status_aml", "screening_result",
+		"kyc_processing_status"} {
 		t.Run(name, func(t *testing.T) {
 			rows := table(name, "Pending", "failed")
 			_, o := prepareDraft(t, rows)
@@ -23,7 +24,7 @@ func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
 		})
 	}
 	for _, name := range []string{"Status", "state", "txn_status", "SEPA transfer status", "Ntry.Sts.Cd", "status_code",
-		"Buchungsstatus", "Statut de l'opération", "État"} {
+		"Buchungsstatus", "Statut de l'opération", "État", "BkToCstmrAcctRpt.Rpt.Ntry.Sts"} {
 		t.Run(name, func(t *testing.T) {
 			for _, value := range []string{"rejected", "pending"} {
 				prepareDraft(t, table("kyc_status,"+name, "failed,booked", "ok,"+value))
@@ -31,10 +32,15 @@ func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
 			}
 		})
 	}
-	m, o := prepareDraft(t, table("status", "Pending", "Closed")) // perhaps the status of a review
-	if m.Skip != nil || !strings.Contains(o.stderr, `t1.csv:2 ("Pending"), column "status"`) {
-		t.Errorf("want a warning instead of the filter %v, got %s", m.Skip, o.stderr)
+	// These may be the status of a payment or of a review.
+	for _, c := range [][2]string{{"status", "Closed"}, {"status", "cleared / 5,6,8,escalated"}, {"item_status", "ok"}} {
+		m, o := prepareDraft(t, table(c[0], "Pending", c[1]))
+		if m.Skip != nil || !strings.Contains(o.stderr, `t1.csv:2 ("Pending"), column "`+c[0]) {
+			t.Errorf("%s: want a warning instead of the filter %v, got %s", c, m.Skip, o.stderr)
+		}
 	}
+	prepareDraft(t, table("status,processing_status", "booked,completed", "rejected,completed"))
+	wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,5,0,\n")
 	for _, name := range []string{"reversible", "reverse_charge"} {
 		if m, _ := prepareDraft(t, table(name, "true", "false")); m.Reversals != nil {
 			t.Errorf("%s marks reversals", name)
@@ -43,7 +49,8 @@ func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
 }
 
 func TestDraftTakesCashOnlyOnEvidence(t *testing.T) {
-	const payments, statement = "payer,payee,amount,type / 1,2,5,wire / ", "account,counterparty,amount,type / 1,2,-5,wire / "
+	const payments = "payer,payee,amount,type / 1,2,5,wire / "
+	const statement = "account,counterparty,amount,type / 1,2,-5,wire / "
 	for table, want := range map[string]string{
 		payments + ",1,9,Cash / 3,4,8,Non-cash":                           "CASH",
 		payments + ",1,9,Non-cash / ,1,9,Cashier's check / ,1,9,Cash App": "",
@@ -53,6 +60,10 @@ func TestDraftTakesCashOnlyOnEvidence(t *testing.T) {
 		payments + "1,4,8,Cash":                                           "",
 		payments + "3,4,8,CASH_OUT / 5,6,8,CASH_OUT":                      "",
 		payments + "T1,4,8,Cash deposit / T1,5,8,Cash deposit":            "CASH DEPOSIT",
+		payments + "T1,4,8,Cash deposit / T2,5,8,Cash deposit":            "CASH DEPOSIT",
+		payments + "1,4,8,Cash deposit / 2,5,8,Cash deposit":              "",
+		payments + "1,4,8,Cash" + strings.Repeat(" / ,4,8,Cash", 4):       "CASH",
+		"account,amount,type / 1,9,Direct deposit / 1,9,Transfer in":      "",
 		payments + "4,4,8,Cash lodged / 5,5,8,Cash lodged":                "CASH LODGED",
 		payments + ",1,9,Cash / 1,T1,8,ATM withdrawal":                    "CASH,ATM WITHDRAWAL",
 		payments + ",1,9,Cash / 1,7,8,Cash payout":                        "CASH",

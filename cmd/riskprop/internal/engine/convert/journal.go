@@ -159,6 +159,33 @@ func (j *journal) period() cell.Span {
 	return s
 }
 
+const daysPerYear = 366
+
+// longestGap returns the longest range of days between two payments, if it exceeds a year.
+func (j *journal) longestGap() (gap cell.Span) {
+	all := j.counted
+	if j.window.Layout == "" || all.Last-all.First <= daysPerYear {
+		return gap
+	}
+	used := make([]bool, all.Last-all.First+1)
+	for _, p := range j.payments {
+		if p.day >= all.First && p.day <= all.Last {
+			used[p.day-all.First] = true
+		}
+	}
+	start := all.First // of the current gap
+	for day := all.First; day <= all.Last; day++ {
+		if !used[day-all.First] {
+			continue
+		}
+		if day-start > max(daysPerYear, gap.Last-gap.First+1) {
+			gap = cell.Span{First: start, Last: day - 1, Set: true}
+		}
+		start = day + 1
+	}
+	return gap
+}
+
 // withinMargin reports whether there are payments, and none is beyond the margin. That
 // distinguishes a bank that had no payments in the period from an export of the wrong month.
 func (j *journal) withinMargin(c calendar) bool {

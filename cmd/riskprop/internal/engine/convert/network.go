@@ -119,6 +119,11 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 		}
 		j.counted, j.onlyMargin = j.exported, true
 	}
+	if outgoing := j.leftOut.NoDestination + j.leftOut.CashOut; !j.counted.Set && outgoing+j.leftOut.ZeroAmount > 0 {
+		p.Addf("no payments were found that bring money into an account (rows without a payee: %d; with an amount "+
+			"that rounds to 0: %d): check the mapping's accounts and amount", outgoing, j.leftOut.ZeroAmount)
+		return nil
+	}
 	if !j.counted.Set {
 		p.Addf("no payments were found: " +
 			"is there a table of transactions among the files, with payments between two accounts, " +
@@ -142,12 +147,7 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 			p.Addf("a bank gets a folder of its name, but %v: give it another one under banks", err)
 		}
 	}
-	if periods := n.calendar().period(j.counted.Last); periods > ledger.MaxPeriod {
-		p.Addf("the payments span %d periods, from %s to %s, and there can be %d: "+
-			"is a date wrong, or time.period too short? "+
-			"The last is in %s", periods+1, j.window.format(j.counted.First), j.window.format(j.counted.Last),
-			ledger.MaxPeriod+1, j.latest)
-	}
+	n.checkSpan(p)
 	if n.mapping.Accounts.Score != "" {
 		for i, a := range n.accounts.all {
 			if _, listed := n.accounts.listed[i]; chosen[a.bank] && a.cash+a.income > 0 && !listed {
@@ -159,6 +159,22 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	}
 	n.dropOthers(chosen, p)
 	return banks
+}
+
+// checkSpan adds a problem if the payments span too many periods, or implausibly many days.
+func (n *network) checkSpan(p *ledger.Problems) {
+	const maxYears = 800 // about as long as the most monthly periods
+	j := n.journal
+	if periods := n.calendar().period(j.counted.Last); periods > ledger.MaxPeriod {
+		p.Addf("the payments span %d periods, from %s to %s, and there can be %d: "+
+			"is a date wrong, or time.period too short? "+
+			"The last is in %s", periods+1, j.window.format(j.counted.First), j.window.format(j.counted.Last),
+			ledger.MaxPeriod+1, j.latest)
+	}
+	if j.window.OnePeriod && j.counted.Last-j.counted.First > maxYears*daysPerYear {
+		p.Addf("the payments span more than %d years, from %s to %s in %s: correct the date, or time.layout",
+			maxYears, j.window.format(j.counted.First), j.window.format(j.counted.Last), j.latest)
+	}
 }
 
 // dropOthers removes the payments in which no chosen bank takes part, and accounts for those from
@@ -187,6 +203,7 @@ func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 // sumByPeriod takes the payments out of the journal, and adds them up in the same memory.
 func (n *network) sumByPeriod(daily bool) *periodSums {
 	s := &periodSums{calendar: n.calendar(), daily: daily, payments: n.journal.payments}
+	s.gap = n.journal.longestGap()
 	n.journal.payments = nil
 	s.separateAdjacent(n.accounts.bankAt, n.banks.standIn)
 	s.assign(n.journal.withdrawals, n.accounts.bankAt)

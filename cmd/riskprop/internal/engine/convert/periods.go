@@ -12,7 +12,8 @@ import (
 // periodSums are the payments in the form in which they are written.
 type periodSums struct {
 	calendar calendar
-	daily    bool // payments keep their day; otherwise the field day holds their period
+	daily    bool      // payments keep their day; otherwise the field day holds their period
+	gap      cell.Span // see journal.longestGap
 
 	payments []payment
 	margin   []payment // between banks, from the days around a period; the field day holds that period

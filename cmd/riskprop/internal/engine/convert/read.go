@@ -45,6 +45,10 @@ func (n *network) read(ctx context.Context, job Job, path string, problems *ledg
 // checkTable refuses a table whose accounts have no bank, or that does not fit the preset.
 func checkTable(row *cursor, banks *bankTable, log Logger) error {
 	l := row.layout
+	if banks.own == "" && banks.dealt == 0 && row.IsList && !row.has(columns.ListBank) && l.preset == "" {
+		return fmt.Errorf("%s: the table does not say whose accounts these are: "+
+			"map the column of their banks as accounts.bank or, if all are at one bank, name it with --bank", row.Name)
+	}
 	// ListBank is the same column as SourceBank.
 	if banks.own == "" && (!row.has(columns.SourceBank) && banks.dealt == 0 || l.Transactions.Account != "") {
 		return fmt.Errorf("%s: the table does not say whose accounts these are: "+

@@ -149,10 +149,13 @@ func TestOppositeLegs(t *testing.T) {
 		{name: "month", mapping: byName, table: h + "1,,-5,2026-11 / 2,,5,2026-11"},
 		{name: "reused before", mapping: byName, table: h + "3,,-7,FEES11 / 1,,-5,FEES11 / 2,,5,FEES11"},
 		{name: "reused after", mapping: byName, table: h + "1,,-5,FEES11 / 2,,5,FEES11 / 3,,-5,FEES11"},
+		{name: "machine", mapping: byName, table: h + "1,,-5,ATM0042 / 2,,5,ATM0042"},
+		{name: "each with a fee", mapping: byName, line: 3, table: h + "1,,-5,R1 / 2,,5,R1 / 1,,-1,R1 / " +
+			"1,,-6,R2 / 2,,6,R2 / 1,,-1,R2 / 1,,-7,R3 / 2,,7,R3 / 1,,-1,R3"},
 		{name: "two pairs", mapping: byName, table: h + "1,,-5,R1 / 2,,5,R1 / 1,,-1,R1 / 3,,1,R1", line: 3},
 		{name: "beside a reused one", mapping: byName, line: 3,
 			table: h + "1,,-5,R1 / 2,,5,R1" + strings.Repeat(" / 3,,-7,FEES11", 20)},
-		{name: "cash machine", mapping: allCash, table: "account,amount,ref / 1,-5,ATM42 / 2,5,ATM42", draftDiffers: true},
+		{name: "cash machine", mapping: allCash, table: "account,amount,ref / 1,-5,GA42 / 2,5,GA42", draftDiffers: true},
 		{name: "taken for cash", mapping: allCash, line: 3,
 			table: "account,amount,ref / 1,-5,R1 / 2,5,R1 / 1,-6,R2 / 2,6,R2 / 1,-7,R3 / 2,7,R3"},
 		{name: "till", mapping: legsMap + ", kind: kind} / cash: {in: [cash]}",
@@ -175,6 +178,7 @@ func TestAccountsInTwoColumns(t *testing.T) {
 		{name: "by its values", mapping: m, table: with("postings.payer.id", "", "sct,7700412"), line: 3},
 		{name: "side last", mapping: m, table: with("Kontonummer Auftraggeber", "", "sct,7700412"), line: 3},
 		{name: "ISO 20022", mapping: m, table: with("DbtrAcct.Id.Othr.Id", "", "sct,7700412"), line: 3},
+		{name: "any suffix", mapping: m, table: with("payer_account_legacy", "", "sct,7700412"), line: 3},
 		{name: "warehouse key", mapping: m, table: with("payer_account_key", "17", "sct,7700412")},
 		{name: "negative", mapping: m, table: with("payer_account_id", "17", "sct,-1000")},
 		{name: "nines", mapping: m, table: with("payer_account_id", "17", "sct,999999")},
@@ -228,6 +232,7 @@ func TestChangeFeeds(t *testing.T) {
 		{name: "truncation", mapping: m, table: feed("op", "c", "u", "d", "t"), line: 4},
 		{name: "listed as cash", mapping: partiesMap + ", kind: op} / cash: {in: [D]}", table: feed("op", "I", "D"),
 			draftDiffers: true},
+		{name: "mostly domestic", mapping: m, table: feed("operation_type", "D", "I", "D")},
 		{name: "domestic", mapping: m, table: feed("scope", "I", "D")},
 	})
 }

@@ -149,16 +149,14 @@ func (out *notes) warnOfPeriods(j *journal, sums *periodSums) {
 	if j.onlyMargin {
 		out.warn("no payment is from time.start to time.end: all are in the margin")
 	}
-	for i := 1; i < len(sums.payments) && c.Layout != ""; i++ {
-		if sums.payments[i-1].day == sums.payments[i].day {
-			continue
+	if gap := sums.gap; gap.Set {
+		from, to := gap.First, gap.Last
+		if !c.OnePeriod { // only whole periods
+			from, to = c.lastDay(c.period(from-1))+1, c.lastDay(c.period(to+1)-1)
 		}
-		a, b := sums.periodOf(sums.payments[i-1]), sums.periodOf(sums.payments[i])
-		if c.lastDay(b-1)-c.lastDay(a) > 366 {
+		if to-from >= daysPerYear {
 			out.warn("no payment is from %s to %s, and the last is in %s: "+
-				"correct wrong dates, or set time.start and time.end",
-				c.format(c.lastDay(a)+1), c.format(c.lastDay(b-1)), j.latest)
-			return
+				"correct wrong dates, or set time.start and time.end", c.format(from), c.format(to), j.latest)
 		}
 	}
 }
@@ -240,7 +238,8 @@ func (out *notes) warnOfLayout(l *layout, isSource bool) {
 	}
 	if l.oneSided() && !isSource {
 		out.warn("each row has only one account, so risk cannot spread: " +
-			"if the table has the other party's account, map it as transactions.counterparty")
+			"map transactions.source and .destination if the table has payer and payee, " +
+			"or transactions.counterparty if it is a statement")
 	}
 	if l.clock.AtMidnight() {
 		out.warn("all times%s are at the same hour, as local midnight is in UTC, so dates may be a day early: "+

@@ -25,20 +25,19 @@ func IsCurrency(text string) bool {
 	return err == nil && n.Currency == text
 }
 
-const (
-	paymentWords = `txn?|trx|trn|trans?|transac(tion|tie)|transaktion|payment|pmt|pay|transfer|wire|sepa|swift|` +
-		`book(ing)?|posting|e?ntry|settlement|clearing|processing|execution|operation|` +
-		`buchung|zahlung|umsatz|boeking|betaling|paiement|virement`
-	statusWords = `status|statut|sts|state?|etat`
+var (
+	namesStatus = Matcher(
+		`(?i)statu|(^|[^aeiour])sts|^((txn?|payment|transaction)[_ ]?)?state?$|^(info|[eé]tat|reply|response|result)$`)
+	namesOtherSubject = Matcher(`alert|review|case|investig|screen|sanction|fraud|compliance|risk|monitor|audit|` +
+		`kyc|aml|[ce]dd|^sar|^pep|verif|approval|dispute|chargeback|refund|recon|match|report|notif|sync|export|` +
+		`acc(oun)?t($|[^r])|konto|rekening|compte|customer|client|kunde|user|payer|payee|sender|receiver|benefic|pruf`)
 )
 
-var namesPaymentStatus = Matcher(`^(info|reply|response|result)$|` +
-	`(^(current|final|last|latest|code)?|(` + paymentWords + `)s?)` +
-	`(` + statusWords + `)((of|de[lr]?|dela|du|van)?(` + paymentWords + `))?(code|cd|name|text|desc(ription)?)?$`)
-
-// IsStatusHeader reports whether name is the header of a payment's own status, as opposed to that
-// of an alert, a review or an account.
-func IsStatusHeader(name string) bool { return namesPaymentStatus(tabular.Fold(name)) }
+// IsStatusHeader reports whether name may be the header of a payment's own status, as opposed to
+// that of an alert, a review or an account.
+func IsStatusHeader(name string) bool {
+	return namesStatus(name) && !namesOtherSubject(tabular.Fold(name))
+}
 
 // appendLower appends a text in lower case. A buffer on the stack saves an allocation for each row.
 func appendLower(buffer []byte, text string) []byte {

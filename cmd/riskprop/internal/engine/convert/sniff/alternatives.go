@@ -14,7 +14,7 @@ import (
 
 const (
 	anyAccountWords = accountWords + `|cuenta|conto|bban|othr|acc(no|nr|num)|other|pro?xy`
-	numberWords     = `id(entifier|entification)?|no|nr|num(ber|mer|ero)?`
+	numberWords     = `id(entifier|entification)?|no|nb?r|num(ber|mer|ero)?`
 )
 
 var (
@@ -29,7 +29,8 @@ var (
 	namesBareAccount = cell.Matcher(`^(` + anyAccountWords + `|` + numberWords + `|local|domestic)+$`)
 	namesBareSide    = cell.Matcher(`(` + payerWords + `|` + payeeWords + `|party|cpty)(` + numberWords + `)?$`)
 	namesNoAccount   = cell.Matcher(notAnID + "|" + bankWords + `|branch|scheme|schme|issr|date|time|ref|zip|` +
-		`post(al)?code|passport|fee|charge|card|terminal|atm|merchant|loan|ledger|^gl|glacc|offset|system|channel`)
+		`post(al)?code|passport|fee|charge|card|terminal|atm|merchant|loan|ledger|^gl|glacc|offset|` +
+		`holder|(key|sk)$|system|channel`)
 )
 
 // sideOf returns the column of the account that a folded name is about. A name without a side is
@@ -74,7 +75,7 @@ func alternativesIn(header []string, fields []int) (list []*alternative) {
 				list = append(list, &alternative{column: column, field: field, named: true})
 			case unnamed && (field == fields[column]+1 || field == fields[column]-1),
 				namesBareAccount(name) && hasAccountWord(name),
-				sameSide && namesBareSide(name),
+				sameSide && (namesBareSide(name) || hasAccountWord(name)),
 				side == columns.Account && hasAccountWord(name) && sharesWord(header[field], header[fields[column]]):
 				list = append(list, &alternative{column: column, field: field})
 			}

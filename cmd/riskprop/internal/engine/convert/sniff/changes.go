@@ -9,6 +9,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/party/dates"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -107,7 +108,11 @@ var (
 // end of a retention period, or a placeholder such as 2099-12-31.
 func isDeletionTime(text string) bool {
 	year := yearInText.FindString(text)
-	return (year != "" && year <= currentYear) || isUnix(text)
+	if isUnix(text) {
+		stamp, _ := dates.ParseUnix(text)
+		year = stamp.Wall.Format("2006")
+	}
+	return year != "" && year <= currentYear
 }
 
 // changeMarker is a field that may say how a row of a change feed has changed.
@@ -115,6 +120,7 @@ type changeMarker struct {
 	field  int
 	name   markerName
 	seen   operation
+	rows   int  // with a value
 	counts bool // a deletion passes the filters
 	found  Finding
 }
@@ -143,6 +149,7 @@ func (m *changeMarker) add(d *Detector, row *Row) bool {
 	}
 	op, valid := parseOperation(m.name, text)
 	m.seen |= op
+	m.rows++
 	if op&deletes != 0 {
 		m.counts = m.counts || !row.Filtered
 		if m.found.Add(ChangeFeed, row) {
@@ -166,8 +173,8 @@ func (m *changeMarker) isConclusive(partlyFiltered bool) bool {
 		return m.seen&(spelled|updates) != 0 && m.seen&inserts != 0
 	case m.seen&unrelated != 0: // D and I may be a deposit and interest
 		return m.seen&(spelled|updates) != 0
-	case m.name == actionName:
-		return m.seen&(spelled|inserts|updates) != 0
+	case m.name == actionName: // a D in most rows is rather a type of payment
+		return m.seen&(spelled|updates) != 0 || (m.seen&inserts != 0 && 2*m.found.Rows <= m.rows)
 	}
 	return true
 }

@@ -88,13 +88,17 @@ func sortSamples(samples []*sample) (payments, lists []*sample) {
 
 // accounts drafts the key accounts, and adds a warning for each table that may not be a customer
 // list.
-func (d *draft) accounts(lists []*sample) {
+func (d *draft) accounts(lists []*sample, own string) {
 	if len(lists) == 0 {
 		return
 	}
+	needsBank := own == "" && slices.ContainsFunc(d.columns, func(c *profile) bool { return c.key == "source_bank" })
 	d.sample = lists[max(0, slices.IndexFunc(lists, (*sample).namedAsList))]
 	d.addf("accounts:")
 	d.required("id", d.find(holderRole))
+	if needsBank {
+		d.column("bank", d.byName(listBankRole))
+	}
 	d.column("score", d.byName(scoreRole))
 	d.column("business", d.byName(businessRole))
 	for _, s := range lists {

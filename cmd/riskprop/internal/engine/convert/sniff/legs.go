@@ -101,12 +101,18 @@ func (t *legTable) put(g legGroup) {
 }
 
 // finding returns the evidence of the first column in which more than a fifth of the repeated
-// references balance. Cash needs several, since round amounts match by chance.
+// references are transfers. Chance can explain a few pairs among cash, where amounts are round, and
+// a few that a further leg such as a fee has unbalanced, so these need several.
 func (t *legTable) finding() Finding {
-	const fewestOfCash = 3
+	const several = 3
 	for _, c := range t.columns {
-		if count := c.groups[balanced]; 4*count > c.groups[unbalanced] && (!c.cash || count >= fewestOfCash) {
-			c.found.Rows = count
+		repeated := c.groups[balanced] + c.groups[unbalanced]
+		transfers := min(c.found.Rows, repeated) // balanced at some time
+		if transfers < several {
+			transfers = c.groups[balanced]
+		}
+		if 5*transfers > repeated && (!c.cash || transfers >= several) {
+			c.found.Rows = transfers
 			return c.found
 		}
 	}
@@ -131,7 +137,7 @@ func (d *Detector) addLeg(row *Row) {
 		earlier, found := d.legs.get(g.key)
 		if found && (exact || len(reference) > shortReference || g.line-earlier.line <= nearby) {
 			g.join(earlier, exact)
-			if !exact && g.state == balanced && isMonthOrDay(reference) {
+			if !exact && g.state == balanced && isDateOrMachine(reference) {
 				g.state = unbalanced
 			}
 			c := &d.legs.columns[i]
@@ -147,7 +153,10 @@ func (d *Detector) addLeg(row *Row) {
 	}
 }
 
-var isMonthOrDay = cell.Matcher(`^(20\d\d[-/.]?(0[1-9]|1[0-2])([-/.]\d\d)?|(\d\d?[-/.]){1,2}20\d\d)$`)
+// isDateOrMachine matches the references that unrelated rows commonly share.
+var isDateOrMachine = cell.Matcher(`(?i)^atm|` +
+	`^(20\d\d[-/.]?(0[1-9]|1[0-2]|q\d)([-/.]?[0-3]\d)?|` +
+	`((\d\d?[-/.]){1,2}|(jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec)-?)20\d\d)$`)
 
 // newGroup returns the group of a single leg.
 func (d *Detector) newGroup(row *Row, key uint64) legGroup {

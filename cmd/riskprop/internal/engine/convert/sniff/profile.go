@@ -279,6 +279,7 @@ var (
 		`(reversed|cancell?ed|void(ed)?|storniert|gestorneerd|annulee?)(flag|ind|yn)?$`, "", "", nil, false)
 	labelRole    = newRole(`^is(sar|fraud|.*laundering)`, `laundering`, "", nil, false)
 	scoreRole    = newRole(`score|risk|risiko|risico|risque`, "", "", isScore, true)
+	listBankRole = newRole(bankWords+`|^bankname$`, "", "", nil, false)
 	businessRole = newRole(`business|industry|branche|sector|secteur|segment`, "", "", nil, false)
 )
 

@@ -39,7 +39,7 @@ func SuggestMapping(paths []string, own string) (string, error) {
 	} else {
 		d.sources(payments, own)
 	}
-	d.accounts(lists)
+	d.accounts(lists, own)
 	return strings.TrimSuffix(d.text.String(), "\n"), nil
 }
 

@@ -66,13 +66,21 @@ func (d *draft) folderNames() bool {
 		return false
 	}
 	d.add("banks:", "the names of their folders; give two spellings of one bank the same name")
+	names := make(map[string]string) // by folded text, so that spellings of one bank share a folder
+	for _, valid := range mostFrequent(counts, func(text string) bool { return schema.ValidateName(text) == nil }) {
+		names[tabular.Fold(valid)] = valid
+	}
 	for i, text := range invalid {
-		name := tabular.Fold(text)
-		for n := i + 1; schema.ValidateName(name) != nil || counts[name] > 0; n++ {
-			name = fmt.Sprintf("bank%d", n)
+		folded := tabular.Fold(text)
+		if names[folded] == "" {
+			name := folded
+			for n := i + 1; schema.ValidateName(name) != nil || counts[name] > 0; n++ {
+				name = fmt.Sprintf("bank%d", n)
+			}
+			counts[name]++
+			names[folded] = name
 		}
-		counts[name]++
-		d.addf("  %s: %s", scalar(text), scalar(name))
+		d.addf("  %s: %s", scalar(text), scalar(names[folded]))
 	}
 	return true
 }

@@ -42,8 +42,12 @@ func (s *sample) hasTwoSides() bool {
 
 // namesOnlyHolder reports whether each row has one account, which is neither payer nor payee.
 func (s *sample) namesOnlyHolder() bool {
-	isSide := func(c *profile) bool { return partyRole.fits(c.folded) && namesSide(c.folded) }
-	return partyRole.count(s.header) == 1 && !slices.ContainsFunc(s.columns, isSide) && !s.hasTwoSides()
+	holder := s.byName(holderRole).profile
+	if holder == nil || namesSide(holder.folded) || partyRole.count(s.header) != 1 || s.hasTwoSides() {
+		return false
+	}
+	isAccount := func(text string) bool { return holder.values[text] > 0 }
+	return !slices.ContainsFunc(s.columns, func(c *profile) bool { return c != holder && c.mostly(isAccount) })
 }
 
 func paysOut(kind string) bool { return isWithdrawal(kind) || isPayout(kind) }
@@ -85,6 +89,8 @@ func (d *draft) cashOrCards(kinds *profile) {
 	}
 	if general && len(kinds.some(cell.IsCash)) > 0 {
 		in = kinds.some(func(text string) bool { return cell.IsCash(text) && !paysOut(text) })
+	} else if general {
+		in = slices.DeleteFunc(in, func(text string) bool { return !isPlainCash(tabular.Fold(text)) })
 	}
 	var lists []string
 	if len(in) > 0 {
@@ -110,32 +116,41 @@ func (d *draft) cashOrCards(kinds *profile) {
 var isPlainCash = cell.Matcher(`^(cash|atm|bar|geld|automaa?t|contante?|especes|branch|counter|teller|at|en|d|` +
 	`dep(osit|ot)?|in|out|withdraw(al)?|(ein|aus)zahlung|abhebung|storting|opname|versement|retrait)+$`)
 
-// keepsEdges reports whether listing a kind as cash would lose no payment between customers. A cash
-// rule drops the account in the column other. That is safe if the rows name none, or if the kind is
-// clearly cash and they name a single account that has only cash rows: the bank's till.
+// namesMovement matches the folded name of a kind that cannot be a payment between customers, as
+// "cash" or "cash out" can.
+var namesMovement = cell.Matcher(`dep|withdraw|zahlung|abhebung|storting|opname|versement|retrait`)
+
+// keepsEdges reports whether a kind can be listed as cash, which drops the account in the column
+// other. If any row names such an account, the kind must clearly be cash, and four in five rows
+// must name none or a till: an account that has only cash rows.
 func keepsEdges(kinds *profile, kind string, own, other *profile) bool {
 	if own.cells == nil || other.cells == nil {
 		return true
 	}
-	till := ""
-	for row, id := range other.cells {
-		if !strings.EqualFold(kinds.cells[row], kind) || id == "" || own.cells[row] == "" || id == own.cells[row] {
-			continue
-		}
-		if till != "" && id != till {
-			return false
-		}
-		till = id
-	}
-	if till == "" {
-		return true
-	}
+	rows := 0
+	dropped := make(map[string]int) // rows by account
+	customers := make(map[string]bool)
 	for row, text := range kinds.cells {
-		if (own.cells[row] == till || other.cells[row] == till) && !cell.IsCash(text) {
-			return false
+		kept, id := own.cells[row], other.cells[row]
+		if strings.EqualFold(text, kind) {
+			rows++
+			if id != "" && kept != "" && id != kept {
+				dropped[id]++
+			}
+		} else if !cell.IsCash(text) {
+			customers[kept] = true
+			customers[id] = true
 		}
 	}
-	return isPlainCash(tabular.Fold(kind))
+	name := tabular.Fold(kind)
+	mayBeTills := len(dropped) == 1 || namesMovement(name)
+	lost := 0
+	for id, count := range dropped {
+		if customers[id] || !mayBeTills {
+			lost += count
+		}
+	}
+	return len(dropped) == 0 || (isPlainCash(name) && 5*lost <= rows)
 }
 
 // cash drafts the key cash for a table with two parties: payer and payee, or account and

@@ -44,20 +44,37 @@ func (d *draft) paymentID(sides []*profile, amounts ...*profile) *profile {
 // isCode reports whether a column is unused, and has as few values as a status or a flag.
 func (c *profile) isCode() bool { return !c.taken && len(c.values) <= 8 && !c.mostly(isDate) }
 
-var isBooked = cell.Matcher(`(?i)^(book|post|settl|execut|complet|succe|process|paid|cleared|done|ok$|ac[cs]c$)|` +
-	`gebucht|ausgef|geboekt|verwerkt|comptabilis|exécut`)
+const (
+	paymentWords = `txn?|trx|trn|trans?|transac(tion|tie)|transaktions?|payment|pmt|transfer|wire|sepa|ach|booking|` +
+		`posting|(e|\w*(stmt|rpt|ntfctn))?ntry|settlement|clearing|execution|operation|` +
+		`buchungs?|zahlungs?|umsatz|boekings?|betaal|paiement`
+	statusWords = `status|statut|sts|state?|etat|info|reply|response|result|current|processing|of|de[lr]?|du|` +
+		`code|cd|name|text|value|desc(ription)?`
+)
 
-// status returns the column whose name and values both show which payments were not booked, or
-// nil. "Pending" may be the status of a review, so it needs a value such as "booked" beside it.
-func (s *sample) status() (best *profile) {
-	conclusive := func(text string) bool { return isBooked(text) || (cell.IsUnbooked(text) && !cell.IsPending(text)) }
+var (
+	namesPaymentStatus = cell.Matcher(`^(` + paymentWords + `|` + statusWords + `)+$`)
+	namesBareStatus    = cell.Matcher(`^(` + statusWords + `)+$`)
+	isBooked           = cell.Matcher(`(?i)^(book|post|settl|execut|complet|succe|process|paid|cleared|done|ok$|ac[cs]c$)|` +
+		`gebucht|ausgef|geboekt|verwerkt|comptabilis|exécut`)
+)
+
+// status returns the column that clearly marks some payments as not booked, or nil. Its name must
+// say that it is about the payment. A name as bare as "status" may be about a review, so all its
+// values must then be those of payments.
+func (s *sample) status() (bare *profile) {
+	unknown := func(text string) bool { return !isBooked(text) && !cell.IsUnbooked(text) && !cell.IsReversal(text) }
+	decided := func(text string) bool { return !cell.IsPending(text) }
 	for _, c := range s.columns {
-		moreSpecific := best == nil || len(c.folded) > len(best.folded) // payment_status beats status
-		if cell.IsStatusHeader(c.folded) && moreSpecific && len(c.some(conclusive)) > 0 {
-			best = c
+		switch {
+		case !cell.IsStatusHeader(c.folded) || !namesPaymentStatus(c.folded) || len(c.some(cell.IsUnbooked)) == 0:
+		case !namesBareStatus(c.folded):
+			return c
+		case bare == nil && len(c.some(unknown)) == 0 && len(c.some(decided)) > 0:
+			bare = c
 		}
 	}
-	return best
+	return bare
 }
 
 // differsWithin reports whether two rows with the same id differ in a column.
