@@ -48,15 +48,23 @@ func TestStorageLimitCountsReplicas(t *testing.T) {
 	next.Name, next.Quota = "NEXT", 1e8
 	h.must(h.prepare(1e8))
 	other := jetstream.StreamConfig{Name: "APP", MaxBytes: 2500000000 - 2*perLog}
-	_, err := h.jetStream().CreateStream(ctx, other)
+	// The stream's server can answer before the leader, which reports the account, applies a change.
+	js := h.jetStream()
+	accounted := func() bool {
+		info, err := js.AccountInfo(ctx)
+		return err == nil && int64(info.ReservedStore) == perLog/3+other.MaxBytes
+	}
+	_, err := js.CreateStream(ctx, other)
 	h.must(err)
+	h.eventually(accounted)
 	wantLimit(t, jet.Prepare(ctx, h.operator(), next), "max_file")
 	if states, _ := jet.Check(ctx, h.operator(), next); len(states) > 0 {
 		t.Errorf("half a log was made: %+v", states)
 	}
 	other.MaxBytes -= 3 // the server counts a stream without a size as one byte
-	_, err = h.jetStream().UpdateStream(ctx, other)
+	_, err = js.UpdateStream(ctx, other)
 	h.must(err)
+	h.eventually(accounted)
 	h.must(jet.Prepare(ctx, h.operator(), next))
 }
 
