@@ -1,6 +1,8 @@
 package dates
 
 import (
+	"math"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -30,7 +32,8 @@ func TestZoneNamesInCapitals(t *testing.T) {
 
 // FuzzDates checks that whatever package time reads in a layout is the same day here.
 func FuzzDates(f *testing.F) {
-	for _, seed := range []string{"5.3.2026 10:30", "2026-03-05T10:00:00+01:00", "5 März 2026 1:00 PM CET"} {
+	for _, seed := range []string{"5.3.2026 10:30", "2026-03-05T10:00:00+01:00", "5 März 2026 1:00 PM CET",
+		"46328.75", "1793613600000"} {
 		f.Add(seed)
 	}
 	d := NewParser("DD.MM.YYYY")
@@ -39,6 +42,16 @@ func FuzzDates(f *testing.F) {
 		want, err := time.Parse("2.1.2006 15:04", text)
 		if err == nil && len(text) < 80 && (!ok || !got.Wall.Equal(want)) {
 			t.Errorf("%q is %v, want %v", text, got.Wall, want)
+		}
+		number, _ := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
+		near := func(s Stamp, seconds float64) bool { return math.Abs(float64(s.Wall.Unix())-seconds) < 1.01 }
+		const serialOf1970 = 25569
+		if s, ok := parseSerial(text); ok && !near(s, (number-serialOf1970)*24*60*60) {
+			t.Errorf("the serial date %q is %v", text, s.Wall)
+		}
+		s, ok := ParseUnix(text)
+		if ok && !near(s, number) && !near(s, number/1e3) && !near(s, number/1e6) && !near(s, number/1e9) {
+			t.Errorf("the Unix time %q is %v", text, s.Wall)
 		}
 	})
 }

@@ -142,7 +142,7 @@ func TestLocalWarnsOfUnmatchedPayments(t *testing.T) {
 	for want, bobLists := range map[int][]riskprop.Payment{0: paid, 2: nil} {
 		warnings := 0
 		must(riskprop.Local{Plaintext: true, Banks: map[string]riskprop.Data{
-			"alice":   riskprop.Records{Accounts: []riskprop.Account{{ID: "a"}}, Payments: paid},
+			"alice":   riskprop.Records{Accounts: []riskprop.Account{{ID: "a", Score: 0.9}}, Payments: paid},
 			"bob":     riskprop.Records{Accounts: []riskprop.Account{{ID: "b"}}, Payments: bobLists},
 			"charlie": riskprop.Records{Accounts: []riskprop.Account{{ID: "c"}}},
 		}, Hooks: riskprop.Hooks{Progress: func(e riskprop.Event) {
@@ -190,5 +190,27 @@ func TestLoadedLedgersKeepTheirEdges(t *testing.T) {
 	must(l.Run(t.Context()))
 	if len(kept[0].Edges) == 0 {
 		t.Error("the ledger is compact, but released programs may read its field Edges")
+	}
+}
+
+func TestPartiesWarnOfAnEmptyResult(t *testing.T) {
+	t.Parallel()
+	s := startPlayers(t)
+	for session, c := range map[string]struct {
+		score    float64
+		warnings int32
+	}{"unscored": {0, 3}, "scored": {0.5, 0}} {
+		var warnings atomic.Int32
+		_, err := s.try(session, func(p *riskprop.Party) {
+			p.Data = riskprop.Records{Accounts: []riskprop.Account{{ID: "a", Score: c.score}}}
+			p.Hooks.Progress = func(e riskprop.Event) {
+				if e.Kind == riskprop.Warning && strings.Contains(e.Text, "result is empty") {
+					warnings.Add(1)
+				}
+			}
+		})
+		if err != nil || warnings.Load() != c.warnings {
+			t.Errorf("%s: %d warnings, want %d; %v", session, warnings.Load(), c.warnings, err)
+		}
 	}
 }

@@ -43,7 +43,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	result.RunFolder = r.output.Path(r.session.ID)
 	r.outcome.Result = result
 	if result.WhyEmpty() != "" { // the reason is about scores, which stay out of logs
-		r.Notify(Warning, "the result is empty, since there was no risk to rank by: the report explains how to supply it")
+		r.Notify(Warning, "the result is empty, since there was no risk to rank by: the report has the remedy")
 	}
 	if r.labels != nil {
 		r.outcomes = r.labels.Read() // some may have arrived during the session

@@ -79,7 +79,8 @@ func TestPeriodAll(t *testing.T) {
 
 func TestWrongDatesInOnePeriod(t *testing.T) {
 	with := func(date string) outcome {
-		return prepare(t, strings.Replace(plainMap, "7d", "all", 1), header+lines("1,a,2,b,1,2026-11-02 / 1,a,2,b,1,"+date))
+		return prepare(t, strings.Replace(plainMap, "7d", "all", 1),
+			header+lines("1,a,2,b,1,2026-11-02 / 1,a,2,b,1,"+date))
 	}
 	with("9999-12-31").wantProblem(t, "t1.csv:3")
 	if o := with("1970-01-01"); !strings.Contains(o.stderr, "no payment is from 1970-01-02 to 2026-11-01") {

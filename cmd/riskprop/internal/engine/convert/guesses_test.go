@@ -33,7 +33,9 @@ func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
 		})
 	}
 	// These may be the status of a payment or of a review.
-	for _, c := range [][2]string{{"status", "Closed"}, {"status", "cleared / 5,6,8,escalated"}, {"item_status", "ok"}} {
+	for _, c := range [][2]string{
+		{"status", "Closed"}, {"status", "cleared / 5,6,8,escalated"}, {"item_status", "ok"},
+	} {
 		m, o := prepareDraft(t, table(c[0], "Pending", c[1]))
 		if m.Skip != nil || !strings.Contains(o.stderr, `t1.csv:2 ("Pending"), column "`+c[0]) {
 			t.Errorf("%s: want a warning instead of the filter %v, got %s", c, m.Skip, o.stderr)

@@ -180,7 +180,8 @@ func (o Options) drawReports(u *ui.UI, d *data, dir string) {
 	}
 	d.marked = true
 	d.mark(d.Ledgers)
-	u.Note("drew %d of the %d launderers in %s as reported, with a score of 1 (seed %d)", drawn, launderers, dir, o.Seed)
+	u.Note("drew %d of the %d launderers in %s as reported, with a score of 1 (seed %d)",
+		drawn, launderers, dir, o.Seed)
 }
 
 // readData is readBanks for the month that is to be measured.

@@ -269,7 +269,8 @@ var (
 		func(text string) bool { return cell.IsTimeOfDay(text) && strings.Contains(text, ":") && !isDate(text) }, true)
 	// Many ids look like numeric dates, so this role needs a clearer name than timeRole.
 	numericTimeRole = newRole(`^dat(e|um)|(date|datum|dt|time(stamp)?|tag|day|ed(at|on)|^ts)(ms|utc|serial)?$`,
-		bookedWords, `birth|mandat`, func(text string) bool { return isDate(text) || cell.NumericLayout(text) != "" }, true)
+		bookedWords, `birth|mandat`,
+		func(text string) bool { return isDate(text) || cell.NumericLayout(text) != "" }, true)
 	stepRole = newRole(`^(step|time|timestamp|day|period)$`, "", "", isNumber, true)
 	kindRole = newRole(`kind|type|categor(y|ie)?|kategorie|buchungstext|(umsatz)?art$|soort|nature|^code$|format$`,
 		`^(kind|type)$|trans|payment|buchung|soort`, accountWords, nil, false)

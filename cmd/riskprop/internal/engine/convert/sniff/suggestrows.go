@@ -55,8 +55,9 @@ const (
 var (
 	namesPaymentStatus = cell.Matcher(`^(` + paymentWords + `|` + statusWords + `)+$`)
 	namesBareStatus    = cell.Matcher(`^(` + statusWords + `)+$`)
-	isBooked           = cell.Matcher(`(?i)^(book|post|settl|execut|complet|succe|process|paid|cleared|done|ok$|ac[cs]c$)|` +
-		`gebucht|ausgef|geboekt|verwerkt|comptabilis|exécut`)
+	isBooked           = cell.Matcher(
+		`(?i)^(book|post|settl|execut|complet|succe|process|paid|cleared|done|ok$|ac[cs]c$)|` +
+			`gebucht|ausgef|geboekt|verwerkt|comptabilis|exécut`)
 )
 
 // status returns the column that clearly marks some payments as not booked, or nil. Its name must
