@@ -11,6 +11,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/party/config"
 )
 
@@ -51,16 +52,6 @@ func configIn(path string) string {
 	return path
 }
 
-// givenFlag returns a flag if the command line has it, and otherwise nil.
-func givenFlag(c *kong.Context, name string) *kong.Flag {
-	for _, p := range c.Path {
-		if p.Flag != nil && p.Flag.Name == name {
-			return p.Flag
-		}
-	}
-	return nil
-}
-
 func hasArgument(c *kong.Context) bool {
 	return slices.ContainsFunc(c.Path, func(p *kong.Path) bool { return p.Positional != nil })
 }
@@ -68,7 +59,7 @@ func hasArgument(c *kong.Context) bool {
 // readsFiles reports whether the call audits or replays evidence files, in place of a log.
 func readsFiles(c *kong.Context) bool {
 	replays := slices.Contains([]string{"audit replay", "replay"}, c.Selected().Path())
-	return replays && (hasArgument(c) || givenFlag(c, "file") != nil)
+	return replays && (hasArgument(c) || flags.Given(c, "file") != nil)
 }
 
 // resolveFlag supplies --config and --session if the command line lacks them.
@@ -90,7 +81,7 @@ func resolveFlag(c *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
 // impliedConfig returns the configuration of the environment or the current folder, but only to a
 // call that would fail without it.
 func impliedConfig(c *kong.Context) string {
-	given := func(name string) bool { return givenFlag(c, name) != nil }
+	given := func(name string) bool { return flags.Given(c, name) != nil }
 	switch command := c.Selected().Path(); {
 	case command == "server",
 		command == "check" && (given("data") || hasArgument(c)),
@@ -112,11 +103,11 @@ func impliedSession(c *kong.Context) (string, error) {
 	command := c.Selected().Path()
 	needed := slices.Contains([]string{"party", "replay", "audit replay", "audit export", "audit grant"}, command)
 	optional := slices.Contains([]string{"status", "check", "doctor"}, command)
-	if !needed && !optional || readsFiles(c) || givenFlag(c, "month") != nil {
+	if !needed && !optional || readsFiles(c) || flags.Given(c, "month") != nil {
 		return "", nil
 	}
 	file := configIn(impliedConfig(c))
-	if flag := givenFlag(c, "config"); flag != nil {
+	if flag := flags.Given(c, "config"); flag != nil {
 		file = c.FlagValue(flag).(string)
 	}
 	if info, err := os.Stat(file); file == "" || err == nil && !info.Mode().IsRegular() { // a pipe is read only once

@@ -66,7 +66,7 @@ func warnOfIgnoredFlags(u *ui.UI, c *kong.Context, line *commandLine) {
 			continue
 		}
 		for name := range strings.FieldsSeq(ignored.names) {
-			if flags.Given(c, name) {
+			if flags.Given(c, name) != nil {
 				u.Warn("--%s has no effect %s", name, ignored.mode)
 			}
 		}

@@ -3,17 +3,19 @@ package flags
 import (
 	"reflect"
 	"regexp"
-	"slices"
 
 	"github.com/alecthomas/kong"
 )
 
-// Given reports whether the user typed the flag, as opposed to a default or the environment
-// supplying its value.
-func Given(c *kong.Context, name string) bool {
-	return slices.ContainsFunc(c.Path, func(p *kong.Path) bool {
-		return p.Flag != nil && p.Flag.Name == name && !p.Resolved
-	})
+// Given returns the flag if the user typed it. It returns nil if the flag is absent, or has its
+// value from a default or the environment.
+func Given(c *kong.Context, name string) *kong.Flag {
+	for _, p := range c.Path {
+		if p.Flag != nil && p.Flag.Name == name && !p.Resolved {
+			return p.Flag
+		}
+	}
+	return nil
 }
 
 var leadingZeros = regexp.MustCompile(`^([+-]?)0[0_]*(\d)`)

@@ -56,7 +56,7 @@ type Options struct {
 
 // AfterApply is called by the parser of the command line.
 func (o *Options) AfterApply(c *kong.Context, u *ui.UI) error {
-	o.reportedGiven = flags.Given(c, "reported")
+	o.reportedGiven = flags.Given(c, "reported") != nil
 	return o.Format.AfterApply(u)
 }
 
