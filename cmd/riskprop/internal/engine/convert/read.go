@@ -45,14 +45,13 @@ func (n *network) read(ctx context.Context, job Job, path string, problems *ledg
 // checkTable refuses a table whose accounts have no bank, or that does not fit the preset.
 func checkTable(row *cursor, banks *bankTable, log Logger) error {
 	l := row.layout
-	if banks.own == "" && banks.dealt == 0 && row.IsList && !row.has(columns.ListBank) && l.preset == "" {
-		return fmt.Errorf("%s: the table does not say whose accounts these are: "+
-			"map the column of their banks as accounts.bank or, if all are at one bank, name it with --bank", row.Name)
-	}
-	// ListBank is the same column as SourceBank.
-	if banks.own == "" && (!row.has(columns.SourceBank) && banks.dealt == 0 || l.Transactions.Account != "") {
-		return fmt.Errorf("%s: the table does not say whose accounts these are: "+
-			"give one bank's files in each call, and name it with --bank", row.Name)
+	bankless := !row.has(columns.SourceBank) && banks.dealt == 0 // ListBank is the same column
+	if banks.own == "" && (bankless || l.Transactions.Account != "") {
+		remedy := "give one bank's files in each call, and name it with --bank"
+		if bankless && row.IsList && l.preset == "" {
+			remedy = "map the column of their banks as accounts.bank or, if all are at one bank, name it with --bank"
+		}
+		return fmt.Errorf("%s: the table does not say whose accounts these are: %s", row.Name, remedy)
 	}
 	if !row.ByName() && l.Header == nil && row.Header[0] != "column 1" && row.Format != tables.Parquet {
 		log.Say("%s is taken for a header. If it is data, write header: false in the mapping.", row.place())

@@ -265,10 +265,8 @@ func (d *draft) filters(kinds *profile) {
 		}
 	}
 	if c := d.status(); c != nil {
-		warning := "skip what was not booked, of " + ledger.QuoteAll(c.some(anyText))
-		if values := c.some(cell.IsUnbooked); len(values) > 0 {
-			skip, warnings = append(skip, condition(c, values)), append(warnings, warning)
-		}
+		skip = append(skip, condition(c, c.some(cell.IsUnbooked)))
+		warnings = append(warnings, "skip what was not booked, of "+ledger.QuoteAll(c.some(anyText)))
 	}
 	marks := d.byName(reversalRole).profile
 	values := marks.some(isSet)

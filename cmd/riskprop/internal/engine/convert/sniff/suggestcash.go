@@ -92,19 +92,12 @@ func (d *draft) cashOrCards(kinds *profile) {
 	} else if general {
 		in = slices.DeleteFunc(in, func(text string) bool { return !isPlainCash(tabular.Fold(text)) })
 	}
-	var lists []string
-	if len(in) > 0 {
-		lists = append(lists, "in: "+sequence(in))
-	}
 	out := kinds.some(func(text string) bool {
 		return paysOut(text) || use == forSpending && cell.IsCash(text) && !isDeposit(text)
 	})
-	if len(out) > 0 {
-		lists = append(lists, "out: "+sequence(out))
-	}
 	switch {
-	case lists != nil && use != forIncome:
-		d.add("cash: {"+strings.Join(lists, ", ")+"}", "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
+	case len(in)+len(out) > 0 && use != forIncome:
+		d.add(cashLine(in, out), "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
 	case use == forSpending || use == forIncome || general:
 		d.add("# cash: all", "the rows name no other party, and are not taken for cash")
 	default:
@@ -120,26 +113,33 @@ var isPlainCash = cell.Matcher(`^(cash|atm|bar|geld|automaa?t|contante?|especes|
 // "cash" or "cash out" can.
 var namesMovement = cell.Matcher(`dep|withdraw|zahlung|abhebung|storting|opname|versement|retrait`)
 
+// customersIn returns the accounts in the columns sides that have a row other than cash.
+func customersIn(kinds *profile, sides ...*profile) map[string]bool {
+	customers := make(map[string]bool)
+	for _, side := range sides {
+		for row, id := range side.cells {
+			customers[id] = customers[id] || !cell.IsCash(kinds.cells[row])
+		}
+	}
+	return customers
+}
+
 // keepsEdges reports whether a kind can be listed as cash, which drops the account in the column
 // other. If any row names such an account, the kind must clearly be cash, and four in five rows
 // must name none or a till: an account that has only cash rows.
-func keepsEdges(kinds *profile, kind string, own, other *profile) bool {
+func keepsEdges(kinds *profile, kind string, own, other *profile, customers map[string]bool) bool {
 	if own.cells == nil || other.cells == nil {
 		return true
 	}
 	rows := 0
 	dropped := make(map[string]int) // rows by account
-	customers := make(map[string]bool)
 	for row, text := range kinds.cells {
-		kept, id := own.cells[row], other.cells[row]
-		if strings.EqualFold(text, kind) {
-			rows++
-			if id != "" && kept != "" && id != kept {
-				dropped[id]++
-			}
-		} else if !cell.IsCash(text) {
-			customers[kept] = true
-			customers[id] = true
+		if !strings.EqualFold(text, kind) {
+			continue
+		}
+		rows++
+		if kept, id := own.cells[row], other.cells[row]; id != "" && kept != "" && id != kept {
+			dropped[id]++
 		}
 	}
 	name := tabular.Fold(kind)
@@ -157,14 +157,18 @@ func keepsEdges(kinds *profile, kind string, own, other *profile) bool {
 // counterparty. Doubtful kinds appear only in a comment.
 func (d *draft) cash(kinds, first, second *profile, statement bool) {
 	candidates := kinds.some(cell.IsCash)
+	var customers map[string]bool
+	if len(candidates) > 0 {
+		customers = customersIn(kinds, first, second)
+	}
 	safe := slices.DeleteFunc(slices.Clone(candidates), func(kind string) bool {
 		if first.key == "account" || isWithdrawal(kind) {
-			return !keepsEdges(kinds, kind, first, second)
+			return !keepsEdges(kinds, kind, first, second, customers)
 		}
-		return !keepsEdges(kinds, kind, second, first)
+		return !keepsEdges(kinds, kind, second, first, customers)
 	})
-	if slices.ContainsFunc(safe, func(kind string) bool { return !isWithdrawal(kind) }) {
-		d.add(cashLine(safe), "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
+	if in, out := splitCash(safe); len(in) > 0 {
+		d.add(cashLine(in, out), "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
 	} else {
 		assumed := "every row without a payer counts as cash"
 		if statement {
@@ -173,18 +177,30 @@ func (d *draft) cash(kinds, first, second *profile, statement bool) {
 		d.add("# cash: {in: []}", assumed+"; list the kinds that are cash deposits")
 	}
 	if len(safe) < len(candidates) {
-		d.add("# "+cashLine(candidates),
+		d.add("# "+cashLine(splitCash(candidates)),
 			"use this instead only if all are cash: some rows name two accounts, and would lose one")
 	}
 }
 
+// splitCash divides kinds of cash into deposits and withdrawals.
+func splitCash(kinds []string) (in, out []string) {
+	for _, kind := range kinds {
+		if isWithdrawal(kind) {
+			out = append(out, kind)
+		} else {
+			in = append(in, kind)
+		}
+	}
+	return in, out
+}
+
 // cashLine returns the key cash for kinds of deposits and withdrawals.
-func cashLine(kinds []string) string {
+func cashLine(in, out []string) string {
 	var lists []string
-	if in := slices.DeleteFunc(slices.Clone(kinds), isWithdrawal); len(in) > 0 {
+	if len(in) > 0 {
 		lists = append(lists, "in: "+sequence(in))
 	}
-	if out := slices.DeleteFunc(slices.Clone(kinds), func(k string) bool { return !isWithdrawal(k) }); len(out) > 0 {
+	if len(out) > 0 {
 		lists = append(lists, "out: "+sequence(out))
 	}
 	return "cash: {" + strings.Join(lists, ", ") + "}"

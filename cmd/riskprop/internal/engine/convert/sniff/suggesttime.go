@@ -14,11 +14,13 @@ import (
 
 // timeColumn returns the column with the dates or time steps of the payments.
 func (s *sample) timeColumn() choice {
-	c := cmp.Or(s.byName(timeRole), s.byName(stepRole), s.byValues(isDate))
-	if numeric := s.byName(numericTimeRole); c.profile == nil && numeric.profile != nil && numeric.filled > 0 {
-		return numeric
+	if c := cmp.Or(s.byName(timeRole), s.byName(stepRole), s.byValues(isDate)); c.profile != nil {
+		return c
 	}
-	return c
+	if c := s.byName(numericTimeRole); c.profile != nil && c.filled > 0 {
+		return c
+	}
+	return choice{}
 }
 
 // readDays returns how many distinct values of the column fit layout, and their range.
@@ -35,8 +37,11 @@ func (c *profile) readDays(layout string) (read int, days cell.Span) {
 
 // hasSerialDates reports whether the column has a spreadsheet's serial dates, perhaps among others.
 func (c *profile) hasSerialDates() bool {
+	if !numericTimeRole.fits(c.folded) || len(c.some(isSerial)) == 0 {
+		return false
+	}
 	read, _ := c.readDays("serial")
-	return numericTimeRole.fits(c.folded) && len(c.some(isSerial)) > 0 && (c.mostly(isSerial) || read == len(c.values))
+	return c.mostly(isSerial) || read == len(c.values)
 }
 
 // period drafts time.period for a sample whose rows span days. Scores decay in every period, so
