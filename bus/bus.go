@@ -61,7 +61,7 @@ var (
 	// ErrNone means that the subject holds nothing, or nothing that this module could have written.
 	ErrNone = errors.New("no record under this subject")
 	// ErrRollback means that the log lost or replaced a record that was handled before.
-	ErrRollback = errors.New("log was rolled back: restore it, or leave the session")
+	ErrRollback = errors.New("log was rolled back: restore it, or abort the session")
 	// ErrClosed means that this side closed the handle or the connection under it.
 	ErrClosed = errors.New("log is closed")
 	// ErrInvalid means that the subject, filter or data breaks a rule of this package. It is a bug

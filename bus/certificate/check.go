@@ -18,7 +18,7 @@ import (
 const Soon = 14 * 24 * time.Hour
 
 // ErrUseless means that a server cannot use its certificate.
-var ErrUseless = errors.New("this certificate will not do")
+var ErrUseless = errors.New("unusable certificate")
 
 // Use says what a certificate is for.
 type Use struct {
@@ -41,14 +41,14 @@ func (u Use) Check(c tls.Certificate, now time.Time) (warnings []string, err err
 		}
 	}
 	_, err = leaf.Verify(x509.VerifyOptions{Roots: u.Roots, Intermediates: intermediates, CurrentTime: now})
-	const chain = "put the CA's intermediate certificates behind the server's own, in the same file"
+	const chain = "append the intermediate certificates to the server's certificate file"
 	switch {
 	case err != nil && u.Roots != nil:
-		return nil, fmt.Errorf("%w: it does not lead to the CA (%w): %s, or name the CA that has issued it",
+		return nil, fmt.Errorf("%w: it does not chain to the CA (%w): %s, or specify the CA that issued it",
 			ErrUseless, err, chain)
 	case err != nil:
-		warnings = append(warnings, fmt.Sprintf("it does not lead to a CA that this machine knows (%v): "+
-			"%s, or give all parties the CA's certificate (ca)", err, chain))
+		warnings = append(warnings, fmt.Sprintf("it does not chain to a CA that this machine trusts (%v): %s, "+
+			"or give all parties the CA's certificate (ca)", err, chain))
 	}
 	if leaf.NotAfter.Sub(now) < Soon {
 		warnings = append(warnings,
@@ -70,16 +70,17 @@ func (u Use) checkLeaf(leaf *x509.Certificate, now time.Time) error {
 	case now.After(leaf.NotAfter):
 		return fmt.Errorf("it expired at %s: renew it", date(leaf.NotAfter))
 	case now.Before(leaf.NotBefore):
-		return fmt.Errorf("it begins at %s: check the clock of this machine, or wait", date(leaf.NotBefore))
+		return fmt.Errorf("it is not valid until %s: check this machine's clock, or wait", date(leaf.NotBefore))
 	case wrongName != nil:
 		return fmt.Errorf("%w: get one with the server's name or address (subjectAltName)", wrongName)
 	case leaf.KeyUsage != 0 && leaf.KeyUsage&x509.KeyUsageDigitalSignature == 0:
-		return errors.New("its key must not sign, which TLS 1.3 needs: get one with the key usage digitalSignature")
+		return errors.New("its key usage does not allow signing, which TLS 1.3 requires: " +
+			"get one with the key usage digitalSignature")
 	case u.Route && !permits(leaf, x509.ExtKeyUsageClientAuth):
-		return errors.New("servers need one with the extended key usage clientAuth for each other: " +
-			"run riskprop server-config again, which makes them")
+		return errors.New("connections between servers require the extended key usage clientAuth: " +
+			"run riskprop server-config again to generate suitable certificates")
 	case !permits(leaf, x509.ExtKeyUsageServerAuth):
-		return errors.New("it is not for a server: get one with the extended key usage serverAuth")
+		return errors.New("it is not a server certificate: get one with the extended key usage serverAuth")
 	}
 	return nil
 }

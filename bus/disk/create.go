@@ -54,7 +54,7 @@ func Create(path string, data []byte, mode fs.FileMode) error {
 		return fmt.Errorf("cannot write %s: %w", path, err)
 	}
 	if err := SyncFolder(filepath.Dir(path)); err != nil {
-		return errors.Join(fmt.Errorf("make %s durable: %w", path, err), os.Remove(path))
+		return errors.Join(fmt.Errorf("sync %s to disk: %w", path, err), os.Remove(path))
 	}
 	return nil
 }

@@ -114,7 +114,7 @@ func (s *staged) create(path string) (*os.File, error) {
 	}
 	_, _ = sweepBeside(path) // first, since leftovers may have filled the disk
 	if info, err := os.Lstat(path); err == nil && info.IsDir() {
-		return nil, fmt.Errorf("cannot write %s: a folder of that name is in the way", path)
+		return nil, fmt.Errorf("cannot write %s: it is a folder", path)
 	} else if err == nil && s.New {
 		return nil, errExists(path)
 	}
@@ -139,7 +139,7 @@ func (s *staged) temporary(path string) (*os.File, error) {
 		mode = s.mode(path, 0o666)
 		writers, _ := sweepBeside(path)
 		if writers > 1 {
-			return nil, errors.New("another run is writing it: wait until that has ended")
+			return nil, errors.New("another run is writing it: wait for it to finish")
 		}
 	}
 	return os.OpenFile(t.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
@@ -158,11 +158,11 @@ func (s *staged) makeFolder(path string) error {
 			return err
 		}
 		if err := s.mkdir(path); err != nil {
-			return fmt.Errorf("cannot make the folder: %w", err)
+			return fmt.Errorf("cannot create the folder: %w", err)
 		}
 		err := SyncFolder(filepath.Dir(path))
 		if err != nil && !errors.Is(err, fs.ErrPermission) { // a drop folder cannot be opened
-			return fmt.Errorf("make %s durable: %w", path, err)
+			return fmt.Errorf("sync %s to disk: %w", path, err)
 		}
 		return nil
 	}
@@ -207,7 +207,7 @@ func (s *staged) commit() error {
 		if err := move(r.from.path, r.to); s.New && errors.Is(err, fs.ErrExist) {
 			return errExists(r.to)
 		} else if err != nil {
-			return fmt.Errorf("give %s its name: %w", r.to, err)
+			return fmt.Errorf("rename the temporary file to %s: %w", r.to, err)
 		}
 		r.from.release()
 		s.pending = s.pending[1:]
@@ -215,7 +215,7 @@ func (s *staged) commit() error {
 			s.made = append(s.made, r.to)
 		}
 		if err := SyncFolder(filepath.Dir(r.to)); err != nil {
-			return fmt.Errorf("make %s durable: %w", r.to, err)
+			return fmt.Errorf("sync %s to disk: %w", r.to, err)
 		}
 	}
 	return nil

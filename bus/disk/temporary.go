@@ -58,7 +58,7 @@ func reserve(path string) (temporary, error) {
 		}
 		t.release() // a sweep has come between making the file and locking it
 	}
-	return temporary{}, errors.New("the file system grants no lock on a new file")
+	return temporary{}, errors.New("cannot lock a new file on this file system")
 }
 
 // release removes whatever still has the temporary name. If that fails, a later sweep does it.

@@ -55,7 +55,7 @@ func checkText(path string, maxJSON int64) error {
 			plausible = info.Size() <= maxJSON && (i > 0 || piece[0] == '{') && bytes.Count(piece, []byte{'"'}) > 1000
 		}
 		if !plausible || bytes.IndexByte(piece, 0) >= 0 {
-			return fmt.Errorf("%s is damaged, and has %d bytes: restore it from a backup", path, info.Size())
+			return fmt.Errorf("%s is damaged (%d bytes): restore it from a backup", path, info.Size())
 		}
 	}
 	return nil

@@ -110,8 +110,8 @@ func (o *operator) grow(ctx context.Context) error {
 	}
 	_, err = o.js.UpdateStream(ctx, config)
 	if noRoom(apiError(err)) && o.account.Limits.MaxStore > 0 {
-		return problem("the common stream cannot grow within the storage limit of the log's NATS account, "+
-			"or on the servers' disks", raiseStorage, ErrLimit, err)
+		return problem("the common stream cannot grow: "+
+			"the storage limit of the log's NATS account or of the servers is too low", raiseStorage, ErrLimit, err)
 	}
 	return err
 }
@@ -142,7 +142,7 @@ func (o *operator) admit(ctx context.Context) error {
 	}
 	if o.account.noR1 {
 		return problem("the log's NATS account has no tier R1, which the servers need to fill the common stream",
-			askAdmin+"add one, however small", ErrLimit)
+			askAdmin+"add an R1 tier of any size", ErrLimit)
 	}
 	if o.account.noDisk {
 		return problem("the log's NATS account has no file storage", askAdmin+"raise its max_file from 0", ErrLimit)
@@ -185,13 +185,13 @@ func (o *operator) admit(ctx context.Context) error {
 	}
 	errs := []error{o.checkStorage(added, len(have) == 0)}
 	if limits.MaxStreams > 0 && streams > max(limits.MaxStreams, o.account.Streams) {
-		errs = append(errs, exceeded(codeMaxStreams, "%d streams, and needs %d", limits.MaxStreams, streams))
+		errs = append(errs, exceeded(codeMaxStreams, "%d streams, but needs %d", limits.MaxStreams, streams))
 	}
 	if need := len(o.want.readers()); limits.MaxConsumers > 0 && need > max(limits.MaxConsumers, consumers) {
-		errs = append(errs, exceeded(codeMaxConsumers, "%d consumers, and needs %d", limits.MaxConsumers, need))
+		errs = append(errs, exceeded(codeMaxConsumers, "%d consumers, but needs %d", limits.MaxConsumers, need))
 	}
 	if most := limits.StoreMaxStreamBytes; most > 0 && largest > most {
-		errs = append(errs, exceeded(codeStreamSize, "%d bytes per stream, and needs %d", most, largest))
+		errs = append(errs, exceeded(codeStreamSize, "%d bytes per stream, but needs %d", most, largest))
 	}
 	return errors.Join(errs...)
 }
@@ -214,8 +214,8 @@ func (o *operator) checkStorage(added int64, isNew bool) error {
 	if added <= 0 || limit <= 0 || need <= limit {
 		return nil
 	}
-	p := exceeded(codeAccountFull, "%d bytes of storage, and needs %d", limit, need)
-	p.Cause += fmt.Sprintf(" (%d MB, of which its present streams reserve %d MB)", (need+mb-1)/mb, reserved/mb)
+	p := exceeded(codeAccountFull, "%d bytes of storage, but needs %d", limit, need)
+	p.Cause += fmt.Sprintf(" (%d MB, of which its existing streams reserve %d MB)", (need+mb-1)/mb, reserved/mb)
 	parts := o.parts("")
 	if !isNew || parts.MaxBytes <= 0 || len(o.want.Members) == 0 {
 		p.Remedy += smallerQuota
@@ -245,13 +245,13 @@ func CheckAccount(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	limits, used := o.account.Limits, int64(o.account.Store)
 	switch most, reserved := limits.MaxStore, int64(o.account.ReservedStore); {
 	case most > 0 && reserved > most: // the limit was lowered, and no stream can even shrink
-		return exceeded(codeAccountFull, "%d bytes of storage, and has reserved %d", most, reserved)
+		return exceeded(codeAccountFull, "%d bytes of storage, but has reserved %d", most, reserved)
 	case most > 0 && used > min(most-MaxPartMessage, most/5*4):
 		p := exceeded(codeAccountFull, "%d bytes of storage, and has used %d", most, used)
 		p.Warning = used <= most-MaxPartMessage
 		return p
 	case limits.MaxStreams > 0 && o.account.Streams >= limits.MaxStreams:
-		return warning("the log's NATS account has no stream left for the repairs of riskprop log watch",
+		return warning("the log's NATS account has no spare stream, which riskprop log watch needs for repairs",
 			accountLimits[codeMaxStreams].remedy, ErrLimit)
 	}
 	return nil

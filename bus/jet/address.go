@@ -24,7 +24,7 @@ func checkServers(servers []string, allowNonTLS bool) (scheme string, err error)
 			return "", err
 		}
 		if scheme != "" && next != scheme {
-			return "", fmt.Errorf("%w: servers with %s:// and with %s://, want the same for all",
+			return "", fmt.Errorf("%w: the server addresses mix %s:// and %s://: use one scheme for all",
 				bus.ErrInvalid, scheme, next)
 		}
 		scheme = next
@@ -35,7 +35,7 @@ func checkServers(servers []string, allowNonTLS bool) (scheme string, err error)
 // checkTransport returns an error if host:port must not be reached without TLS.
 func checkTransport(scheme, address string, allowNonTLS bool) error {
 	if scheme == "nats" && !loopback(address) && !allowNonTLS {
-		return fmt.Errorf("%w: server %q is on another machine, and needs tls://", bus.ErrInvalid, "nats://"+address)
+		return fmt.Errorf("%w: server %q is on another machine, so it needs tls://", bus.ErrInvalid, "nats://"+address)
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func parseServer(server string) (scheme, address string, err error) {
 	case u.Scheme == "tls", u.Scheme == "nats":
 		return u.Scheme, u.Host, nil
 	}
-	return "", "", fmt.Errorf("%w: server %q, want tls://host:port, wss://host[:port][/path] or nats://host:port",
+	return "", "", fmt.Errorf("%w: server %q: expected tls://host:port, wss://host[:port][/path] or nats://host:port",
 		bus.ErrInvalid, server)
 }
 

@@ -37,7 +37,7 @@ func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 		return err
 	}
 	if err := l.checkUsable(ctx); err != nil {
-		return fmt.Errorf("%s appends %s: %w", l.cfg.Party, subject, err)
+		return fmt.Errorf("%s cannot write %s: %w", l.cfg.Party, subject, err)
 	}
 	select {
 	case l.inFlight <- struct{}{}:
@@ -51,7 +51,7 @@ func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 	}
 	try := func(ctx context.Context) (int, error) { return len(data), l.publish(ctx, at, data) }
 	if err := l.transfer(ctx, w, try, at.subject, l.directGet(at)); err != nil {
-		return fmt.Errorf("%s appends %s: %w", l.cfg.Party, subject, err)
+		return fmt.Errorf("%s cannot write %s: %w", l.cfg.Party, subject, err)
 	}
 	l.underway.add(subject)
 	return nil

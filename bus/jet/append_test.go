@@ -81,7 +81,7 @@ func TestRetriesEnd(t *testing.T) {
 	}
 	auditor := s.handle(t, s.connect(t, "x"), jet.Config{Stream: "NONE", Party: "x", Auditor: true, RetryFor: time.Second})
 	if err := auditor.Tail(t.Context(), 0, bus.Heads, nil, nil); !errors.Is(err, context.DeadlineExceeded) ||
-		!strings.Contains(err.Error(), "there is no log NONE") {
+		!strings.Contains(err.Error(), "the log NONE does not respond") {
 		t.Errorf("Tail of an auditor = %v", err)
 	}
 	s.stop()

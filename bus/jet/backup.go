@@ -26,7 +26,8 @@ const restoring = "RESTORING."
 // Errors of Restore.
 var (
 	// ErrRestoring means that a log was not restored to the end.
-	ErrRestoring = errors.New("the log is being restored, or that was interrupted: run riskprop log restore again")
+	ErrRestoring = errors.New("a restore of the log is in progress or was interrupted: if it is no longer running, " +
+		"run riskprop log restore again")
 	// ErrInUse means that there is a log of that name with records, which Restore does not overwrite.
 	ErrInUse = errors.New("the log exists and has records")
 )
@@ -69,7 +70,7 @@ func SavedStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, error
 	for _, s := range all {
 		if member, ok := strings.CutPrefix(s.Config.Name, HeadsStream(cfg.Name, "")); ok {
 			if find(all, PartsStream(cfg.Name, member)) == nil {
-				return nil, fmt.Errorf("%w: the log lacks the parts of %s", bus.ErrNone, member)
+				return nil, fmt.Errorf("%w: the parts stream of %s is missing", bus.ErrNone, member)
 			}
 			names = append(names, s.Config.Name, PartsStream(cfg.Name, member))
 		}
@@ -122,7 +123,8 @@ func MemberStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, erro
 // in the order of [SavedStreams].
 func CheckSaved(log string, names []string) error {
 	if len(names)%2 != 1 || names[0] != log {
-		return fmt.Errorf("%w: %d streams, which do not begin with %s", bus.ErrInvalid, len(names), log)
+		return fmt.Errorf("%w: invalid stream list of length %d: expected %s, then two streams per member",
+			bus.ErrInvalid, len(names), log)
 	}
 	for i := 1; i < len(names); i += 2 {
 		member, _ := strings.CutPrefix(names[i], HeadsStream(log, ""))
@@ -217,7 +219,7 @@ func receiveSnapshot(ctx context.Context, chunks *nats.Subscription, w io.Writer
 		}
 		if len(chunk.Data) == 0 {
 			if status := chunk.Header.Get(statusHeader); status != "" && status != statusComplete {
-				return fmt.Errorf("the server has stopped: %s %s", status, chunk.Header.Get("Description"))
+				return fmt.Errorf("the server aborted the snapshot: %s %s", status, chunk.Header.Get("Description"))
 			}
 			return nil
 		}
@@ -245,7 +247,7 @@ func receiveChunk(ctx context.Context, sub *nats.Subscription) (*nats.Msg, error
 	case ctx.Err() != nil:
 		return nil, ended(ctx)
 	case wait.Err() != nil:
-		return nil, fmt.Errorf("the server has said nothing for %v: %w", maxStall, err)
+		return nil, fmt.Errorf("no response from the server for %v: %w", maxStall, err)
 	}
 	return m, translate(err)
 }

@@ -166,19 +166,19 @@ func TestSnapshotRefuses(t *testing.T) {
 	for name, c := range map[string]struct{ stream, text, want string }{
 		"whole":              {heads, string(plain), ""},
 		"nothing":            {heads, "", "unexpected EOF"},
-		"another format":     {heads, "meta.inf" + string(plain), "its format"},
-		"no state":           {heads, edit("state.json", "stats.json"), `it begins with "stats.json"`},
+		"another format":     {heads, "meta.inf" + string(plain), "unsupported format"},
+		"no state":           {heads, edit("state.json", "stats.json"), `invalid first entry "stats.json"`},
 		"consumers":          {heads, edit(`"consumer_count":0`, `"consumer_count":1`), "1 consumers"},
 		"a gap":              {heads, edit(`"first_seq":1`, `"first_seq":2`), "it begins with message 2"},
 		"cut":                {heads, string(plain[:len(plain)-5]), "unexpected EOF"},
-		"another end":        {heads, edit(`"last_seq":3`, `"last_seq":4`), "message 0 follows, of 4"},
-		"more":               {heads, string(plain) + "x", "more than a stream"},
-		"another's stream":   {jet.HeadsStream(stream, "b"), string(plain), "does not belong there"},
-		"a stream of parts":  {jet.PartsStream(stream, "a"), string(plain), "does not belong there"},
-		"another log's":      {heads, edit("heads.RISK.", "heads.RISC."), "does not belong there"},
+		"another end":        {heads, edit(`"last_seq":3`, `"last_seq":4`), "sequence number 0 (the stream ends at 4)"},
+		"more":               {heads, string(plain) + "x", "data after the end of the stream"},
+		"another's stream":   {jet.HeadsStream(stream, "b"), string(plain), "does not belong to this stream"},
+		"a stream of parts":  {jet.PartsStream(stream, "a"), string(plain), "does not belong to this stream"},
+		"another log's":      {heads, edit("heads.RISK.", "heads.RISC."), "does not belong to this stream"},
 		"of the common one":  {stream, string(plain), ""},
 		"an endless subject": {heads, string(plain[:8]) + "\xff\xff\xff\xff\x7f\x00\x00\x00\x00x", "invalid archive"},
-		"a long subject":     {heads, string(plain[:len(plain)-5]) + "\x88\x27\x04\x00\x00\x00" + strings.Repeat("x", 5000), "a name has 5000"},
+		"a long subject":     {heads, string(plain[:len(plain)-5]) + "\x88\x27\x04\x00\x00\x00" + strings.Repeat("x", 5000), "name is too long (5000 bytes)"},
 	} {
 		var data bytes.Buffer
 		w := s2.NewWriter(&data)

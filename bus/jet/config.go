@@ -53,7 +53,7 @@ func (e *ConfigError) Error() string {
 	for i, d := range e.Differences {
 		parts[i] = fmt.Sprintf("%s is %s, want %s", d.Field, d.Have, d.Want)
 	}
-	return "not fit for a log: " + strings.Join(parts, "; ")
+	return "wrong settings for a log: " + strings.Join(parts, "; ")
 }
 
 // heads returns the configuration of the stream that holds a member's heads. It keeps a single

@@ -26,14 +26,14 @@ func (o *operator) createStream(ctx context.Context, want jetstream.StreamConfig
 	case errors.Is(err, jetstream.ErrStreamNameAlreadyInUse): // a cluster's servers learn of a new stream one by one
 		return fmt.Errorf("%w: %w", errAgain, err)
 	case o.cannotOpen(err): // a retry would create an empty stream
-		return problem("the server cannot open the stream's files, and has deleted any that it had",
-			diskAdvice+"; riskprop server then puts them back, a stock nats-server does not")
+		return problem("the server cannot open the stream's files, and has deleted any existing ones",
+			diskAdvice+"; riskprop server then restores the files, but a stock nats-server does not")
 	case api.ErrorCode == codeSubjectsOverlap && len(want.Subjects) > 0:
 		other := "another stream"
 		if name, err := o.js.StreamNameBySubject(ctx, want.Subjects[0]); err == nil {
 			other = fmt.Sprintf("the stream %q", name)
 		}
-		return problem(other+" already takes the subjects "+want.Subjects[0],
+		return problem(other+" already uses the subjects "+want.Subjects[0],
 			"narrow that stream's subjects, or use another NATS account", err)
 	case api.ErrorCode == codeNoPeers && overdue:
 		return fmt.Errorf("%w: %w", errNotPlaced, err)

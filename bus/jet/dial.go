@@ -195,7 +195,7 @@ func readRoots(read func() ([]byte, error)) (*x509.CertPool, error) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("%w: the CA's PEM data contain no certificate", bus.ErrInvalid)
+		return nil, fmt.Errorf("%w: the CA's PEM data contains no certificate", bus.ErrInvalid)
 	}
 	return roots, nil
 }
@@ -234,7 +234,7 @@ func (d *dialer) explain(err error) error {
 	case refusesLogin(err):
 		return d.credentials.refused(d.scheme, err)
 	case d.scheme == "tls" && d.verified.Load() && !d.heard.Load() && interrupted(err):
-		err = fmt.Errorf("%w: TLS works, but NATS does not answer: write wss:// if this is the WebSocket port", err)
+		err = fmt.Errorf("%w: TLS works, but NATS does not answer: use wss:// if this is the WebSocket port", err)
 	case errors.As(err, &certificate):
 		meaning = ErrCertificate
 		if d.credentials.CA == nil && noSystemRoots() {

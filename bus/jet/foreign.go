@@ -29,7 +29,7 @@ func isForeign(c jetstream.StreamConfig) bool {
 }
 
 func errForeign(stream string) error {
-	return problem("the stream "+stream+" belongs to another application, and is left alone",
+	return problem("the stream "+stream+" belongs to another application and was not changed",
 		"give the log another name (riskprop invite --log, or log in every party's configuration)")
 }
 

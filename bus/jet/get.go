@@ -17,7 +17,7 @@ const (
 )
 
 // errIgnored means that the subject holds a message that this module cannot have written.
-var errIgnored = errors.New("a message of an impossible size")
+var errIgnored = errors.New("ignored a message of invalid size")
 
 // Get implements bus.Log. It also returns bus.ErrNone for an ignored message, see the package
 // comment.
@@ -44,7 +44,7 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s gets %s: %w", l.cfg.Party, subject, err)
+		return nil, fmt.Errorf("%s cannot read %s: %w", l.cfg.Party, subject, err)
 	}
 	return data, nil
 }

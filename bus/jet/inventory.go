@@ -184,7 +184,7 @@ func WrittenSince(ctx context.Context, nc *Conn, cfg LogConfig, head, other stri
 type lostError []string
 
 func (e lostError) Error() string {
-	remedy := "or else use a backup: " + RestoreAdvice()
+	remedy := "or use a backup: " + RestoreAdvice()
 	if len(e) == 1 && !strings.Contains(e[0], HeadsStream("", "")) && !strings.Contains(e[0], PartsStream("", "")) {
 		remedy = "or, " + commonAdvice
 	}

@@ -53,16 +53,17 @@ func (c Credentials) refused(scheme string, err error) error {
 		return refusedJWT(c.JWT, err)
 	case c.Source != "":
 		return problem("not admitted: the server refuses the login from "+c.Source,
-			"correct it, or ask the servers' administrator which kind of login they take", ErrNotAdmitted, err)
+			"correct it, or ask the servers' administrator which kind of login they accept", ErrNotAdmitted, err)
 	case c.SharedAccount:
 		return problem("not admitted: the server requires a login",
 			"set NATS_USER and NATS_PASSWORD, or NATS_TOKEN, NATS_NKEY, NATS_CREDS or NATS_CONTEXT, "+
-				"or name a login in the configuration (docs/nats.md)", ErrNotAdmitted, err)
+				"or set a login in the configuration (docs/nats.md)", ErrNotAdmitted, err)
 	case errors.Is(err, nats.ErrNkeysNotSupported):
 		return problem("not admitted: the server has no accounts for the parties' keys", chooseAccounts,
 			ErrNotAdmitted, err)
 	case scheme == "wss":
-		err = fmt.Errorf("%w; wss:// needs the connection type WEBSOCKET: regenerate accounts that lack it", err)
+		err = fmt.Errorf("%w; wss:// needs the connection type WEBSOCKET: regenerate the accounts if it is missing",
+			err)
 	}
 	return fmt.Errorf("%w (%w)", ErrNotAdmitted, err)
 }

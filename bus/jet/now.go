@@ -45,7 +45,8 @@ func (l *Log) askServer(ctx context.Context) (info serverInfo, err error) {
 		return err
 	}
 	if err := l.once(ctx, try, AskServer); err != nil {
-		return serverInfo{}, fmt.Errorf("%s asks the server for its time and permissions: %w", l.cfg.Party, err)
+		return serverInfo{}, fmt.Errorf("%s cannot get the time and its permissions from the server: %w",
+			l.cfg.Party, err)
 	}
 	return info, nil
 }

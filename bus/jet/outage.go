@@ -12,7 +12,7 @@ import (
 )
 
 // errDisconnected means that the client library is trying to reconnect.
-var errDisconnected = fmt.Errorf("no server is connected: %w", nats.ErrDisconnected)
+var errDisconnected = fmt.Errorf("not connected to any server: %w", nats.ErrDisconnected)
 
 // errClosed means that the connection is closed, or is being drained.
 var errClosed = fmt.Errorf("%w: %w", bus.ErrClosed, nats.ErrConnectionClosed)
@@ -58,8 +58,8 @@ func (o *Outages) Present() (Outage, bool) {
 
 // ErrBehind means that the common stream has not taken over a head of this member for some time, so
 // that nobody else reads it.
-var ErrBehind = errors.New("the log has stored this member's head, but does not pass it on: " +
-	"the operator fixes that (riskprop log watch)")
+var ErrBehind = errors.New("this member's head is stored, but has not reached the common stream: " +
+	"ask the operator to run riskprop log watch")
 
 // maxBehind is how long a head may be on its way to the common stream before that is an outage.
 const maxBehind = 10 * time.Second

@@ -51,8 +51,8 @@ func (r ownerRules) checkEvidence(e ownerEvidence) error {
 	case foreign == "":
 		return nil
 	case own:
-		cause := fmt.Sprintf("another consortium has used the log %s too (unknown keys have signed %s), so it is "+
-			"neither claimed nor deleted", r.log, foreign)
+		cause := fmt.Sprintf("another consortium has used the log %s too (unknown keys have signed %s), "+
+			"so it will not be claimed or deleted", r.log, foreign)
 		return warning(cause, r.owner.renameAdvice(), ErrTwoOwners)
 	}
 	return r.errOtherOwner("unknown keys have signed " + foreign)

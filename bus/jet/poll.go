@@ -57,7 +57,8 @@ func (r *reader) fetchNew(ctx context.Context) error {
 		case errors.Is(err, bus.ErrNone) && newest.Seq < r.after:
 			return fmt.Errorf("%w: record %d is missing", bus.ErrRollback, r.after)
 		case errors.Is(err, bus.ErrNone):
-			return fmt.Errorf("%w: stream %s lacks a message: run riskprop log check", ErrDamaged, r.log.cfg.Stream)
+			return fmt.Errorf("%w: stream %s is missing a message: run riskprop log check",
+				ErrDamaged, r.log.cfg.Stream)
 		case err != nil:
 			return err
 		}

@@ -22,15 +22,24 @@ var ErrLimit = errors.New("a limit of the NATS server or account is too low")
 
 // RestoreAdvice tells an operator how to replace a log with a backup. Its wording may change.
 func RestoreAdvice() string {
-	return "a restore drops everything newer than the backup, so first have the parties export newer sessions " +
-		"and keys (riskprop audit export, riskprop key export); " +
-		"then stop the servers, move their stores away and keep them, " +
-		"start the servers and run riskprop log restore"
+	return "a restore drops everything newer than the backup, so first have the parties export newer sessions and " +
+		"keys (riskprop audit export, riskprop key export); then stop the servers, " +
+		"move their stores to a safe place, start the servers and run riskprop log restore"
 }
 
 // commonAdvice is the repair of a common stream that no server can read.
 const commonAdvice = "if only the common stream is affected, nothing is lost: riskprop log backup --without-common " +
 	"saves the other streams, and riskprop log restore rebuilds it from them"
+
+// createAdvice is the remedy for a log that does not respond.
+const createAdvice = "check that the operator has run riskprop log create; if so, run riskprop doctor"
+
+// The cause and the remedy when the servers cannot reserve storage for a stream.
+const (
+	disksTooSmall = "the servers' disks are too small for the quotas"
+	enlargeDisks  = "restart the servers with more free space or a higher limit " +
+		"(server-config --max-store, or max_file_store)"
+)
 
 // diskAdvice is the repair of a server that cannot write.
 const diskAdvice = "the operator must free space on its disk or repair the disk, and then restart the server"
@@ -145,14 +154,10 @@ func translate(err error) error {
 	case errors.Is(err, nats.ErrMaxPayload):
 		return problem("the message is larger than the server's max_payload", raisePayload, ErrLimit, err)
 	case noResponders(err):
-		return fmt.Errorf("%w: too few servers are running, or their disks are full, or there is no such log, "+
-			"or it lacks a stream or consumer: check the log's name, and ask the operator to run riskprop doctor "+
-			"and riskprop log create", err)
+		return errNoResponse("the log", err)
 	case noRoom(api):
-		return fmt.Errorf("the servers' disks are too small for the quotas of all members, which each open log "+
-			"reserves in full: choose a smaller one (riskprop log create --quota), or delete old logs "+
-			"(riskprop forget), or restart the servers with a higher --max-store or max_file_store, "+
-			"or with more free disk space if they have neither; an account's max_file has the same effect: %w", err)
+		return fmt.Errorf("%s of all open logs: %s%s, or delete old logs (riskprop forget): %w",
+			disksTooSmall, enlargeDisks, smallerQuota, err)
 	case api.ErrorCode == codeNoPeers && strings.Contains(api.Description, "miscellaneous issue"):
 		return errHAAssets(err)
 	case api.ErrorCode == codeNoPeers && strings.Contains(api.Description, "tag"):
@@ -177,6 +182,11 @@ func translate(err error) error {
 // noResponders reports whether no server has taken a request or a record.
 func noResponders(err error) bool {
 	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, jetstream.ErrNoStreamResponse)
+}
+
+// errNoResponse explains a request without responders. what is "the log", with its name if known.
+func errNoResponse(what string, err error) error {
+	return fmt.Errorf("the server is up, but %s does not respond (%w): %s", what, err, createAdvice)
 }
 
 // errHAAssets explains the refusal of a replicated stream or consumer for max_ha_assets. The server

@@ -74,7 +74,7 @@ func (p Proxy) secure(conn net.Conn, proxy *url.URL) (net.Conn, error) {
 	case interrupted(err):
 		return nil, proxyDown(proxy, err)
 	default: // not wrapped, or the proxy's certificate would be taken for the server's
-		return nil, fmt.Errorf("%w %s: %v: check its CA (proxy_ca), or write http:// if it does not use TLS",
+		return nil, fmt.Errorf("%w %s: %v: check its CA (proxy_ca), or use http:// if it does not use TLS",
 			ErrProxy, proxyName(proxy), err)
 	}
 }
@@ -112,7 +112,7 @@ func requestTunnel(conn net.Conn, proxy *url.URL, address string) (net.Conn, err
 	case code >= 500, code == http.StatusRequestTimeout, code == http.StatusTooManyRequests:
 		return nil, fmt.Errorf("%w (the proxy %s answers %s)", ErrUnreachable, proxyName(proxy), status)
 	case code == http.StatusProxyAuthRequired, code == http.StatusUnauthorized: // tinyproxy sends both
-		remedy = "check the user and password, in which spaces count; only Basic authentication is supported"
+		remedy = "check the user and password (spaces are significant); only Basic authentication is supported"
 		if proxy.User == nil {
 			remedy = "configure proxy, proxy_user and proxy_password_file"
 		}

@@ -3,7 +3,6 @@ package jet
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -19,7 +18,7 @@ func (l *Log) explain(ctx context.Context, err error) error {
 		return gone
 	}
 	if l.lacksJetStream(ctx) {
-		p := problem("the server has no JetStream, and reaches no server that has",
+		p := problem("the server has no JetStream, and cannot reach a server that has it",
 			"start it with nats-server -js, or connect to the servers that store the log; "+
 				"for a leaf node, see docs/nats.md")
 		if l.cfg.RetryFor == Forever || InCluster(l.nc) { // its JetStream servers may come back
@@ -27,14 +26,15 @@ func (l *Log) explain(ctx context.Context, err error) error {
 		}
 		return p
 	}
-	if l.cfg.APIPrefix != MemberAPIPrefix {
-		return translate(err)
+	if l.cfg.APIPrefix == MemberAPIPrefix {
+		if cause := l.checkImports(ctx); cause != nil {
+			return cause
+		}
 	}
-	if cause := l.checkImports(ctx); cause != nil {
-		return cause
+	if _, explained := errors.AsType[*Problem](err); explained {
+		return err
 	}
-	return fmt.Errorf("%w; if that finds no fault, the account of %s lacks the imports of riskprop server-config, "+
-		"which a stock server activates only at its second reload", translate(err), l.cfg.Party)
+	return errNoResponse("the log "+l.cfg.Stream, err)
 }
 
 // lacksJetStream reports whether no JetStream answers. A leaf node can have none of its own, and
@@ -72,6 +72,6 @@ func (l *Log) checkImports(ctx context.Context) error {
 	if l.cfg.Borrowed {
 		remedy = "set Config.SharedAccount, or connect to the party's own account"
 	}
-	return problem(l.cfg.Party+" is in the account that has the log, and so lacks the imports of "+MemberAPIPrefix,
+	return problem(l.cfg.Party+" is logged in to the log's own NATS account, which has no imports for "+MemberAPIPrefix,
 		remedy)
 }

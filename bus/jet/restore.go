@@ -91,7 +91,7 @@ func (o *operator) checkUnused(ctx context.Context, all []*jetstream.StreamInfo)
 	}
 	for _, s := range all {
 		if s.State.LastSeq > 0 && !o.onlyProbes(ctx, s) {
-			return fmt.Errorf("%w: the stream %s has %d messages", ErrInUse, s.Config.Name, s.State.Msgs)
+			return fmt.Errorf("%w: the stream %s is not empty (messages: %d)", ErrInUse, s.Config.Name, s.State.Msgs)
 		}
 	}
 	return nil

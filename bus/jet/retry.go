@@ -28,7 +28,7 @@ const (
 )
 
 // errAgain means that an attempt got an answer that decides nothing.
-var errAgain = errors.New("no final answer yet")
+var errAgain = errors.New("temporary failure")
 
 // backoff is an increasing pause between attempts. The zero value is ready to use.
 type backoff struct{ wait time.Duration }
@@ -140,10 +140,10 @@ func (l *Log) explainTimeout(err error, subjects []string) error {
 	write := len(subjects) > 0 && !strings.HasPrefix(subjects[0], l.api(""))
 	if write && l.nc.IsConnected() && !InCluster(l.nc) {
 		const cause = "the server %q does not acknowledge writes, so its disk is full, failing or overloaded"
-		return problem(fmt.Sprintf(cause, l.nc.ConnectedServerName()), "if that lasts, "+diskAdvice, err)
+		return problem(fmt.Sprintf(cause, l.nc.ConnectedServerName()), "if this persists, "+diskAdvice, err)
 	}
 	const causes = "the servers are electing a leader, overloaded, cut off or out of disk space"
-	return fmt.Errorf("%w: %s (riskprop doctor)", err, causes)
+	return fmt.Errorf("%w: %s (run riskprop doctor)", err, causes)
 }
 
 // once makes one attempt with tryTimeout.

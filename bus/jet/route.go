@@ -96,7 +96,7 @@ func either(ctx context.Context, preferred, fallback func(context.Context) link)
 		second.bypassed = first.err
 		return second
 	}
-	first.err = fmt.Errorf("%w; by the other route: %v", first.err, second.err)
+	first.err = fmt.Errorf("%w; the fallback route also failed: %v", first.err, second.err)
 	return first
 }
 

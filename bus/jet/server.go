@@ -29,7 +29,7 @@ func needVersion(version string, minor, patch int, purpose string) *Problem {
 	if err == nil && slices.Compare(have, []int{2, minor, patch}) >= 0 {
 		return nil
 	}
-	cause := fmt.Sprintf("the server has version %.20q, and %s nats-server 2.%d.%d or newer",
+	cause := fmt.Sprintf("the server has version %.20q, but %s nats-server 2.%d.%d or newer",
 		version, purpose, minor, patch)
 	return problem(cause, askAdmin+"upgrade to 2.15 or newer, or run the built-in one with riskprop server", ErrVersion)
 }
@@ -75,7 +75,7 @@ func serverProblems(nc *Conn, size int, sharedAccount bool) (problems []*Problem
 		problems = append(problems, p)
 	}
 	if have := nc.MaxPayload(); have < int64(size+headerRoom) {
-		cause := fmt.Sprintf("max_payload is %d bytes, and a full part needs %d, so only small sessions work",
+		cause := fmt.Sprintf("max_payload is %d bytes, but a full part needs %d, so only small sessions work",
 			have, size+headerRoom)
 		problems = append(problems, warning(cause, raisePayload, ErrLimit))
 	}

@@ -70,8 +70,8 @@ func (l *Log) answers(ctx context.Context, members []string) (bool, error) {
 	if up, err := origin.probe(ctx, members); up || err != nil || origin.answered.Load() {
 		return false, err
 	}
-	return false, fmt.Errorf("neither %s nor another log answers: too few servers are running, "+
-		"or the logs are missing: ask the operator to run riskprop doctor", l.cfg.Stream)
+	return false, fmt.Errorf("neither %s nor any other log responds (servers are down, or the logs are missing): "+
+		"ask the operator to run riskprop doctor", l.cfg.Stream)
 }
 
 // probe reports whether the stream of any of some members answers at the moment.

@@ -19,10 +19,10 @@ import (
 )
 
 // ErrSnapshot means that data are not a complete snapshot of a log's stream.
-var ErrSnapshot = errors.New("this is no complete snapshot")
+var ErrSnapshot = errors.New("incomplete or invalid snapshot")
 
 // errFormat means that an older server has made a snapshot.
-var errFormat = errors.New("its format is not that of nats-server 2.15 or newer")
+var errFormat = errors.New("unsupported format: expected that of nats-server 2.15 or newer")
 
 // Limits on the entries of a snapshot, in bytes.
 const (
@@ -84,7 +84,7 @@ func (s *snapshot) begin() error {
 		return s.cause(err)
 	}
 	if e.Name != "state.json" || e.HeaderSize != 0 || e.PayloadSize > maxSnapshotState {
-		return fmt.Errorf("it begins with %.20q", e.Name)
+		return fmt.Errorf("invalid first entry %.20q", e.Name)
 	}
 	text, err := s.read(e)
 	if err != nil {
@@ -113,20 +113,21 @@ func (s *snapshot) next() (bus.Record, error) {
 	case err != nil:
 		return bus.Record{}, s.cause(err)
 	case len(e.Name) > maxSnapshotSubject:
-		return bus.Record{}, fmt.Errorf("a name has %d bytes", len(e.Name))
+		return bus.Record{}, fmt.Errorf("entry name is too long (%d bytes)", len(e.Name))
 	case *e == archive.Header{} && s.Messages == s.last:
 		if _, err := s.entries.Next(); !errors.Is(err, io.EOF) {
-			return bus.Record{}, errors.New("it has more than a stream")
+			return bus.Record{}, errors.New("unexpected data after the end of the stream")
 		}
 		return bus.Record{}, io.EOF
 	case e.Sequence != s.Messages+1 || e.Sequence > s.last:
-		return bus.Record{}, fmt.Errorf("message %d follows, of %d", e.Sequence, s.last)
+		return bus.Record{}, fmt.Errorf("unexpected sequence number %d (the stream ends at %d)", e.Sequence, s.last)
 	case e.HeaderSize > MaxPartMessage || e.PayloadSize > MaxPartMessage:
-		return bus.Record{}, fmt.Errorf("the next one has %d and %d bytes", e.HeaderSize, e.PayloadSize)
+		return bus.Record{}, fmt.Errorf("the next message is too large (header %d bytes, payload %d bytes)",
+			e.HeaderSize, e.PayloadSize)
 	}
 	subject, ok := recordIn(s.log, s.stream, e.Name)
 	if !ok {
-		return bus.Record{}, fmt.Errorf("%.100q does not belong there", e.Name)
+		return bus.Record{}, fmt.Errorf("subject %.100q does not belong to this stream", e.Name)
 	}
 	data, err := s.read(e)
 	if err != nil {

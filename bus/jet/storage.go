@@ -17,11 +17,8 @@ func (o *operator) explainStorage(err error, alternative string) error {
 	}
 	needMB := (need + mb - 1) / mb
 	freeMB := (4*needMB + 2) / 3 // by default, a server may use 75 % of the free space
-	cause := fmt.Sprintf("the servers' disks are too small for the quotas of the log %s: it needs %d MB on each "+
-		"server (for each member, a quota of %d MB and %d MB for heads), which by default takes %d MB of free space "+
-		"beyond what other streams reserve",
-		o.want.Name, needMB, parts/mb, heads/mb, freeMB)
-	remedy := "restart the servers with more free space or a higher limit " +
-		"(server-config --max-store, or max_file_store)" + alternative
-	return problem(cause, remedy, syscall.ENOSPC, errTooLarge, err)
+	cause := fmt.Sprintf("%s of the log %s: it needs %d MB on each server "+
+		"(for each member, a quota of %d MB and %d MB for heads), which by default takes %d MB of free space "+
+		"beyond what other streams reserve", disksTooSmall, o.want.Name, needMB, parts/mb, heads/mb, freeMB)
+	return problem(cause, enlargeDisks+alternative, syscall.ENOSPC, errTooLarge, err)
 }

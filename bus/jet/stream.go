@@ -18,8 +18,8 @@ import (
 const codeUpdateRefused jetstream.ErrorCode = 10052
 
 // ErrOld means that a log was made by a version of this module that kept its records elsewhere.
-var ErrOld = errors.New("this log was made by an earlier version of riskprop, and this one cannot read it: " +
-	"export the keys with that version (riskprop key export), then begin a log with another name")
+var ErrOld = errors.New("this log was created by an earlier version of riskprop, and this version cannot read it: " +
+	"export the keys with that version (riskprop key export), then create a log with another name")
 
 // LogConfig describes the streams and the consumers of a log.
 type LogConfig struct {
@@ -44,7 +44,7 @@ func (c LogConfig) Validate() error {
 	}
 	for i := range c.Name {
 		if ofMember(c.Name[i:]) || c.Name[i:] == "-PRIVATE" {
-			return fmt.Errorf("%w: a log cannot have the name %s, which is like that of another log's stream",
+			return fmt.Errorf("%w: the log name %s could collide with another log's streams",
 				bus.ErrInvalid, c.Name)
 		}
 	}
@@ -123,7 +123,7 @@ func (o *operator) prepare(ctx context.Context) error {
 	for _, want := range append(wanted, o.common()) {
 		err := o.each(ctx, want.Name, func(ctx context.Context) error { return o.prepareStream(ctx, want) })
 		if err != nil {
-			return o.explainStorage(err, smallerQuota+"; until then, some members may have this quota and others not")
+			return o.explainStorage(err, smallerQuota+"; until then, the members' quotas may differ")
 		}
 	}
 	for _, reader := range cfg.readers() {
@@ -255,7 +255,7 @@ func (o *operator) advise(stream string, err error) error {
 	if stream != o.want.Name || !transient(err) || errors.Is(err, ErrLimit) {
 		return err
 	}
-	return fmt.Errorf("%w; if that lasts while all servers are running, the stream may be damaged: %s",
+	return fmt.Errorf("%w; if this persists while all servers are running, the stream may be damaged: %s",
 		err, commonAdvice)
 }
 
@@ -280,7 +280,7 @@ func (o *operator) prepareStream(ctx context.Context, want jetstream.StreamConfi
 	}
 	_, err = o.js.UpdateStream(ctx, o.adapted(want, info))
 	if apiError(err).ErrorCode == codeUpdateRefused {
-		return fmt.Errorf("%w (the server does not correct that: %v)", wrong, err)
+		return fmt.Errorf("%w (the server refused the update: %v)", wrong, err)
 	}
 	return err
 }
@@ -315,7 +315,7 @@ func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*j
 		return info, &ConfigError{Name: want.Name, Differences: d}
 	}
 	if info.Cluster != nil && info.Cluster.Leader == "" {
-		return info, fmt.Errorf("%w: no server leads it", errAgain)
+		return info, fmt.Errorf("%w: the stream has no leader", errAgain)
 	}
 	return info, nil
 }

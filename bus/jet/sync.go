@@ -57,9 +57,7 @@ func (r *reader) reset(ctx context.Context) error {
 		if gone := l.checkNotTornDown(ctx); gone != nil {
 			return gone
 		}
-		return fmt.Errorf(
-			"%w: too few servers are running, or there is no log %s that is prepared for %s (riskprop log create)",
-			err, l.cfg.Stream, l.cfg.Party)
+		return fmt.Errorf("the log %s does not respond (%w): %s", l.cfg.Stream, err, createAdvice)
 	}
 	if err != nil {
 		return err

@@ -69,7 +69,7 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return fmt.Errorf("%s tails %s: %w", l.cfg.Party, filter, err)
+	return fmt.Errorf("%s cannot read the log: %w", l.cfg.Party, err)
 }
 
 // userError marks an error of a callback, which Tail returns unchanged.

@@ -65,8 +65,8 @@ func (o *operator) adviseTrial(ctx context.Context, err error) error {
 	}
 	remedy := p.Remedy
 	if errors.Is(p, errTooLarge) {
-		remedy = askAdmin + "raise that limit (max_file_store of a server, max_file or disk_max_stream_bytes of " +
-			"an account), or use --key-bits 512 if you have not"
+		remedy = askAdmin + "raise that limit (max_file_store of a server, " +
+			"max_file or disk_max_stream_bytes of an account), or try --key-bits 512"
 	}
 	if o.account.Streams == 0 {
 		return problem(p.Cause, remedy, err)
@@ -124,7 +124,7 @@ func DeleteTrial(ctx context.Context, nc *Conn, cfg LogConfig, session string) (
 }
 
 func (o *operator) checkOnlySession(ctx context.Context, streams []*jetstream.StreamInfo, session string) error {
-	const remedy = "if it is your trial, name its folder; to delete a consortium's logs, see docs/retention.md"
+	const remedy = "if it is your trial, specify its folder; to delete a consortium's logs, see docs/retention.md"
 	var configs []jetstream.StreamConfig
 	for _, s := range streams {
 		if s.Config.Metadata[ownerInvitationsKey] != "" {
@@ -135,7 +135,8 @@ func (o *operator) checkOnlySession(ctx context.Context, streams []*jetstream.St
 	sessions, err := o.listSessions(ctx, membersOf(o.want.Name, configs))
 	for _, id := range slices.Sorted(maps.Keys(sessions)) {
 		if id != session && !strings.HasPrefix(id, "note-") {
-			return problem(fmt.Sprintf("it has the session %.64q, which is not a trial's", id), remedy, ErrOtherOwner)
+			return problem(fmt.Sprintf("it contains the session %.64q, which is not part of a trial",
+				id), remedy, ErrOtherOwner)
 		}
 	}
 	return err

@@ -129,7 +129,7 @@ func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
 			}
 			info = *stream.CachedInfo()
 			if v.leader(info.Cluster) == "" {
-				return fmt.Errorf("%w: no server leads it", errAgain)
+				return fmt.Errorf("%w: the stream has no leader", errAgain)
 			}
 			return nil
 		})
@@ -183,7 +183,7 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 			return err
 		}
 	}
-	return fmt.Errorf("the cluster places no consumer on the servers %q", left)
+	return fmt.Errorf("the cluster did not place a consumer on the servers %q", left)
 }
 
 // draw creates a consumer on any one replica. It delivers one batch, once somebody subscribes.

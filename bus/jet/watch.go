@@ -72,7 +72,8 @@ func (o *operator) look(ctx context.Context) (map[string]Progress, error) {
 		})
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
 			lost = problem("the servers do not have the log "+o.want.Name+", or one of its streams",
-				"if their stores were lost, run riskprop log restore before any session; otherwise riskprop log check",
+				"if their stores were lost, run riskprop log restore before any session; "+
+					"otherwise run riskprop log check",
 				ErrIncomplete, err)
 		} else if err != nil {
 			errs = append(errs, fmt.Errorf("the streams of %s: %w", member, err))

@@ -19,7 +19,8 @@ import (
 const keptName = "riskprop.kept"
 
 // storeRemedy is the advice for a store that cannot be opened.
-const storeRemedy = "check that the server's user owns every file of the store, and that the disk works and has room"
+const storeRemedy = "check that the server's user owns every file of the store, " +
+	"and that the disk works and has free space"
 
 // keeper protects the streams in a store. nats-server deletes a stream that it fails to open, at
 // the start or when the stream is created again. So the keeper holds hard links to the files of
@@ -64,7 +65,7 @@ func (k keeper) keep() error {
 			return os.Link(path, link)
 		})
 		if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EXDEV) {
-			k.logger.Warn().Err(err).Msg("no hard links: an I/O error during the start can delete this stream")
+			k.logger.Warn().Err(err).Msg("cannot create hard links: an I/O error during startup can delete this stream")
 		} else if err != nil {
 			return err
 		}
@@ -123,7 +124,7 @@ func (k keeper) putBack() error {
 		case intact:
 			err = drop(kept)
 		case deleted:
-			k.logger.Warn().Str("stream", stream).Msg("putting back a stream that nats-server has deleted")
+			k.logger.Warn().Str("stream", stream).Msg("restoring a stream that nats-server deleted")
 			err = errors.Join(os.RemoveAll(stream), move(kept, stream))
 		default:
 			aside := twin(kept, fmt.Sprint("riskprop.replaced-", time.Now().Unix()))

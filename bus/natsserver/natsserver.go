@@ -60,7 +60,7 @@ const (
 // Errors that callers distinguish.
 var (
 	// ErrLocked means that another server, in this or another process, uses the store directory.
-	ErrLocked = errors.New("store directory is in use: stop the other server, or choose another directory")
+	ErrLocked = errors.New("store folder is in use: stop the other server, or choose another folder")
 	// ErrConfig means that the configuration file cannot be used.
 	ErrConfig = errors.New("server configuration")
 	// ErrStart means that the server did not start. The error also wraps the cause.
@@ -78,7 +78,7 @@ type Config struct {
 // Validate returns an error if StoreDir or Name is missing.
 func (c Config) Validate() error {
 	if c.StoreDir == "" {
-		return errors.New("natsserver: no store directory: set StoreDir")
+		return errors.New("natsserver: no store folder: set StoreDir")
 	}
 	if c.Name == "" {
 		return errors.New("natsserver: no server name: set Name")
@@ -129,7 +129,7 @@ func StartFile(path string, logger zerolog.Logger) (*Server, error) {
 	}
 	if opts.Cluster.Port != 0 && !forWorkers(opts) {
 		logger.Info().Str("component", "nats-server").Int("routes", len(opts.Routes)).
-			Msg("takes connections; the log is there as soon as most of the cluster's servers are")
+			Msg("accepting connections; the log will be available once a majority of the servers is up")
 	}
 	return s, nil
 }
@@ -150,7 +150,7 @@ func (s *Server) Reload(path string) error {
 			user.Issued = stamp
 		}
 		if err := s.nats.ReloadOptions(opts); err != nil {
-			return fmt.Errorf("%w: %s: %w: for this change the server must be restarted", ErrConfig, path, err)
+			return fmt.Errorf("%w: %s: %w: restart the server to apply this change", ErrConfig, path, err)
 		}
 	}
 	return nil
@@ -176,16 +176,16 @@ func readFile(path string) (*server.Options, error) {
 		problem = "no jetstream block; a server for workers needs none if its server_name begins " +
 			"with riskprop-workers"
 	case opts.JetStream && opts.StoreDir == "":
-		problem = "set store_dir in the jetstream block: the default is a temporary directory"
+		problem = "set store_dir in the jetstream block: the default is a temporary folder"
 	case opts.JetStream && !opts.SyncAlways:
 		problem = "set sync_interval to always in the jetstream block: " +
 			"otherwise acknowledged records can be lost"
 	case admitsAnybody(opts):
-		problem = "it admits clients without a key: is the file with the accounts complete?"
+		problem = "it admits clients without a key: check that the accounts file is complete"
 	case (opts.TLSConfig == nil || opts.AllowNonTLS) && !loopback(opts.Host):
-		problem = "clients of other machines need TLS: set tls, and not allow_non_tls"
+		problem = "remote clients need TLS: set tls, and remove any allow_non_tls"
 	case opts.Websocket.Port != 0 && opts.Websocket.TLSConfig == nil && !loopback(opts.Websocket.Host):
-		problem = "clients of other machines need TLS: set tls in the websocket block"
+		problem = "remote clients need TLS: set tls in the websocket block"
 	default:
 		return opts, nil
 	}
@@ -300,7 +300,7 @@ func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 		return run(opts, logger)
 	}
 	if err := os.MkdirAll(opts.StoreDir, 0o700); err != nil {
-		return nil, fmt.Errorf("natsserver: create store directory: %w", err)
+		return nil, fmt.Errorf("natsserver: create store folder: %w", err)
 	}
 	lock, err := lockFile(filepath.Join(opts.StoreDir, lockName))
 	if err != nil {

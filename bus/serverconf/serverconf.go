@@ -178,12 +178,12 @@ func (c Config) checkServers() (wrong problems) {
 		for _, port := range []int{s.Port, s.RoutePort, s.MonitorPort, s.WebsocketPort} {
 			address := fmt.Sprint(s.Host, " ", port)
 			if port != 0 && taken[address] {
-				wrong.add("server %d: port %d of %s has two uses", i+1, port, s.Host)
+				wrong.add("server %d: port %d of %s is used twice", i+1, port, s.Host)
 			}
 			taken[address] = true
 		}
 		if (s.Cert == "") != (c.Servers[0].Cert == "") {
-			wrong.add("server %d: certificates for some servers only, want one for each server or none", i+1)
+			wrong.add("server %d: either all servers or none must have a certificate", i+1)
 		}
 	}
 	if !plain(c.CA) {
@@ -191,7 +191,7 @@ func (c Config) checkServers() (wrong problems) {
 	}
 	if len(c.Servers) > 1 {
 		if !regexp.MustCompile(`^[A-Za-z0-9]{32,}$`).MatchString(c.RouteSecret) {
-			wrong.add("route secret, want at least 32 letters and digits")
+			wrong.add("the route secret must consist of at least 32 letters and digits")
 		}
 	}
 	return wrong
@@ -208,7 +208,7 @@ func (s Server) check(routes bool) error {
 	case noAddress != nil && strings.Contains(s.Host, ":"):
 		return fmt.Errorf("host %q, want a name or an address without a port", s.Host)
 	case s.Listen != "" && err != nil:
-		return fmt.Errorf("listens on %q, want an address", s.Listen)
+		return fmt.Errorf("listen address %q is not an IP address", s.Listen)
 	case min(s.Port, s.RoutePort, s.MonitorPort) < 0 || max(s.Port, s.RoutePort, s.MonitorPort) > 65535:
 		return fmt.Errorf("ports %d, %d, %d, want 0 to 65535", s.Port, s.RoutePort, s.MonitorPort)
 	case s.WebsocketPort < 0 || s.WebsocketPort > 65535:
@@ -220,7 +220,7 @@ func (s Server) check(routes bool) error {
 	case routes && s.RoutePort == 0:
 		return errors.New("no port for routes")
 	case s.StoreDir == "" || !plain(s.StoreDir):
-		return fmt.Errorf("store directory %q, want a path", s.StoreDir)
+		return fmt.Errorf("store folder %q, want a path", s.StoreDir)
 	case (s.Cert == "") != (s.Key == "") || !plain(s.Cert) || !plain(s.Key):
 		return fmt.Errorf("certificate %q and key %q, want two files or none", s.Cert, s.Key)
 	case routes && (s.Cert == "") != (s.RouteCert == "") || !plain(s.RouteCert):
