@@ -183,7 +183,8 @@ func (o *Order) firstEarly() (early, needed string) {
 func (o *Order) Check() error {
 	if early, needed := o.firstEarly(); early != "" {
 		return fmt.Errorf(
-			"the common stream is out of order, as after a loss: %s comes before %s, which its sender had read",
+			"the common stream is out of order, possibly after data loss: %s comes before %s, "+
+				"which its sender had read",
 			early, needed)
 	}
 	return nil

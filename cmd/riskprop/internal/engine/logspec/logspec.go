@@ -15,7 +15,7 @@ const FirstQuota = 1e9
 
 // EnlargeCommon is the remedy for a common stream that is nearly full.
 const EnlargeCommon = "have the account's disk_max_stream_bytes raised and run riskprop log create --quota, " +
-	"or begin a new log"
+	"or start a new log"
 
 // RestoreSkipped is the remedy for logs in the state Skipped.
 const RestoreSkipped = "if a month ran on one of them, run riskprop log restore"

@@ -39,7 +39,7 @@ func Combine(v month.View, s session.Status) Month {
 		case v.Phase == month.PhaseRunning && slices.Contains(s.Awaited, bank.Name):
 			bank.Awaited = true
 			bank.Action = cmp.Or(bank.Action, fmt.Sprintf(
-				"must finish round %d (%s): if its call has ended, it must call riskprop monthly", s.Round, s.Name))
+				"must finish round %d (%s): if its process has exited, it must run riskprop monthly", s.Round, s.Name))
 		}
 		if s.State == session.Ended && (bank.Standing == month.Running || bank.Standing == month.Aborted) {
 			bank.Standing = month.Sent

@@ -143,6 +143,6 @@ func Absence(p *config.Party, log string) error {
 		return fmt.Errorf("the log %s is retired: riskprop audit sessions shows its months from %s",
 			log, p.HeadsFile(log))
 	}
-	return fmt.Errorf("the log %s is missing: unless it is retired or not due yet, "+
+	return fmt.Errorf("the log %s is missing: unless it is retired or not needed yet, "+
 		"the operator must run riskprop log create, or riskprop log restore if it was lost", log)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // ErrNoInvitation means that a party knows sessions, but no months.
-var ErrNoInvitation = errors.New("names no invitation, and so no months")
+var ErrNoInvitation = errors.New("has no invitation, so there are no months to show")
 
 // Invitation reads a configuration again, with its present invitation.
 func Invitation(configFile string) (*config.Party, *config.Invitation, error) {

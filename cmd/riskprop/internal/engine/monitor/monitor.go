@@ -36,7 +36,7 @@ func Read(ctx context.Context, address string) (s Storage, err error) {
 		return s, err
 	}
 	if s.Config == nil {
-		return s, fmt.Errorf("%s is not the monitoring of a NATS server with JetStream", address)
+		return s, fmt.Errorf("%s is not the monitoring endpoint of a NATS server with JetStream", address)
 	}
 	var health struct{ Errors []struct{ Error string } }
 	_ = getJSON(ctx, address+"/healthz?details=true", &health) // a proxy may not pass it on
@@ -65,7 +65,7 @@ func getJSON(ctx context.Context, url string, into any) error {
 	}
 	defer answer.Body.Close()
 	if json.NewDecoder(io.LimitReader(answer.Body, maxAnswer)).Decode(into) != nil {
-		return fmt.Errorf("%s is not the monitoring of a NATS server: it answers %s", url, answer.Status)
+		return fmt.Errorf("%s is not the monitoring endpoint of a NATS server: it answers %s", url, answer.Status)
 	}
 	return nil
 }

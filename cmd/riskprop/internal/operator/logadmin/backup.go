@@ -26,20 +26,20 @@ import (
 // BackupOptions are those of the command log backup.
 type BackupOptions struct {
 	Operator
-	Out  flags.Folder `required:"" placeholder:"DIR" help:"Folder of all backups. Each is a new folder in it, named after the log and the time."`
-	Keep int          `placeholder:"N" help:"Delete the oldest backups of each log after that, so that N remain, or one of a finished log (default: keep all). A backup with records that the new one lacks is never deleted."`
+	Out  flags.Folder `required:"" placeholder:"DIR" help:"Folder for backups. Each gets a subfolder named after the log and the time."`
+	Keep int          `placeholder:"N" help:"Keep only the N newest backups of each log, or one of a finished log (default: all). A backup with records missing from the new one is never deleted."`
 
-	WithoutCommon bool `help:"Leave out the common stream, because no server can read it. The restore rebuilds it from the members' streams."`
+	WithoutCommon bool `help:"Skip the common stream if no server can read it. A restore rebuilds it from the members' streams."`
 	ui.Format
 }
 
 // Validate returns an error for a number that is out of range.
 func (o *BackupOptions) Validate() error {
 	if o.Keep < 0 {
-		return fmt.Errorf("--keep: %d, want at least 1", o.Keep)
+		return fmt.Errorf("--keep must be at least 1, got %d", o.Keep)
 	}
 	if o.Keep > 0 && o.WithoutCommon {
-		return errors.New("--without-common makes a backup that replaces no earlier one: leave out --keep")
+		return errors.New("--keep cannot be used with --without-common: such a backup cannot replace earlier ones")
 	}
 	return nil
 }
@@ -66,7 +66,7 @@ func (o BackupOptions) backupAll(ctx context.Context, s *site) error {
 			if s.report.Backup != "" {
 				return err
 			}
-			s.Warn("leaving out the common stream of %s: %v", log.Name, err)
+			s.Warn("skipping the common stream of %s: %v", log.Name, err)
 			s.report = report{Log: log.Name}
 		}
 		return o.backup(ctx, s, log)
@@ -85,7 +85,7 @@ func (o BackupOptions) backup(ctx context.Context, s *site, log logspec.Log) err
 		o.Keep = min(o.Keep, 1)
 		if folder := s.currentBackup(ctx, string(o.Out), log.Stored); folder != "" {
 			s.report.Result, s.report.Backup = "unchanged", folder
-			s.Say("The finished log %s is unchanged since %s, which is sound.", log.Name, folder)
+			s.Say("The finished log %s is unchanged since %s, which is intact.", log.Name, folder)
 			return o.compare(ctx, s, folder, partial)
 		}
 	}
@@ -140,7 +140,7 @@ func beginBackup(out, log string) (partial string, release func(), err error) {
 	}
 	free, err := disk.Lock(lock)
 	if err == nil && !free {
-		err = fmt.Errorf("another backup of %s to %s is running: wait for its end", log, out)
+		err = fmt.Errorf("another backup of %s to %s is running: wait for it to finish", log, out)
 	}
 	if err == nil {
 		err = errors.Join(os.RemoveAll(partial), os.Mkdir(partial, 0o700))

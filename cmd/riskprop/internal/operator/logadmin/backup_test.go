@@ -21,7 +21,7 @@ func TestBackups(t *testing.T) {
 	stop := clitest.Serve(t, s.path("servers/nats-1.conf"))
 	s.mustRun("log", "create", "--config=operator.yaml")
 	s.mustRun("log", "retire", "--config=alice.yaml", "OLD") // a record
-	if got := s.run("log", "restore", "--config=operator.yaml", "--from=."); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "/. is no backup of the log RISK, and has none") {
+	if got := s.run("log", "restore", "--config=operator.yaml", "--from=."); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "/. contains no backup of the log RISK") {
 		t.Errorf("%+v", got)
 	}
 	s.mustRun("log", "backup", "--config=operator.yaml", "--out=backups")
@@ -71,15 +71,15 @@ func TestBackups(t *testing.T) {
 				return err
 			}
 			return os.Symlink(s.path("operator/identity.yaml"), heads)
-		}, cli.StatusEnded, "is no regular file"},
-		"one of another size": {manifest, edit(manifest, `"bytes": `, `"bytes": 1`), cli.StatusEnded, "is not the file that the backup was made with"},
+		}, cli.StatusEnded, "is not a regular file"},
+		"one of another size": {manifest, edit(manifest, `"bytes": `, `"bytes": 1`), cli.StatusEnded, "does not match the size, hash or message count"},
 		"a path":              {manifest, edit(manifest, "RISK-HEADS-alice", "RISK-HEADS-../../x"), cli.StatusEnded, "are not the streams of another member"},
 		"another log":         {manifest, edit(manifest, `"log": "RISK"`, `"log": "NEXT"`), cli.StatusFailed, "this is a backup of the log NEXT"},
 		"a stream of another": {manifest, edit(manifest, "RISK-HEADS-alice", "NEXT-HEADS-alice"), cli.StatusEnded, "are not the streams of another member"},
 		"another version":     {manifest, edit(manifest, `"version": 1`, `"version": 2`), cli.StatusFailed, "version 2"},
 		"an unknown field":    {manifest, edit(manifest, `"log"`, `"path": "/", "log"`), cli.StatusEnded, "unknown field"},
-		"an impossible quota": {manifest, edit(manifest, `"quota": 1000000000`, `"quota": -7`), cli.StatusEnded, "a quota of -7"},
-		"an endless manifest": {manifest, func() error { return os.Truncate(manifest, 1<<30) }, cli.StatusEnded, "it has more than"},
+		"an impossible quota": {manifest, edit(manifest, `"quota": 1000000000`, `"quota": -7`), cli.StatusEnded, "invalid quota -7"},
+		"an endless manifest": {manifest, func() error { return os.Truncate(manifest, 1<<30) }, cli.StatusEnded, "the file is larger than"},
 	} {
 		whole, err := os.ReadFile(c.file)
 		if err != nil {
@@ -115,8 +115,8 @@ func TestRestoreChecks(t *testing.T) {
 	}{
 		"running": {play: func(s *testbed.Sessions) { s.Until("moduli"); s.Play(map[string]int{"alice": 0}) }},
 		"aborted": {play: func(s *testbed.Sessions) { s.Play(testbed.Everybody(2)); s.Abort("bob", "", "the deadline has passed") }},
-		"noise":   {play: func(s *testbed.Sessions) { s.Play(nil) }, noise: "risk.keys-2026.keygen.900.all.alice.head", want: "heads of alice that do not fit the consortium: 1;"},
-		"changed": {play: func(s *testbed.Sessions) { s.Play(nil) }, change: true, want: "is not what its sender has signed"},
+		"noise":   {play: func(s *testbed.Sessions) { s.Play(nil) }, noise: "risk.keys-2026.keygen.900.all.alice.head", want: "ignored 1 head of alice that cannot be verified"},
+		"changed": {play: func(s *testbed.Sessions) { s.Play(nil) }, change: true, want: "does not match what its sender signed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

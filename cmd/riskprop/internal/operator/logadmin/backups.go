@@ -71,14 +71,14 @@ func (s *site) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, er
 		}
 	}
 	if len(all) > 0 {
-		s.Warn("left out the backups of logs that are retired, or not in the invitation: %s",
+		s.Warn("skipped the backups of logs that are retired or not in the invitation: %s",
 			human.Uncut(human.List(slices.Sorted(maps.Keys(all)))))
 	}
 	if logs == nil {
-		return nil, fmt.Errorf("%s is no backup of a log of %s, and has none", from, s.party.Consortium)
+		return nil, fmt.Errorf("%s contains no backup of any log of %s", from, s.party.Consortium)
 	}
 	if s.report.NoBackup != nil {
-		s.Warn("%s has no backup of %s: that is right only for logs that were never used",
+		s.Warn("%s has no backup of %s: this is expected only for logs that were never used",
 			from, human.List(s.report.NoBackup))
 	}
 	return logs, nil
@@ -119,7 +119,7 @@ func (s *site) nameOrphans(ctx context.Context, folder string) {
 		}
 		remedy := "if it was lost, run riskprop log restore; if it was retired, delete them yourself"
 		if retired, _ := s.party.HasHeads(log); retired { // the other remedy is safe in case of doubt
-			remedy = "it was retired, so riskprop forget --backups deletes them"
+			remedy = "it was retired, so delete them with riskprop forget --backups"
 		}
 		s.report.Orphans = append(s.report.Orphans, all[log]...)
 		s.Warn("the servers have no log %s, but %s has backups of it (%d), which --keep does not delete: %s",

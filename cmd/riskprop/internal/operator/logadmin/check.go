@@ -22,7 +22,7 @@ import (
 // CheckOptions are those of the command log check.
 type CheckOptions struct {
 	Operator
-	From flags.Folder `placeholder:"DIR" help:"Check a backup in place of the logs, or the latest one of each log in the folder of all backups."`
+	From flags.Folder `placeholder:"DIR" help:"Check this backup instead of the live logs. Given a folder of backups, check the latest of each log."`
 	Earlier
 	ui.Format
 }
@@ -102,7 +102,7 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if errors.Is(err, bus.ErrNone) {
-		return fmt.Errorf("%w: if it was lost, run riskprop log restore, and otherwise riskprop log create", err)
+		return fmt.Errorf("%w: if it was lost, run riskprop log restore; otherwise run riskprop log create", err)
 	}
 	if err != nil {
 		return err

@@ -20,11 +20,11 @@ import (
 type ForgetOptions struct {
 	Config  string         `required:"" placeholder:"FILE" help:"Configuration of a member, the operator or the auditor."`
 	Before  flags.Month    `placeholder:"MONTH" help:"The first month to keep, such as 2026-01."`
-	Except  []flags.Month  `placeholder:"MONTH" help:"Keep these months too, in this call only."`
-	Hold    []flags.Month  `placeholder:"MONTH" help:"Keep these months until --lift, as for a legal hold. Needs no --yes."`
-	Lift    []flags.Month  `placeholder:"MONTH" help:"End the hold of these months."`
-	Backups []flags.Folder `sep:"none" placeholder:"DIR" help:"As the operator: a folder from log backup --out."`
-	Yes     bool           `help:"Save the logs' heads, and delete. The auditor only saves the heads. Without it, the command only lists."`
+	Except  []flags.Month  `placeholder:"MONTH" help:"Also keep these months, this time only."`
+	Hold    []flags.Month  `placeholder:"MONTH" help:"Keep these months until --lift, e.g. for a legal hold. Needs no --yes."`
+	Lift    []flags.Month  `placeholder:"MONTH" help:"Lift the hold on these months."`
+	Backups []flags.Folder `sep:"none" placeholder:"DIR" help:"Backup folder, as given to log backup --out (operator only)."`
+	Yes     bool           `help:"Save the logs' heads and delete, instead of only listing. The auditor only saves the heads."`
 	ui.Format
 }
 
@@ -32,13 +32,13 @@ type ForgetOptions struct {
 func (o ForgetOptions) Validate() error {
 	switch {
 	case o.Before == "" && (o.Yes && len(o.Hold)+len(o.Lift) == 0 || len(o.Except) > 0):
-		return errors.New("missing flags: --before=MONTH, or else only --hold or --lift")
+		return errors.New("missing flags: --before=MONTH (or use only --hold or --lift)")
 	case slices.ContainsFunc(o.Hold, func(m flags.Month) bool { return slices.Contains(o.Lift, m) }):
 		return errors.New("--hold and --lift name the same month: remove one")
 	case len(o.Lift) > 0 && o.Before != "" && !o.Yes:
-		return errors.New("a dry run lifts no hold: add --yes, or first call --lift without --before")
+		return errors.New("a dry run cannot lift a hold: add --yes, or first run with --lift without --before")
 	case string(o.Before) > currentMonth():
-		return fmt.Errorf("--before %s includes a month that has not ended: name %s or an earlier one",
+		return fmt.Errorf("--before %s includes a month that has not ended: use %s or earlier",
 			o.Before, currentMonth())
 	}
 	return nil
@@ -108,17 +108,17 @@ func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	}
 	switch {
 	case o.Before == "" && len(f.result.Held) == 0:
-		u.Say("No month is on hold. With --before, this lists what can be deleted.")
+		u.Say("No month is on hold. Add --before to list what can be deleted.")
 	case o.Before == "":
 	case f.result.Erasure == nil && len(f.result.Logs) == 0 && s.party.Logs(time.Now()) != nil:
-		u.Say("No log is left with a month before %s.", o.Before)
+		u.Say("No remaining log has a month before %s.", o.Before)
 	case o.Yes:
 	case f.isAuditor():
 		u.Say("Nothing was changed. Add --yes to save the heads, which deletes nothing.")
 	case o.Hold != nil:
-		u.Say("Only the holds were changed. Add --yes to do what is listed, which cannot be undone.")
+		u.Say("Only the holds were changed. Add --yes to apply the changes above. This cannot be undone.")
 	default:
-		u.Say("Nothing was changed. Add --yes to do what is listed, which cannot be undone.")
+		u.Say("Nothing was changed. Add --yes to apply the changes above. This cannot be undone.")
 	}
 	return u.Report(f.result)
 }
@@ -132,10 +132,11 @@ func (s *site) isAuditor() bool {
 func (f *forgetting) run(ctx context.Context) error {
 	switch {
 	case f.Backups != nil && !f.isOperator():
-		return fmt.Errorf("--backups is for the operator's backups of the log: %s expires its own backups itself",
+		return fmt.Errorf("--backups is for the operator's backups of the log: %s must delete its own backups manually",
 			f.party.Name)
 	case f.Hold != nil && f.isAuditor():
-		return fmt.Errorf("forget deletes nothing at %s: ask the banks and the operator to hold the month",
+		return fmt.Errorf("--hold has no effect for %s, where forget deletes nothing: "+
+			"ask the banks and the operator to hold the month",
 			f.party.Name)
 	}
 	if !f.result.DryRun || f.Hold != nil {
@@ -153,7 +154,8 @@ func (f *forgetting) run(ctx context.Context) error {
 		return err
 	}
 	if f.party.Logs(time.Now()) == nil {
-		f.Warn("%s follows no invitation's logs, so the log %s keeps all its months: see riskprop log retire",
+		f.Warn("%s does not take its logs from an invitation, so the log %s keeps all its months: "+
+			"see riskprop log retire",
 			f.file, f.party.Log)
 	}
 	f.warnOfExceptions()
@@ -175,7 +177,7 @@ func (f *forgetting) warnOfExceptions() {
 		if month >= f.months.Before {
 			f.Warn("--except %s is not before %s: check that you mean this month", month, f.Before)
 		} else if !slices.Contains(f.result.Held, month) {
-			f.Warn("--except %s lasts only for this call: use --hold to keep the month until --lift", month)
+			f.Warn("--except %s applies only this time: use --hold to keep the month until --lift", month)
 		}
 		f.warnIfUninvited("--except", month)
 	}
@@ -183,14 +185,14 @@ func (f *forgetting) warnOfExceptions() {
 	for _, month := range earlier.Except {
 		lifted := slices.Contains(f.Lift, flags.Month(month))
 		if f.months.Has(month) && !slices.Contains(f.result.Held, month) && !lifted {
-			f.Warn("an earlier call has kept %s, which is neither held nor excepted now: --yes deletes it", month)
+			f.Warn("%s was kept previously, but is not on hold or in --except now: --yes deletes it", month)
 		}
 	}
 }
 
 func (f *forgetting) warnIfUninvited(flag, month string) {
 	if f.party.Invitation != nil && f.consortium.Invited(month) == nil {
-		f.Warn("%s %s is no month of the invitation: check that you mean this month", flag, month)
+		f.Warn("%s %s is not a month of the invitation: check that you mean this month", flag, month)
 	}
 }
 
@@ -220,7 +222,7 @@ func (f *forgetting) candidates() (logs []config.Log) {
 		default:
 			f.add(logFate{Log: log.Name, Result: fateKept, Month: kept})
 			if log.Until == "" {
-				f.Say("  It has no last month, until the operator begins a new log with riskprop invite --log.")
+				f.Say("  It stays in use until the operator starts a new log with riskprop invite --log.")
 			}
 		}
 	}
@@ -235,7 +237,7 @@ func (f *forgetting) eachLog(ctx context.Context, logs []config.Log, step func(c
 		fate := logFate{Log: log.Name}
 		err := step(log, &fate)
 		if ctx.Err() != nil { // not wrapped: it would be reported as if nothing had been changed
-			return errors.New("interrupted: the same command goes on")
+			return errors.New("interrupted; run the same command to resume")
 		}
 		if err != nil {
 			fate.Result = fateFailed

@@ -36,7 +36,7 @@ func (f *forgetting) retireLogs(ctx context.Context) error {
 		return err
 	}
 	if f.Backups == nil && logs != nil {
-		f.Warn("the backups of a retired log keep its data: name their folder with --backups")
+		f.Warn("the backups of a retired log still contain its data: specify their folder with --backups")
 	}
 	return f.eachLog(ctx, logs, func(log config.Log, fate *logFate) error {
 		return f.retire(ctx, log, stored[log.Name], fate)
@@ -124,7 +124,7 @@ func (f *forgetting) saveIfReleased(ctx context.Context, log config.Log, stored 
 	settle, cancel := context.WithTimeout(ctx, backupPatience)
 	defer cancel()
 	if err := jet.Settle(settle, f.connection, jet.LogConfig{Name: log.Name, Members: members}); err != nil {
-		return fmt.Errorf("its common stream lacks heads: run riskprop log watch and log check: %w", err)
+		return fmt.Errorf("its common stream is missing heads: run riskprop log watch and log check: %w", err)
 	}
 	live := f.handle.Sibling(log.Name)
 	found, err := f.readFirstHeads(ctx, live, log.Name, f.stillMembers(members), f.months)
@@ -147,7 +147,7 @@ func (f *forgetting) saveIfReleased(ctx context.Context, log config.Log, stored 
 	}
 	if len(fate.Left) == len(members) {
 		return fmt.Errorf("no bank has consented to its deletion, since none of its banks is a member now: "+
-			"have the present members and then the operator run riskprop log retire %s", log.Name)
+			"have the current members and then the operator run riskprop log retire %s", log.Name)
 	}
 	return f.saveHeads(ctx, live, fate)
 }
@@ -165,8 +165,8 @@ func (f *forgetting) nameOrphans(log config.Log, fate *logFate) error {
 		}
 		for _, backup := range list {
 			fate.Result = fateMissing
-			f.Warn("%s stays, since no consents to its deletion are known: restore its log so that the members can "+
-				"release it, or delete the backup yourself if they have agreed", backup)
+			f.Warn("keeping %s, since no consent to its deletion is on record: restore its log so that the members "+
+				"can release it, or delete the backup yourself if they have agreed", backup)
 		}
 	}
 	return nil
@@ -198,7 +198,7 @@ func (f *forgetting) deleteBackups(ctx context.Context, folder string, fate *log
 			err = s.remove(backup, trash)
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s stays until you move or delete it: %w", backup, err))
+			errs = append(errs, fmt.Errorf("%s is kept until you move or delete it: %w", backup, err))
 			continue
 		}
 		fate.Backups = append(fate.Backups, backup)
@@ -218,7 +218,8 @@ func (s *site) nameCopies(folder string) {
 		}
 		if b, err := s.readBackup(path); err == nil {
 			b.close()
-			s.Warn("%s is a copy of a backup of %s, and stays: review it yourself", human.Uncut(path), s.log.Name)
+			s.Warn("%s is a copy of a backup of %s and will not be deleted: review it yourself",
+				human.Uncut(path), s.log.Name)
 		}
 	}
 }
@@ -235,7 +236,7 @@ func (s *site) checkSaved(ctx context.Context, folder string) error {
 	return history{site: s, headsOnly: true}.records(ctx, folder, func(_ string, r bus.Record) error {
 		data, _ := saved.Get(ctx, r.Subject) // a missing record has no data
 		if bus.CheckRecord(r.Subject, r.Data) == nil && !bytes.Equal(data, r.Data) {
-			return fmt.Errorf("%w: the backup has heads that %s lacks", errDiverged, path)
+			return fmt.Errorf("%w: the backup has heads that are missing from %s", errDiverged, path)
 		}
 		return nil
 	})

@@ -27,13 +27,13 @@ func (f *forgetting) sayErasure(e *riskprop.Erasure) {
 		table.Add(path.Month, human.Size(path.Bytes), human.Uncut(path.Path))
 	}
 	if len(e.Deleted) == 0 {
-		f.Say("riskprop has no files of %s.", months)
+		f.Say("riskprop has no files for %s.", months)
 	} else {
-		f.Say("%s riskprop's files of %s:", f.did("delete"), months)
+		f.Say("%s riskprop's files for %s:", f.did("delete"), months)
 		f.Table(table)
 	}
 	if len(e.Training) > 0 {
-		f.Warn("the next model loses training data: it could learn from %s", human.List(e.Training))
+		f.Warn("the next model loses the training data of %s", human.List(e.Training))
 	}
 	for _, path := range e.Rewritten {
 		f.Say("%s old outcomes from %s.", f.did("remove"), human.Uncut(path))
@@ -49,7 +49,7 @@ func (f *forgetting) sayErasure(e *riskprop.Erasure) {
 			f.Warn("labels of unknown age: correct them, and run forget again: %s", human.Uncut(problem))
 		}
 	}
-	f.Say("These stay, as do the bank's backups, requests, evidence files and grants:")
+	f.Say("These files are kept, as are the bank's backups, requests, evidence files and grants:")
 	f.Table(table)
 }
 
@@ -60,11 +60,11 @@ func describeRemaining(path riskprop.RemainingPath) string {
 	case "labels":
 		return "the bank's own outcomes: " + describeLabels(path)
 	case "undated":
-		return "it names no month: judge its age yourself"
+		return "undated: check its age yourself"
 	case "margin":
-		return "a kept month's input from the days around it: it goes with that month"
+		return "margin days of a kept month: will be deleted with that month"
 	}
-	return "not known to be riskprop's: review it yourself"
+	return "not recognised as a riskprop file: review it yourself"
 }
 
 func describeLabels(labels riskprop.RemainingPath) string {
@@ -116,15 +116,16 @@ func (f *forgetting) sayFate(fate logFate) {
 		f.Say("The log %s is not on the servers, and its heads are not saved here. "+
 			"If it was retired, ask another party for a copy of its saved heads.", fate.Log)
 	case fateReleased:
-		f.Say("%s the log %s, which the operator can retire once all members have.", f.did("release"), fate.Log)
+		f.Say("%s the log %s, which the operator can retire once all members have released it.",
+			f.did("release"), fate.Log)
 	case fateAwaited:
-		f.Say("The log %s stays until it is released, with riskprop forget, by %s.", fate.Log, human.List(fate.Awaited))
+		f.Say("The log %s is kept until released by %s with riskprop forget.", fate.Log, human.List(fate.Awaited))
 	}
 	if fate.Bytes > 0 {
 		f.Say("%s the log %s (%s on each replica).", f.did("delete"), fate.Log, human.Size(fate.Bytes))
 	}
 	if fate.Left != nil {
-		f.Say("  No consent is needed from %s, no longer in the consortium.", human.List(fate.Left))
+		f.Say("  No consent is needed from %s (no longer in the consortium).", human.List(fate.Left))
 	}
 	for _, folder := range fate.Backups {
 		f.Say("%s the backup %s.", f.did("delete"), folder)

@@ -19,17 +19,17 @@ func (f *forgetting) changeHolds() error {
 	var errs []error
 	for _, month := range f.Hold {
 		if err := f.hold(string(month)); err != nil {
-			errs = append(errs, fmt.Errorf("%s is not held: %w", month, err))
+			errs = append(errs, fmt.Errorf("cannot put %s on hold: %w", month, err))
 		}
 	}
 	for _, month := range f.Lift {
 		switch err := f.party.Store().Lift(string(month)); {
 		case errors.Is(err, fs.ErrNotExist):
-			f.Warn("%s is not held: check that you mean this month", month)
+			f.Warn("%s is not on hold: check that you mean this month", month)
 		case err != nil:
 			errs = append(errs, err)
 		default:
-			f.Say("Lifted the hold of %s.", month)
+			f.Say("Lifted the hold on %s.", month)
 		}
 	}
 	return errors.Join(errs...)
@@ -37,13 +37,13 @@ func (f *forgetting) changeHolds() error {
 
 func (f *forgetting) hold(month string) error {
 	if forgotten, _ := f.party.Forgotten(); forgotten.Has(month) { // deleting reports a damaged record
-		return errors.New("it is forgotten already, and only a backup can still have it")
+		return errors.New("it has already been forgotten, and can only exist in backups")
 	}
 	if retired, _ := f.party.HasHeads(f.party.LogOf(month)); retired && f.isOperator() {
-		f.Warn("the log of %s is retired already: the hold keeps only the backups that are left", month)
+		f.Warn("the log of %s is already retired: the hold protects only the remaining backups", month)
 	}
 	if month > currentMonth() {
-		f.Warn("--hold %s has not begun: check that you mean this month", month)
+		f.Warn("--hold %s is in the future: check that you mean this month", month)
 	}
 	f.warnIfUninvited("--hold", month)
 	return f.party.Store().Hold(month)
@@ -81,7 +81,7 @@ func (s *site) checkNotHeld(ctx context.Context, connected *jet.Log, name string
 		return err
 	}
 	s.report.Held = month
-	return fmt.Errorf("the log %s stays, since %s holds %s: end that first with riskprop forget --lift %[3]s",
+	return fmt.Errorf("cannot retire the log %s while %s has %s on hold: first run riskprop forget --lift %[3]s",
 		name, s.party.Name, month)
 }
 

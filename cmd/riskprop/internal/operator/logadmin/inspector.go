@@ -80,7 +80,8 @@ func (x *inspector) problem(format string, args ...any) {
 func (x *inspector) finish(what string) error {
 	for _, subject := range slices.Sorted(maps.Keys(x.common)) {
 		x.lost++
-		x.problem("the stream of %s lacks %s, which the common stream has", strings.Split(subject, ".")[5], subject)
+		x.problem("the stream of %s is missing %s, which is in the common stream",
+			strings.Split(subject, ".")[5], subject)
 	}
 	for _, name := range slices.Sorted(maps.Keys(x.witnesses)) {
 		if !x.writers[name] {
@@ -94,7 +95,7 @@ func (x *inspector) finish(what string) error {
 		x.disordered = true
 	}
 	if x.problems > 0 {
-		return fmt.Errorf("%w: problems in %s: %d", ErrDamaged, what, x.problems)
+		return fmt.Errorf("%w: %s in %s", ErrDamaged, human.Count(x.problems, "problem"), what)
 	}
 	var absent []string
 	for _, roster := range slices.Backward(x.rosters) { // a backup can predate the present roster
@@ -125,8 +126,8 @@ func (x *inspector) conclude(what string) error {
 		return err
 	}
 	if len(x.strangers) > 0 {
-		return fmt.Errorf("%s was checked only in part: members of an earlier consortium have used it (%s): "+
-			"name its file with --earlier", what, strings.Join(x.strangers, ", "))
+		return fmt.Errorf("%s was only partly checked: members of an earlier consortium have used it (%s): "+
+			"specify its file with --earlier", what, strings.Join(x.strangers, ", "))
 	}
 	if x.ignored > 0 {
 		x.ui.Answer("Apart from that, nothing is missing or changed in %s.", what)
@@ -163,7 +164,8 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 	complete(member)
 	x.report.Streams = append(x.report.Streams, streamSize{stream, contents.Messages, contents.Bytes})
 	if !x.quiet {
-		x.ui.Say("%-*s %d messages, %s", len(x.report.Log)+16, stream, contents.Messages, human.Size(contents.Bytes))
+		x.ui.Say("%-*s %s, %s", len(x.report.Log)+16, stream,
+			human.Count(int(contents.Messages), "message"), human.Size(contents.Bytes))
 	}
 	return nil
 }
@@ -185,11 +187,12 @@ func (x *inspector) head(r bus.Record) {
 	delete(x.common, r.Subject)
 	switch {
 	case there && digest != sha256.Sum256(r.Data):
-		x.problem("%s is not the same in the common stream", r.Subject)
+		x.problem("%s differs from its copy in the common stream", r.Subject)
 	case !there && !x.lagging && r.Time.Before(x.taken.Add(-settled)):
 		x.lagging = true // one problem, or thousands would hide the others
 		x.harmless++
-		x.problem("the common stream lacks %s, and perhaps more: riskprop log watch or a restore adds them", r.Subject)
+		x.problem("the common stream is missing %s and possibly other heads: riskprop log watch or a restore adds them",
+			r.Subject)
 	}
 	event, err := schema.OpenAny(r.Subject, r.Data, x.rosters)
 	if err != nil {
@@ -216,9 +219,9 @@ func (x *inspector) head(r bus.Record) {
 func (x *inspector) completeHeads(member string) {
 	if x.unfit > 0 && !x.quiet {
 		x.ignored += x.unfit
-		x.ui.Warn("heads of %s that do not fit the consortium: %d; "+
-			"they were ignored, with the parts that they list (if an earlier consortium has used the log, "+
-			"name its file with --earlier)", member, x.unfit)
+		x.ui.Warn("ignored %s of %s that cannot be verified for this consortium, along with any listed parts "+
+			"(if an earlier consortium has used the log, specify its file with --earlier)",
+			human.Count(x.unfit, "head"), member)
 		known := func(r *schema.Roster) bool { _, ok := r.Index(member); return ok }
 		if !slices.ContainsFunc(x.rosters, known) {
 			x.strangers = append(x.strangers, member)
@@ -232,7 +235,7 @@ func (x *inspector) part(r bus.Record) {
 	ref, listed := x.listed[r.Subject]
 	delete(x.listed, r.Subject)
 	if listed && ref.Verify(r.Data) != nil {
-		x.problem("%s is not what its sender has signed", r.Subject)
+		x.problem("%s does not match what its sender signed", r.Subject)
 	}
 }
 
@@ -245,7 +248,7 @@ func (x *inspector) lostParts(member string) {
 		last, withholds := x.reached[schema.Prefix(slot.Session, slot.Proto)]
 		if ref.To != schema.All || !withholds || slot.Round < last {
 			x.lost++
-			x.problem("%s is missing, and %s has signed that it is there", subject, member)
+			x.problem("%s is missing, although %s signed a head that lists it", subject, member)
 		}
 	}
 }

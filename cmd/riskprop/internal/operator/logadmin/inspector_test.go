@@ -90,10 +90,10 @@ func TestInspector(t *testing.T) {
 		"a head that was just there": {nil, []bus.Record{late}, []bus.Record{forAll, forBob}, "", true},
 		"an earlier consortium":      {[]bus.Record{other}, []bus.Record{other}, []bus.Record{forAll, forBob}, "", true},
 		"a lost part":                {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forAll}, "s.keygen.0.bob.alice.0 is missing", false},
-		"a changed part":             {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forAll, changed}, "is not what its sender has signed", false},
-		"a lost head":                {[]bus.Record{head}, nil, nil, "the stream of alice lacks", false},
-		"a head that is not for all": {nil, []bus.Record{head}, []bus.Record{forAll, forBob}, "the common stream lacks", true},
-		"another head for all":       {[]bus.Record{other}, []bus.Record{head}, []bus.Record{forAll, forBob}, "is not the same in the common stream", false},
+		"a changed part":             {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forAll, changed}, "does not match what its sender signed", false},
+		"a lost head":                {[]bus.Record{head}, nil, nil, "the stream of alice is missing", false},
+		"a head that is not for all": {nil, []bus.Record{head}, []bus.Record{forAll, forBob}, "the common stream is missing", true},
+		"another head for all":       {[]bus.Record{other}, []bus.Record{head}, []bus.Record{forAll, forBob}, "differs from its copy in the common stream", false},
 		"two heads for all":          {[]bus.Record{other, head}, []bus.Record{head}, []bus.Record{forAll, forBob}, "two different heads", false},
 	} {
 		stderr := new(bytes.Buffer)
@@ -124,7 +124,7 @@ func TestInspectorIgnoresNoise(t *testing.T) {
 		if errors.Is(err, ErrDamaged) || (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", member, err)
 		}
-		if warning := "heads of " + member + " that do not fit the consortium: 1;"; !strings.Contains(stderr.String(), warning) {
+		if warning := "ignored 1 head of " + member + " that cannot be verified"; !strings.Contains(stderr.String(), warning) {
 			t.Errorf("%q lacks %q", stderr, warning)
 		}
 		if strings.Contains(stdout.String(), "Apart from that, nothing is missing") != (err == nil) {

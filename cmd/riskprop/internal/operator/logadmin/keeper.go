@@ -63,7 +63,7 @@ func (k *keeper) run(ctx context.Context, failed error) {
 	var text []byte // of the invitation or consortium
 	for reported := ""; ctx.Err() == nil; {
 		if failed != nil && failed.Error() != reported {
-			k.Warn("the logs are not up to date, which is tried again every minute: %s", human.OneLine(failed))
+			k.Warn("the logs are not up to date (retrying every minute): %s", human.OneLine(failed))
 		}
 		reported = fmt.Sprint(failed)
 		k.follow(ctx, k.logs())

@@ -33,7 +33,7 @@ type Operator struct {
 // Settings are the options of the commands that create the log.
 type Settings struct {
 	Operator
-	Quota    gigabytes     `placeholder:"GB" help:"What each member may store on each open log, in GB, such as 10 or 0.25 (default: as it is; a new log inherits that of the invitation's latest, or gets 1 GB)."`
+	Quota    gigabytes     `placeholder:"GB" help:"Storage per member on each open log, in GB, such as 10 or 0.25 (default: unchanged; a new log inherits the quota of the invitation's latest log, or gets 1 GB)."`
 	Patience time.Duration `default:"30s" help:"How long to wait for servers that are starting."`
 }
 
@@ -53,7 +53,7 @@ func (g *gigabytes) UnmarshalText(text []byte) error {
 func (c *Settings) Validate() error {
 	const least, most = 0.01, 1_000_000
 	if c.Quota != 0 && !(c.Quota >= least && c.Quota <= most) {
-		return fmt.Errorf("--quota: %g GB, want %g to %d", c.Quota, least, most)
+		return fmt.Errorf("--quota must be between %g and %d GB, got %g", least, most, c.Quota)
 	}
 	return nil
 }
@@ -207,8 +207,7 @@ func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) er
 func (s *site) dial(ctx context.Context, patience time.Duration) error {
 	p := s.party
 	if p.Name != s.consortium.Operator.Name {
-		return fmt.Errorf("%s is the configuration of %s: only the operator %s can do this",
-			s.file, p.Name, s.consortium.Operator.Name)
+		return fmt.Errorf("%s is the configuration of %s: only the operator can do this", s.file, p.Name)
 	}
 	id, err := s.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
 	if err != nil {
@@ -269,7 +268,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	}
 	for _, s := range states {
 		if s.Name == jet.PartsStream(log.Name, s.Member) && log.Quota > 0 && int64(s.Bytes) > log.Quota {
-			return fmt.Errorf("%s has written %s already: --quota must be larger", s.Member, human.Size(int64(s.Bytes)))
+			return fmt.Errorf("%s has already written %s: --quota must be larger", s.Member, human.Size(int64(s.Bytes)))
 		}
 	}
 	// A single server may hold damaged metadata of a stream that works, which Prepare replaces.
@@ -308,11 +307,11 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	}
 	if repair && !lost { // an earlier call may have recreated a stream without its records
 		if _, err := jet.Follow(ctx, s.connection, log); errors.Is(err, jet.ErrIncomplete) {
-			return fmt.Errorf("%w: the settings are right, but %w", ErrDamaged, err)
+			return fmt.Errorf("%w: the settings are correct, but %w", ErrDamaged, err)
 		}
 	}
 	s.claim(ctx)
-	s.Say("%s the log %s; its settings are right.", did, log.Name)
+	s.Say("%s the log %s; its settings are correct.", did, log.Name)
 	if did != "Found" {
 		sayCapacity(s.UI, log, states)
 	}

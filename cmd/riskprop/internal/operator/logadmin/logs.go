@@ -104,7 +104,7 @@ func (s *site) expected(ctx context.Context) ([]logspec.Log, error) {
 		case log.State != logspec.Due || log.Stored != nil || !s.several():
 			continue
 		case log.Ahead:
-			s.Warn("the log %s will be needed, and does not exist yet: run riskprop log create", log.Name)
+			s.Warn("the log %s will be needed but does not exist yet: run riskprop log create", log.Name)
 		}
 		s.report.Missing = append(s.report.Missing, log.Name)
 	}
@@ -160,7 +160,7 @@ func (s *site) finish(ctx context.Context, log logspec.Log, repair bool) error {
 		if err := jet.Shrink(ctx, s.connection, s.log, log.Stored.Streams); err != nil {
 			return err
 		}
-		s.Say("The log %s is finished: it keeps %s, and has given back the rest of its quotas.",
+		s.Say("The log %s is finished: it keeps %s, and has freed the rest of its quotas.",
 			log.Name, human.Size(log.Stored.Bytes))
 	}
 	states, err := jet.Check(ctx, s.connection, s.log)

@@ -75,7 +75,7 @@ func (s *site) openBackup(ctx context.Context, path string) (*backup, error) {
 			return nil, err
 		}
 		if len(all) == 0 {
-			return nil, fmt.Errorf("%s is no backup of the log %s, and has none", path, s.log.Name)
+			return nil, fmt.Errorf("%s contains no backup of the log %s", path, s.log.Name)
 		}
 		path = all[len(all)-1]
 		if err := s.checkLatest(ctx, path); err != nil {
@@ -104,7 +104,7 @@ func (b *backup) close() { _ = b.folder.Close() } // it was only read
 func (b *backup) readManifest(log string) error {
 	file, err := b.open(manifestFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return errors.New("this file is missing, so the backup is incomplete: name an earlier one under --from")
+		return errors.New("this file is missing, so the backup is incomplete: choose an earlier one with --from")
 	}
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func (b *backup) readManifest(log string) error {
 		return err
 	}
 	if len(text) > maxManifest {
-		return fmt.Errorf("%w: it has more than %s", ErrDamaged, human.Size(maxManifest))
+		return fmt.Errorf("%w: the file is larger than %s", ErrDamaged, human.Size(maxManifest))
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
@@ -123,16 +123,16 @@ func (b *backup) readManifest(log string) error {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if b.Version != manifestVersion {
-		return fmt.Errorf("it has version %d, and this program reads version %d", b.Version, manifestVersion)
+		return fmt.Errorf("unsupported backup version %d: this release reads version %d", b.Version, manifestVersion)
 	}
 	if b.Log != log {
-		return fmt.Errorf("this is a backup of the log %s, and the configuration names %s", human.Printable(b.Log), log)
+		return fmt.Errorf("this is a backup of the log %s, but the configuration names %s", human.Printable(b.Log), log)
 	}
 	var names []string
 	for _, s := range b.Streams {
 		names = append(names, s.Name)
 		if s.Quota < -1 || s.Quota == 0 {
-			return fmt.Errorf("%w: a quota of %d", ErrDamaged, s.Quota)
+			return fmt.Errorf("%w: invalid quota %d", ErrDamaged, s.Quota)
 		}
 	}
 	if err := jet.CheckSaved(log, names); err != nil {
@@ -148,14 +148,14 @@ func (b *backup) open(name string) (*os.File, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%w: %s is no regular file", ErrDamaged, name)
+		return nil, fmt.Errorf("%w: %s is not a regular file", ErrDamaged, name)
 	}
 	return b.folder.Open(name)
 }
 
 // inspect reads the whole backup, and has every stream inspected.
 func (b *backup) inspect(ctx context.Context, x *inspector) error {
-	x.ui.Say("Reading %s (%s), and checking what the members have signed: this takes a while if it is large.",
+	x.ui.Say("Reading %s (%s) and verifying the members' signatures. This may take a while.",
 		b.folder.Name(), human.Size(b.size()))
 	x.files, _ = fs.Glob(b.folder.FS(), "*") // the pattern is valid
 	for _, s := range b.Streams {
@@ -195,7 +195,8 @@ func (b *backup) read(ctx context.Context, s savedStream, each func(bus.Record) 
 	}
 	if err == nil &&
 		(in.n != s.Bytes || fmt.Sprintf("%x", digest.Sum(nil)) != s.SHA256 || contents.Messages != s.Messages) {
-		err = fmt.Errorf("%w: %s is not the file that the backup was made with", ErrDamaged, file.Name())
+		err = fmt.Errorf("%w: %s does not match the size, hash or message count recorded in the backup",
+			ErrDamaged, file.Name())
 	}
 	return contents, err
 }

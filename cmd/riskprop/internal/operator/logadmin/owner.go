@@ -15,7 +15,7 @@ import (
 
 // Earlier names the consortiums whose sessions are on the log beside those of the present one.
 type Earlier struct {
-	Files []string `name:"earlier" sep:"none" placeholder:"FILE" help:"File of an earlier consortium that has used the log as well. Can be given several times."`
+	Files []string `name:"earlier" sep:"none" placeholder:"FILE" help:"File of an earlier consortium that also used the log. Can be repeated."`
 }
 
 // load reads the files into a site that has not connected yet.

@@ -160,7 +160,7 @@ func TestWatchKeepsThePeriods(t *testing.T) {
 	operator, _ := p.partyOf("oscar")
 	p.retire(p.log)
 	p.delete(operator.Log)
-	watch.until(operator.Log + ": cannot look")
+	watch.until(operator.Log + ": cannot check the whole log")
 	p.amend(config.Amendment{From: "2200-01", Log: "NEXT"})
 	watch.until("Created the log NEXT")
 	p.wantQuota("NEXT", 20)

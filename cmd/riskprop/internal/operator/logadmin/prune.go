@@ -94,9 +94,9 @@ func (s *site) checkLatest(ctx context.Context, latest string) error {
 	}
 	for i, err := range slices.Backward(results) {
 		if errors.Is(err, errDiverged) {
-			return fmt.Errorf("%w: %w: %s has records that %s lacks: "+
-				"name the right backup in riskprop log restore --from, "+
-				"and move those of the abandoned log to another folder", ErrDamaged, err, earlier[i], latest)
+			return fmt.Errorf("%w: %w: %s has records that are missing from %s: choose the right backup with "+
+				"riskprop log restore --from, and move those of the abandoned log to another folder",
+				ErrDamaged, err, earlier[i], latest)
 		}
 		if err != nil {
 			s.Warn("cannot compare with %s: %v", earlier[i], err)
@@ -117,7 +117,7 @@ func (s *site) prune(ctx context.Context, latest, trash string, keep int) error 
 		s.report.Held, err = s.heldMonth(ctx, s.handle.Sibling(s.log.Name), s.log.Name)
 	}
 	if s.report.Held != "" {
-		s.Say("Kept %s of %s, since %s is held.",
+		s.Say("Kept %s of %s, since %s is on hold.",
 			human.Count(len(expired), "expired backup"), s.log.Name, s.report.Held)
 	}
 	if err != nil || s.report.Held != "" {
@@ -131,8 +131,8 @@ func (s *site) prune(ctx context.Context, latest, trash string, keep int) error 
 	for i, folder := range expired {
 		if results[i] != nil {
 			s.Warn("kept %s: %v", folder, results[i])
-			kept = fmt.Errorf("%w: expired backups may hold the only copy of some records: move them to another "+
-				"folder, or go back to one: %s", ErrDamaged, jet.RestoreAdvice())
+			kept = fmt.Errorf("%w: expired backups may hold the only copy of some records: "+
+				"move them to another folder, or restore one: %s", ErrDamaged, jet.RestoreAdvice())
 			continue
 		}
 		if err := s.remove(folder, trash); err != nil {

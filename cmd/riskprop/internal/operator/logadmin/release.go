@@ -34,12 +34,12 @@ func (f *forgetting) releaseLogs(ctx context.Context) error {
 	}
 	defer id.Wipe()
 	if id.Role == config.Member && !f.isMember(id.Name) {
-		f.Say("%s is not a member this month, so no log waits for its consent.", id.Name)
+		f.Say("%s is not a member this month, so its consent is not needed for any log.", id.Name)
 		return nil
 	}
 	connected, done, err := client.Dial(ctx, f.party, id, f.logger)
 	if err != nil {
-		return fmt.Errorf("no log is released, until the same command reaches the servers: %w", err)
+		return fmt.Errorf("no log was released; run the same command again when the servers are reachable: %w", err)
 	}
 	defer done()
 	live, err := client.OpenLogs(ctx, connected, logs)
@@ -91,7 +91,8 @@ func (f *forgetting) release(ctx context.Context, id *config.Identity, live *jet
 	}
 	fate.Result = fateReleased
 	if found.hasKey {
-		f.Warn("the log %s has a key generation, whose share is lost with it unless riskprop key export has saved it",
+		f.Warn("the log %s contains a key generation: "+
+			"the key share will be lost with the log unless saved with riskprop key export",
 			log.Name)
 	}
 	if !f.Yes || slices.Contains(found.released, id.Name) {

@@ -34,7 +34,7 @@ func TestRenewal(t *testing.T) {
 	s := newConsortium(t, 1)
 	expired := time.Now().AddDate(-2, 0, 0)
 	s.certify(expired)
-	if got := s.run("server", "--config=servers/nats-1.conf"); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "this certificate will not do: it expired at ") {
+	if got := s.run("server", "--config=servers/nats-1.conf"); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "unusable certificate: it expired at ") {
 		t.Errorf("a server with an expired certificate: %+v", got)
 	}
 	s.certify(time.Now().AddDate(-1, 0, 10))
@@ -60,7 +60,7 @@ func TestRenewal(t *testing.T) {
 
 	s.certify(time.Now())
 	hangup()
-	server.until("Read " + s.path("servers/nats-1.conf") + " and the certificates again.")
+	server.until("Reloaded " + s.path("servers/nats-1.conf") + " and the certificates.")
 	write(0)
 	s.openAs("alice") // does not trust the old one any more
 	authority, err := os.ReadFile(s.path("servers/ca.pem"))
@@ -70,8 +70,8 @@ func TestRenewal(t *testing.T) {
 
 	s.certify(expired)
 	hangup()
-	server.until("the server goes on as before: " + s.path("servers/nats-1.conf") +
-		": the certificate for clients: this certificate will not do: it expired at ")
+	server.until("reload failed, keeping the previous configuration: " + s.path("servers/nats-1.conf") +
+		": the certificate for clients: unusable certificate: it expired at ")
 	s.write("servers/ca.pem", string(authority))
 	write(1)
 	s.openAs("alice")

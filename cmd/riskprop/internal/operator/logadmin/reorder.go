@@ -14,7 +14,7 @@ import (
 
 // reorderAdvice is the repair of a common stream that is out of order.
 const reorderAdvice = "nothing is lost: stop the parties and run riskprop log backup, then stop the servers, " +
-	"move their stores away and keep them, start the servers and run riskprop log restore, which reorders the heads"
+	"move their stores to a safe place, start the servers and run riskprop log restore, which reorders the heads"
 
 // restorable returns the streams from which to restore a log. It rebuilds the common stream if that
 // is out of order or lacks heads, which the servers would take member by member.

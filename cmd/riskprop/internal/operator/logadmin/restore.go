@@ -20,8 +20,8 @@ import (
 // RestoreOptions are those of the command log restore.
 type RestoreOptions struct {
 	Operator
-	From    flags.Folder `required:"" placeholder:"DIR" help:"The backup, or the folder of all backups: the latest one of each log."`
-	Damaged bool         `help:"Restore the backup as it is, although records are missing or changed."`
+	From    flags.Folder `required:"" placeholder:"DIR" help:"Backup to restore. Given a folder of backups, restore the latest of each log."`
+	Damaged bool         `help:"Restore the backup even if records are missing or changed."`
 	Earlier
 	ui.Format
 }
@@ -76,8 +76,8 @@ func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 	err = s.each(ctx, logs, func(s *site, log logspec.Log) error {
 		if log.Replaced && log.Stored == nil && !named {
 			s.report.Result = "skipped"
-			s.Warn("left out the replaced log %s, which an earlier release may have retired: "+
-				"to restore it, name its backup under --from", log.Name)
+			s.Warn("skipped the replaced log %s, which an earlier release may have retired: to restore it, "+
+				"specify its backup with --from", log.Name)
 			return nil
 		}
 		if foreign != nil { // an empty backup beside it may show no owner
@@ -101,7 +101,7 @@ func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 			return err
 		}
 		newer = newer || !sameCounts(b.Streams[1:], log.Stored)
-		s.Say("The log %s has all records of %s, and stays as it is.", log.Name, b.folder.Name())
+		s.Say("The log %s already has all records of %s and needs no restore.", log.Name, b.folder.Name())
 		return s.apply(ctx, log, false)
 	})
 	if err == nil && newer && !restored {
@@ -175,15 +175,15 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 		return unchanged(err)
 	}
 	if err := b.inspect(ctx, x); errors.Is(err, ErrDamaged) {
-		return fmt.Errorf("nothing was restored: %w: take an earlier backup", err)
+		return fmt.Errorf("nothing was restored: %w: use an earlier backup", err)
 	} else if err != nil {
 		return fmt.Errorf("nothing was restored: %w", err)
 	}
 	if err := x.conclude("the backup " + b.folder.Name()); err != nil && x.problems > x.harmless && !o.Damaged {
 		return fmt.Errorf(
-			"nothing was restored: %w: take an earlier backup, or restore this one as it is with --damaged", err)
+			"nothing was restored: %w: use an earlier backup, or restore this one anyway with --damaged", err)
 	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // the restore repairs the harmless ones
-		s.Warn("restoring it as it is: %v", err)
+		s.Warn("restoring anyway: %v", err)
 	}
 	saved, err := b.restorable(ctx, x.rosters)
 	if err != nil {
@@ -205,7 +205,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 	}
 	if err != nil { // not wrapped: an interrupt would be reported as if nothing had been written
 		err = s.addStorageLimits(ctx, err)
-		return fmt.Errorf("the log %s was not restored to the end: run this command again: %v", s.log.Name, err)
+		return fmt.Errorf("the log %s was not fully restored: run this command again: %v", s.log.Name, err)
 	}
 	s.Say("Restored the log %s as it was on %s.", s.log.Name, b.Time.Format(human.Time))
 	if err := s.prepare(ctx, false); err != nil || !log.Past && !log.Replaced {

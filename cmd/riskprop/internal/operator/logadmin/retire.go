@@ -24,8 +24,8 @@ import (
 
 // RetireOptions are those of the command retire.
 type RetireOptions struct {
-	Config string `required:"" placeholder:"FILE" help:"Configuration of a member or of the operator, which names the present log."`
-	Log    string `arg:"" help:"Name of the log that is not needed any more."`
+	Config string `required:"" placeholder:"FILE" help:"Configuration of a member or the operator. It must name the current log."`
+	Log    string `arg:"" help:"Name of the log to retire."`
 	Force  bool   `help:"Delete the log even if members have written to it after they consented. All consents are still needed."`
 	ui.Format
 }
@@ -35,9 +35,9 @@ type RetireOptions struct {
 func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, logger, c.Config, func(s *site) error {
 		if c.Log == s.log.Name {
-			return fmt.Errorf("%s names %s as the present log: "+
-				"begin a new one first, with riskprop invite --log or under log in the configuration. To delete the "+
-				"last log, see docs/retention.md#ending-a-consortium", c.Config, c.Log)
+			return fmt.Errorf("%s names %s as the current log: start a new one first, with riskprop invite --log or "+
+				"by setting log in the configuration; to delete the last log, "+
+				"see docs/retention.md#ending-a-consortium", c.Config, c.Log)
 		}
 		last := dates.LastMonth(time.Now())
 		if s.party.LogOf(last) == c.Log {
@@ -67,7 +67,7 @@ func (s *site) consent(ctx context.Context, old string) error {
 	}
 	defer id.Wipe()
 	if id.Role != config.Member {
-		return fmt.Errorf("%s is no member: only members consent to the deletion of a log", p.Name)
+		return fmt.Errorf("%s is not a member: only members consent to the deletion of a log", p.Name)
 	}
 	session, note := consentTo(old)
 	slot, data, err := client.Note(id, s.consortium.Roster(), session, note.Text()) // for an operator of any release
@@ -92,7 +92,7 @@ func (s *site) consent(ctx context.Context, old string) error {
 		s.Warn("%s has imported no key share: shares are deleted with the log %s "+
 			"unless riskprop key export has saved them (sessions of version 3 need none)", p.Name, old)
 	}
-	s.Say("%s has consented: the operator can delete the log %s when all members have.", p.Name, old)
+	s.Say("%s has consented: the operator can delete the log %s once all members have consented.", p.Name, old)
 	return nil
 }
 
@@ -139,7 +139,7 @@ func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 			strings.Join(active, ", "), old)
 	}
 	if err := s.keepHeads(ctx, old); err != nil {
-		s.Warn("the register will lack the sessions of %s: %v", old, err)
+		s.Warn("the register will not include the sessions of %s: %v", old, err)
 	}
 	size, err := jet.Delete(ctx, s.connection, old)
 	if errors.Is(err, jet.ErrIncomplete) {

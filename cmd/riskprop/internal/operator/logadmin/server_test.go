@@ -36,10 +36,10 @@ func TestServerAndStream(t *testing.T) {
 		t.Errorf("a second server: %+v", got)
 	}
 	if got := s.mustRun("log", "create", "-v", "--config=operator.yaml"); !strings.Contains(got, "RISK         replicas: 1, led by nats-1\n") ||
-		!strings.Contains(got, "charlie      heads: 0, 0 B of 67.1 MB; parts: 0, 0 B of 1.00 GB\n") || !strings.Contains(got, "Created the log RISK; its settings are right.") {
+		!strings.Contains(got, "charlie      heads: 0, 0 B of 67.1 MB; parts: 0, 0 B of 1.00 GB\n") || !strings.Contains(got, "Created the log RISK; its settings are correct.") {
 		t.Error(got)
 	}
-	if got := s.run("log", "create", "--config=alice.yaml"); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "only the operator operator can do this") {
+	if got := s.run("log", "create", "--config=alice.yaml"); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "only the operator can do this") {
 		t.Errorf("stream of a member: %+v", got)
 	}
 	const subject = "risk.s.keygen.0.all.alice.head"
@@ -90,7 +90,7 @@ func TestThreeServers(t *testing.T) {
 	if got := s.mustRun("log", "create", "--config=operator.yaml"); !strings.Contains(got, "Corrected the log RISK") {
 		t.Error(got)
 	}
-	for strings.Contains(s.run("log", "create", "--config=operator.yaml").Stderr, "are not on all servers") { // they are copying
+	for strings.Contains(s.run("log", "create", "--config=operator.yaml").Stderr, "replicas are missing or behind") { // they are copying
 	}
 	if got := s.run("doctor", "--config=alice.yaml"); strings.Contains(got.Stdout, single) {
 		t.Errorf("doctor of a log with replicas: %+v", got)

@@ -21,7 +21,7 @@ func (s *site) addStorageLimits(ctx context.Context, err error) error {
 		storage, readErr := monitor.Read(limited, address)
 		cancel()
 		if readErr == nil {
-			err = fmt.Errorf("%w; the server at %s has %d MB for all its streams",
+			err = fmt.Errorf("%w; the server at %s has a storage limit of %d MB",
 				err, address, storage.Config.Limit/1e6)
 		}
 	}

@@ -24,15 +24,16 @@ func warnOfStreams(u *ui.UI, states []jet.StreamState) {
 			behind++
 		}
 		if s.AlmostFull() && s.Member == "" {
-			u.Warn("the common stream is nearly full, and all members wait when it is: %s", logspec.EnlargeCommon)
+			u.Warn("the common stream is nearly full, and all members will stall when it fills up: %s",
+				logspec.EnlargeCommon)
 		} else if s.AlmostFull() {
-			u.Warn("%s has used most of its quota, and waits when that is used up: "+
-				"raise it with --quota, or begin a new log", s.Member)
+			u.Warn("%s has used most of its quota, and will stall when it runs out: raise it with --quota, "+
+				"or start a new log", s.Member)
 		}
 	}
 	if behind > 0 {
-		u.Warn("%d of %d streams are not on all servers: start the server that is missing, "+
-			"or wait until it has caught up. Until then no other one may fail", behind, len(states))
+		u.Warn("replicas are missing or behind for %d of %d streams: start any server that is down, "+
+			"and let it catch up; until then, the log cannot tolerate another server failure", behind, len(states))
 	}
 }
 

@@ -89,9 +89,9 @@ func (s *site) watch(ctx context.Context) error {
 		running.Go(func() { months.follow(ctx, s, time.Tick(monthsEvery)) })
 	}
 	if len(s.party.Monitor) == 0 {
-		s.Warn("%s has no monitor, so a server that refuses writes goes unnoticed", s.file)
+		s.Warn("%s does not set monitor, so a server that refuses writes will go unnoticed", s.file)
 	}
-	s.Say("Watching the log. Interrupt this to stop.")
+	s.Say("Watching the log. Press Ctrl-C to stop.")
 	for _, address := range s.party.Monitor {
 		running.Go(func() { w.watchWrites(ctx, address) })
 	}
@@ -163,7 +163,7 @@ func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress,
 	lost := errors.Is(err, jet.ErrIncomplete)
 	switch {
 	case err != nil && !l.failed, lost && !l.lost:
-		w.ui.Warn("%scannot look at the whole log: %s", l.prefix, human.OneLine(err))
+		w.ui.Warn("%scannot check the whole log: %s", l.prefix, human.OneLine(err))
 	case err == nil && l.failed:
 		w.ui.Say("%sThe log answers again.", l.prefix)
 	}
@@ -181,7 +181,7 @@ func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress,
 	}
 	if mended {
 		w.mended.Inc()
-		w.ui.Say("%sThe common stream was made to take the missing heads: they are there in a few seconds.", l.prefix)
+		w.ui.Say("%sRepaired the common stream: the missing heads should arrive in a few seconds.", l.prefix)
 	}
 }
 
@@ -191,7 +191,7 @@ func (w *watcher) compare(l *watched, now time.Time, name string, missing uint64
 	switch {
 	case missing == 0:
 		if l.reported[name] {
-			w.ui.Say("%sEverybody gets what %s writes again, after %s.",
+			w.ui.Say("%sHeads from %s are reaching the common stream again, after %s.",
 				l.prefix, name, human.Duration(now.Sub(since).Seconds()))
 		}
 		delete(l.since, name)
@@ -200,6 +200,6 @@ func (w *watcher) compare(l *watched, now time.Time, name string, missing uint64
 		l.since[name] = now
 	case !l.reported[name] && now.Sub(since) >= late:
 		l.reported[name] = true
-		w.ui.Warn("%sthe log does not pass on what %s writes (heads that are missing: %d)", l.prefix, name, missing)
+		w.ui.Warn("%sheads from %s are not reaching the common stream (%d missing)", l.prefix, name, missing)
 	}
 }

@@ -20,7 +20,7 @@ func TestPartialReport(t *testing.T) {
 	for _, later := range []time.Duration{0, late} {
 		w.report(begun.Add(later), "RISK", map[string]jet.Progress{"alice": {Written: 2, Taken: 1}}, later > 0, errors.New("bob's stream has no leader"))
 	}
-	for _, want := range []string{"bob's stream has no leader", "what alice writes", "was made to take"} {
+	for _, want := range []string{"bob's stream has no leader", "heads from alice are not reaching", "Repaired the common stream"} {
 		if strings.Count(out.String(), want) != 1 {
 			t.Errorf("%q is not there once:\n%s", want, &out)
 		}

@@ -19,7 +19,7 @@ func (w *watcher) watchWrites(ctx context.Context, address string) {
 		s, err := monitor.Read(limited, address)
 		cancel()
 		if err != nil && !blind && ctx.Err() == nil {
-			w.ui.Warn("cannot see whether a server refuses writes: %v", err)
+			w.ui.Warn("cannot check whether a server refuses writes: %v", err)
 		}
 		blind = err != nil
 		switch {

@@ -25,7 +25,7 @@ import (
 // Options are those of the command server.
 type Options struct {
 	ui.LogOptions
-	Config configFile `xor:"port" placeholder:"FILE" help:"Configuration of this server, as server-config or worker-config writes it. At SIGHUP the server reads it again, with the certificates. Without it, the server is for trials: it listens on 127.0.0.1, and needs no login."`
+	Config configFile `xor:"port" placeholder:"FILE" help:"Server configuration from server-config or worker-config. SIGHUP reloads it and the certificates. Without it, a trial server listens on 127.0.0.1 and needs no login."`
 	Port   uint16     `xor:"port" help:"Port of a server without --config (default: 4222)."`
 }
 
@@ -58,15 +58,16 @@ const defaultPort = 4222
 func serveTrials(ctx context.Context, u *ui.UI, logger zerolog.Logger, port int) error {
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return fmt.Errorf("there is no folder for the store (%w): set HOME, or name a configuration with --config", err)
+		return fmt.Errorf("cannot find a cache folder for the store (%w): set HOME, or use --config", err)
 	}
 	store := filepath.Join(cache, "riskprop", fmt.Sprint("nats-", port))
 	server, err := natsserver.Start(natsserver.Config{StoreDir: store, Name: "riskprop", Logger: logger, Port: port})
 	if errors.Is(err, natsserver.ErrLocked) {
-		return fmt.Errorf("riskprop server runs on port %d already: use that one, or choose another --port", port)
+		return fmt.Errorf("riskprop server is already running on port %d: use that one, or choose another --port", port)
 	}
 	if errors.Is(err, natsserver.ErrStart) {
-		return fmt.Errorf("%w; if another server has port %d, use that one, or choose another --port", err, port)
+		return fmt.Errorf("%w; if another server is listening on port %d, use that one, or choose another --port",
+			err, port)
 	}
 	if err != nil {
 		return err
@@ -108,13 +109,13 @@ func serve(ctx context.Context, u *ui.UI, logger zerolog.Logger, file string) er
 				err = server.Reload(file)
 			}
 			if err != nil {
-				u.Warn("the server goes on as before: %v", err)
+				u.Warn("reload failed, keeping the previous configuration: %v", err)
 				continue
 			}
 			if server.HasStore() {
 				limitMemory(server.Accounts())
 			}
-			u.Say("Read %s and the certificates again.", file)
+			u.Say("Reloaded %s and the certificates.", file)
 		case <-ctx.Done():
 			server.Shutdown()
 			u.Say("Stopped.")
