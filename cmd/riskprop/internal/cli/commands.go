@@ -33,7 +33,7 @@ import (
 // The tag main marks those that --help lists. The tag answer marks those whose whole text is their
 // answer, which --quiet keeps.
 type commandLine struct {
-	Quiet   bool             `short:"q" help:"Print only answers, warnings and errors."`
+	Quiet   bool             `short:"q" help:"Print only results, warnings and errors."`
 	Verbose bool             `short:"v" help:"Print details, and log JSON lines to standard error. Secrets, account ids and scores are never logged."`
 	Version kong.VersionFlag `help:"Print the version."`
 
@@ -48,33 +48,33 @@ type commandLine struct {
 
 	Prepare prepare.Options      `cmd:"" group:"data" main:"" help:"Convert a bank's tables or a public data set to input files."`
 	Check   check.Options        `cmd:"" group:"data" main:"" answer:"" help:"Validate a bank's data; estimate a run's cost and leakage."`
-	Learn   learn.Options        `cmd:"" group:"data" help:"Compute initial scores from a model of past reports."`
-	Alone   results.AloneOptions `cmd:"" group:"data" help:"Compute a bank's baseline scores from its own data only."`
+	Learn   learn.Options        `cmd:"" group:"data" help:"Compute initial scores with a model trained on past reports."`
+	Alone   results.AloneOptions `cmd:"" group:"data" help:"Compute a bank's scores alone, using only its own data."`
 
 	Init         setup.IdentityOptions `cmd:"" group:"setup" main:"" help:"Create a party's identity, public file and configuration."`
-	ServerConfig setup.ServerOptions   `cmd:"" group:"setup" name:"server-config" help:"Generate the configuration of the NATS servers."`
-	Invite       setup.InviteOptions   `cmd:"" group:"setup" main:"" help:"As the operator, make or change the consortium's invitation."`
-	Join         setup.JoinOptions     `cmd:"" group:"setup" main:"" help:"Check an invitation, and complete the configuration."`
-	WorkerConfig worker.ConfigOptions  `cmd:"" group:"setup" name:"worker-config" help:"Generate the server and the credentials for a bank's workers."`
+	ServerConfig setup.ServerOptions   `cmd:"" group:"setup" name:"server-config" help:"Generate the NATS server configuration."`
+	Invite       setup.InviteOptions   `cmd:"" group:"setup" main:"" help:"Create or update the consortium's invitation (operator only)."`
+	Join         setup.JoinOptions     `cmd:"" group:"setup" main:"" help:"Check and accept an invitation; complete the configuration."`
+	WorkerConfig worker.ConfigOptions  `cmd:"" group:"setup" name:"worker-config" help:"Generate the server configuration and credentials for a bank's workers."`
 
-	Monthly participate.MonthlyOptions `cmd:"" group:"run" main:"" help:"Go from a month's export to its report. Safe to repeat."`
-	Status  status.Options             `cmd:"" group:"run" main:"" answer:"" help:"Show the open months or a session, and who must do what."`
+	Monthly participate.MonthlyOptions `cmd:"" group:"run" main:"" help:"Process a month from export to report. Safe to rerun."`
+	Status  status.Options             `cmd:"" group:"run" main:"" answer:"" help:"Show the open months or a session, and who needs to act."`
 	Doctor  doctor.Options             `cmd:"" group:"run" main:"" answer:"" help:"Diagnose a party's files and connection, and suggest fixes."`
 	Audit   auditCommand               `cmd:"" group:"run" main:"" help:"Verify sessions, and export them as evidence."`
 	Forget  logadmin.ForgetOptions     `cmd:"" group:"run" answer:"" help:"List or delete the data and logs of old months, or put them on legal hold."`
-	Worker  worker.Options             `cmd:"" group:"run" help:"Compute for the bank's party on another machine."`
+	Worker  worker.Options             `cmd:"" group:"run" help:"Run part of a bank's computation on an additional machine."`
 
 	Log logCommand `cmd:"" group:"log" help:"Create, monitor, back up, restore and delete the log."`
 
-	Report  results.ReportOptions  `cmd:"" group:"results" help:"Rebuild a run's report and cases, with outcomes and last month."`
-	Explain results.ExplainOptions `cmd:"" group:"results" answer:"" help:"Show where an account's score comes from, and its money in and out."`
+	Report  results.ReportOptions  `cmd:"" group:"results" help:"Rebuild a run's report and cases, using outcomes and the previous run."`
+	Explain results.ExplainOptions `cmd:"" group:"results" answer:"" help:"Show where an account's score comes from, and its inflows and outflows."`
 	Request requestCommand         `cmd:"" group:"results" help:"Write requests to other banks about cases, or read one."`
 	Compare results.CompareOptions `cmd:"" group:"results" answer:"" help:"Compare the parameters, data and rankings of two runs."`
 
-	Consortium setup.ConsortiumOptions `cmd:"" group:"earlier" help:"Without an invitation: combine the parties' public files."`
+	Consortium setup.ConsortiumOptions `cmd:"" group:"earlier" help:"Combine the parties' public files, for use without an invitation."`
 	Key        keyCommand              `cmd:"" group:"earlier" help:"Show, export and import a member's key share."`
 
-	Help       helpCommand       `cmd:"" group:"other" help:"Show the help of a command."`
+	Help       helpCommand       `cmd:"" group:"other" help:"Show help for a command."`
 	Completion completionCommand `cmd:"" group:"other" help:"Print a completion script for bash, zsh or fish."`
 	Print      versionPrint      `cmd:"" group:"other" name:"version" help:"Print the version."`
 
@@ -84,30 +84,30 @@ type commandLine struct {
 
 // requestCommand is the subcommand request.
 type requestCommand struct {
-	Write results.RequestOptions `cmd:"" default:"withargs" help:"Write a request to each bank. The word write is optional."`
+	Write results.RequestOptions `cmd:"" default:"withargs" help:"Write a request to each bank (default subcommand)."`
 	Read  results.AskedOptions   `cmd:"" answer:"" help:"Show the accounts that another bank asks about, with their cases."`
 }
 
 // logCommand is the subcommand log.
 type logCommand struct {
 	Create  logadmin.CreateOptions  `cmd:"" help:"Create the log, or update its members, quotas and replicas."`
-	Watch   logadmin.WatchOptions   `cmd:"" help:"Create the log, monitor it, and fix it after server failures."`
-	Backup  logadmin.BackupOptions  `cmd:"" help:"Back up the log, also while sessions run."`
+	Watch   logadmin.WatchOptions   `cmd:"" help:"Create the log, monitor it, and repair it after server failures."`
+	Backup  logadmin.BackupOptions  `cmd:"" help:"Back up the log, even while sessions are running."`
 	Restore logadmin.RestoreOptions `cmd:"" help:"Restore the log from a backup."`
 	Check   logadmin.CheckOptions   `cmd:"" help:"Verify that the log or a backup is complete and unchanged."`
-	Retire  logadmin.RetireOptions  `cmd:"" help:"Delete an old log, or consent to that as a member."`
+	Retire  logadmin.RetireOptions  `cmd:"" help:"Delete an old log, or consent to its deletion as a member."`
 }
 
 // keyCommand is the subcommand key.
 type keyCommand struct {
-	Show   participate.KeyOptions    `cmd:"" answer:"" help:"Show the key that sessions of version 1 or 2 share."`
+	Show   participate.KeyOptions    `cmd:"" answer:"" help:"Show the key shared by version 1 or 2 sessions."`
 	Export participate.ExportOptions `cmd:"" help:"Back up the member's key share to an encrypted file."`
-	Import participate.ImportOptions `cmd:"" help:"Import a key share from such a file."`
+	Import participate.ImportOptions `cmd:"" help:"Import a key share from a backup file."`
 }
 
 // auditCommand is the subcommand audit.
 type auditCommand struct {
-	Replay   audit.Options       `cmd:"" default:"withargs" answer:"" help:"Replay and verify sessions. The word replay is optional."`
+	Replay   audit.Options       `cmd:"" default:"withargs" answer:"" help:"Replay and verify sessions (default subcommand)."`
 	Sessions audit.ListOptions   `cmd:"" answer:"" help:"List the sessions, and compare each month with the invitation."`
 	Export   audit.ExportOptions `cmd:"" help:"Export a session to an evidence file, for an offline audit."`
 	Grant    audit.GrantOptions  `cmd:"" help:"Let a supervisor replay a member's side of one session."`

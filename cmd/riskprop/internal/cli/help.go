@@ -52,7 +52,7 @@ func writeHelp(options kong.HelpOptions, c *kong.Context, epilogue string) error
 // helpCommand is the subcommand help.
 type helpCommand struct {
 	Command []string `arg:"" optional:"" help:"A command, such as party or log backup."`
-	All     bool     `help:"List all commands, and the exit statuses."`
+	All     bool     `help:"List all commands and exit statuses."`
 }
 
 // Validate returns an error for a command that does not exist.

@@ -28,7 +28,7 @@ func (l *commandLine) ignoredFlags() []ignoredFlags {
 		{"bench", l.Bench.Only == "keygen", "with --only keygen", "accounts transactions iterations seed"},
 		{"bench", l.Bench.Only == "keygen" && !l.Bench.Processes, "with --only keygen and without --processes", "keep"},
 		{"bench", l.Bench.Only == "month", "with --only month", "iterations"},
-		{"evaluate", e.ReadsOneNetwork(), "with --data that hold one month",
+		{"evaluate", e.ReadsOneNetwork(), "when --data contains a single month",
 			"accounts banks scenario seeds whole-schemes"},
 		{"evaluate", e.Cases, "with --cases", "noise open-share alert-share min-amount session"},
 		{"evaluate", e.Session != "" && !e.Cases, "with --session", "alert-share min-amount"},

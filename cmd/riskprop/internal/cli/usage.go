@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -32,7 +33,7 @@ func addShortFlags(k *kong.Kong) error {
 // only similar spellings.
 var guessedCommands = map[string]string{
 	"run":    "riskprop demo runs all banks, and riskprop party runs one",
-	"verify": "riskprop audit verifies a session, and riskprop check a bank's data",
+	"verify": "riskprop audit verifies a session, and riskprop check validates a bank's data",
 	"hold":   "riskprop forget --hold sets a legal hold",
 	"keygen": "riskprop init creates a party's own keys, and riskprop party generates the joint key in each session",
 }
@@ -40,7 +41,7 @@ var guessedCommands = map[string]string{
 // usageError adds advice to the parser's error about a command line, which has at least one word.
 func usageError(args []string, err error) error {
 	if advice, ok := guessedCommands[args[0]]; ok {
-		return fmt.Errorf("there is no command %s: %s", args[0], advice)
+		return fmt.Errorf("unknown command %q: %s", args[0], advice)
 	}
 	command := "riskprop"
 	parse, ok := errors.AsType[*kong.ParseError](err)
@@ -48,7 +49,18 @@ func usageError(args []string, err error) error {
 		command = parse.Context.Selected().FullPath()
 		err = adviseFolder(parse.Context.Selected(), err)
 	}
-	return fmt.Errorf("%w (see %s --help)", err, command)
+	return fmt.Errorf("%w (see %s --help)", rewordMissingValue(err), command)
+}
+
+// missingValue matches the parser's error for a flag that ends the line or precedes another flag.
+var missingValue = regexp.MustCompile(`^(--[\w-]+): expected \w+ value but got ".*" \((?:<EOL>|\w+ flag)\)`)
+
+// rewordMissingValue replaces the parser's token names with plain words, and keeps its suggestion.
+func rewordMissingValue(err error) error {
+	if !missingValue.MatchString(err.Error()) {
+		return err
+	}
+	return errors.New(missingValue.ReplaceAllString(err.Error(), "$1: missing value"))
 }
 
 // adviseFolder extends the error about a party's folder that was given without -c.
@@ -58,5 +70,5 @@ func adviseFolder(command *kong.Node, err error) error {
 	if _, missing := os.Stat(filepath.Join(argument, defaultConfig)); !unexpected || !takesConfig || missing != nil {
 		return err
 	}
-	return fmt.Errorf("%w: write -c %s", err, human.ShellWord(argument))
+	return fmt.Errorf("%w: use -c %s", err, human.ShellWord(argument))
 }

@@ -16,7 +16,7 @@ type Folder string
 // UnmarshalText refuses the empty path, which is a mistake such as a variable that is not set.
 func (f *Folder) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
-		return errors.New("the path of a folder is empty")
+		return errors.New("folder path must not be empty")
 	}
 	path := string(text)
 	// filepath.Join resolves ".." lexically, while the system follows links first. Without this, a

@@ -4,5 +4,5 @@ package flags
 // stream lacks a member's latest head. A member can write a head that the common stream never
 // takes, so users need a way to override that check.
 type Lag struct {
-	IgnoreLag []string `placeholder:"NAME" help:"Only warn if the log does not deliver the latest heads of these members."`
+	IgnoreLag []string `placeholder:"NAME" help:"Warn instead of failing if the log does not deliver these members' latest heads."`
 }

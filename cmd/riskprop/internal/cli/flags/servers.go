@@ -28,8 +28,8 @@ func ServerAddresses(given []string, env config.Environment, allowNonTLS bool) (
 	var addresses []string
 	for _, address := range urls {
 		if address.User != nil && given != nil {
-			return nil, errors.New("--server has a login, which other users of this machine can see: " +
-				"move it to NATS_USER and NATS_PASSWORD, or to NATS_TOKEN")
+			return nil, errors.New("--server contains credentials, which other users of this machine can see: " +
+				"use NATS_USER and NATS_PASSWORD, or NATS_TOKEN")
 		}
 		address.User = nil
 		if secure && address.Scheme == "nats" {

@@ -58,7 +58,7 @@ func (m *Month) UnmarshalText(text []byte) error {
 		*m = Month(dates.LastMonth(time.Now()))
 	}
 	if !config.IsMonth(string(*m)) {
-		return fmt.Errorf("%.40q is no month: write it as in 2026-11, or write last", text)
+		return fmt.Errorf(`invalid month %.40q: expected YYYY-MM or "last"`, text)
 	}
 	return nil
 }

@@ -64,20 +64,23 @@ func Find(dir string) (string, Banks, error) {
 		banks[entry.Name()] = riskprop.Dir(path)
 	}
 	if own := singleBank(dir, banks); own != "" {
-		return "", nil, fmt.Errorf("%s holds 1 bank, but a joint run needs at least %d: to divide a pooled file among "+
-			"banks, run riskprop prepare without --bank and, if it names only one, without bank columns "+
+		return "", nil, fmt.Errorf("%s contains 1 bank, but a joint run needs at least %d: to split a pooled file "+
+			"among banks, run riskprop prepare without --bank, and omit the bank columns if they name only one bank "+
 			"(docs/data.md#from-one-file-to-a-report); to rank this bank by itself, run riskprop alone --data %s",
 			dir, schema.MinMembers, human.ShellWord(own))
 	}
 	if len(banks) == 0 {
-		return "", nil, fmt.Errorf("%s holds 0 banks (no folder): give every bank a folder with %s and %s; "+
-			"riskprop prepare makes these from other tables", dir, config.AccountsFile, config.TransactionsFile)
+		return "", nil, fmt.Errorf("%s contains no bank folders: each bank needs a folder with %s and %s, "+
+			"which riskprop prepare creates from your tables", dir, config.AccountsFile, config.TransactionsFile)
 	}
 	if n := len(banks); n < schema.MinMembers || n > schema.MaxMembers {
-		return "", nil, fmt.Errorf("%s holds %d banks (%s), but a consortium has %d to %d: "+
-			"with fewer, every bank could subtract its own scores; give every bank a folder with %s and %s",
-			dir, n, strings.Join(slices.Sorted(maps.Keys(banks)), ", "),
-			schema.MinMembers, schema.MaxMembers, config.AccountsFile, config.TransactionsFile)
+		advice := ""
+		if n < schema.MinMembers {
+			advice = ", since two banks could infer each other's scores: add a bank's folder, split a pooled file " +
+				"with riskprop prepare (docs/data.md#from-one-file-to-a-report), or rank one bank with riskprop alone"
+		}
+		return "", nil, fmt.Errorf("%s contains %d banks (%s), but a joint run needs %d to %d%s",
+			dir, n, strings.Join(slices.Sorted(maps.Keys(banks)), ", "), schema.MinMembers, schema.MaxMembers, advice)
 	}
 	return dir, banks, nil
 }
@@ -125,7 +128,7 @@ func Name(dir string) (string, error) {
 		return "", err
 	}
 	if err := schema.ValidateName(filepath.Base(path)); err != nil {
-		return "", fmt.Errorf("%s: a folder is named after its bank: %w", dir, err)
+		return "", fmt.Errorf("%s: the folder must be named after its bank: %w", dir, err)
 	}
 	return filepath.Base(path), nil
 }
@@ -243,7 +246,7 @@ func Unused(dir string) error {
 	entries, err := os.ReadDir(dir)
 	switch {
 	case len(entries) > 0:
-		return fmt.Errorf("%s is not empty, and nothing in it is overwritten: choose a new folder, or empty it", dir)
+		return fmt.Errorf("%s is not empty: choose a new or empty folder", dir)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("cannot write into %s: %w", dir, err)
 	}

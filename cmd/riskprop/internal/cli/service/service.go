@@ -33,7 +33,7 @@ func NewRegistry() *prometheus.Registry {
 func Serve(address string, handler http.Handler) (stop func(), err error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
-		return nil, fmt.Errorf("metrics at %s: %w: choose another address", address, err)
+		return nil, fmt.Errorf("cannot serve metrics at %s: %w; choose another address", address, err)
 	}
 	server := &http.Server{
 		Handler:           handler,
