@@ -117,7 +117,7 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 			continue
 		}
 		if slices.Contains(banks, x.Bank) {
-			return nil, fmt.Errorf("%s: this is a second file of %s: give only the latest of each bank",
+			return nil, fmt.Errorf("%s: more than one experience file from %s: use only the latest from each bank",
 				x.file, x.Bank)
 		}
 		banks = append(banks, x.Bank)
@@ -132,7 +132,7 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 		}
 	}
 	if m.Reported == 0 && advised.Experience == nil {
-		return nil, fmt.Errorf("%w, and no file is of another bank", ErrTooFew)
+		return nil, fmt.Errorf("%w, and no experience file is from another bank", ErrTooFew)
 	}
 	return &advised, nil
 }

@@ -47,10 +47,10 @@ func (h header) profileWidth() int { return 2*len(h.Features) + 1 }
 func (h header) fits(f *Features) error {
 	switch {
 	case h.Time != f.Time:
-		return fmt.Errorf("%s has its time from %s, and %s from %q: write all data with riskprop prepare --days",
-			h.file, ledger.Quote(cmp.Or(h.Time, "nowhere")), f.source, cmp.Or(f.Time, "nowhere"))
+		return fmt.Errorf("%s uses the time column %s, but %s uses %q: convert all data with riskprop prepare --days",
+			h.file, ledger.Quote(cmp.Or(h.Time, "none")), f.source, cmp.Or(f.Time, "none"))
 	case !slices.Equal(h.Features, f.Names):
-		return fmt.Errorf("%s has other features than riskprop computes: get the file as it was written", h.file)
+		return fmt.Errorf("%s does not list the features that riskprop computes: use an unmodified copy", h.file)
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func ParseExperience(f ledger.File) (*Experience, error) {
 	}
 	x.file = f.Name
 	if !x.valid() || floats.Norm(x.Weights, 2) > mostNorm {
-		return nil, fmt.Errorf("%s: its bank, reports or weights are out of range: tell its sender", f.Name)
+		return nil, fmt.Errorf("%s: invalid bank name, report count or weights: contact the sender", f.Name)
 	}
 	return x, nil
 }
@@ -133,17 +133,17 @@ func decode[T modelFile | Experience](f ledger.File, format string) (*T, error) 
 	err := json.Unmarshal(text, &head)
 	switch {
 	case err != nil || head.Format != format:
-		return nil, fmt.Errorf("%s is not a whole %s file in UTF-8: a model comes from learn --save-model and is "+
-			"secret, and experience from learn --save-experience", f.Name, format)
+		return nil, fmt.Errorf("%s is not a complete %s file in UTF-8: learn --save-model writes models (which are "+
+			"secret), and learn --save-experience writes experience files", f.Name, format)
 	case head.Version != formatVersion:
-		return nil, fmt.Errorf("%s has version %d, and this release reads version %d: upgrade riskprop",
+		return nil, fmt.Errorf("%s has version %d, but this release reads version %d: upgrade riskprop",
 			f.Name, head.Version, formatVersion)
 	}
 	content := new(T)
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if decoder.Decode(content) != nil { // the error would quote the file
-		return nil, fmt.Errorf("%s has an unknown key, or a value of the wrong type: get it as it was written", f.Name)
+		return nil, fmt.Errorf("%s has an unknown key or a value of the wrong type: use an unmodified copy", f.Name)
 	}
 	return content, nil
 }

@@ -86,7 +86,7 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 			return nil, err
 		}
 		if k > 0 && m.dates.last != 0 && m.dates.last < months[k-1].dates.last {
-			return nil, fmt.Errorf("%s is older than %s: give the oldest month first", m.source, months[k-1].source)
+			return nil, fmt.Errorf("%s is older than %s: list the oldest month first", m.source, months[k-1].source)
 		}
 		lists := m.reports(k, more)
 		for id, listed := range lists {
@@ -142,8 +142,8 @@ func (h *History) assignMonth(id string, r *report) error {
 		nearest := math.Inf(1)
 		for k, m := range h.months {
 			if m.dates.last == 0 {
-				return fmt.Errorf("the report of %s has a date, but %s has no column date with dates such as "+
-					"2026-11-03: write it with riskprop prepare --days", ledger.Quote(id), m.source)
+				return fmt.Errorf("the report of %s has a date, but %s has no date column in YYYY-MM-DD format: "+
+					"add one with riskprop prepare --days", ledger.Quote(id), m.source)
 			}
 			distance := math.Abs(ordinal(r.date)-m.dates.middle()) - m.dates.span()/2 // negative inside
 			if m.dates.covers(r.date) && distance < nearest {
@@ -241,6 +241,6 @@ func (h *History) enough() error {
 		return nil
 	}
 	l := h.months[len(h.months)-1].Ledger
-	return fmt.Errorf("%w: %d of the %d accounts of %s are reported; training needs %d that are, and %[5]d others",
+	return fmt.Errorf("%w: %d of the %d accounts at %s reported, but training needs %d reported and %[5]d unreported",
 		ErrTooFew, reported, len(l.Accounts), l.Bank, MinReported)
 }

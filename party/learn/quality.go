@@ -20,7 +20,7 @@ type Quality struct {
 func (h *History) judge(m *Model, reported []example, p Pipeline) (Quality, error) {
 	r := newRanking(m.logOddsOf(reported))
 	err := h.eachMonth(h.classes[0].positions, func(from, to int, at func(int) example) {
-		p.show("measuring the model", from, h.classes[0].size())
+		p.show("evaluating the model", from, h.classes[0].size())
 		r.addOthers(m.logOdds(to-from, func(i int) example { return at(from + i) }))
 	})
 	return r.quality(), err

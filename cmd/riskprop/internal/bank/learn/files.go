@@ -33,10 +33,10 @@ func (j *job) readStored(bank string) (err error) {
 	}
 	j.TrainOn = slices.AppendSeq(j.TrainOn, maps.Keys(j.stored.Trained))
 	if config.CheckPrivate(j.Model) != nil {
-		j.Warn("other users have access to %s, which discloses who is reported: chmod 600 it", j.Model)
+		j.Warn("other users have access to %s, which discloses who is reported: run chmod 600 on it", j.Model)
 	}
 	if j.stored.Bank != bank {
-		j.Warn("%s is a model of %s, not of %s", j.Model, ledger.Quote(j.stored.Bank), bank)
+		j.Warn("%s was trained for bank %s, not %s", j.Model, ledger.Quote(j.stored.Bank), bank)
 	}
 	return nil
 }

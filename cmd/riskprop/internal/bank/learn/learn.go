@@ -25,21 +25,21 @@ import (
 
 // Options are those of the command learn.
 type Options struct {
-	Data     flags.Folder `required:"" placeholder:"DIR" help:"Folder of the bank, with accounts.csv, transactions.csv and, to train, labels.csv."`
+	Data     flags.Folder `required:"" placeholder:"DIR" help:"The bank's folder, with accounts.csv, transactions.csv and, to train, labels.csv."`
 	Out      flags.Folder `placeholder:"DIR" help:"New folder for the copy with the model's scores. Name it after the bank, as in learned/alice."`
-	Features string       `placeholder:"FILE" help:"New file for the table of features, for a model of your own. Without --out, no labels are needed."`
-	TrainOn  []string     `placeholder:"LABEL,…" help:"More labels that mark reported accounts, such as SAR or 1. Other labels are held back."`
-	Bank     config.Name  `placeholder:"NAME" help:"The bank's name in its transactions (default: that of the folder)."`
+	Features string       `placeholder:"FILE" help:"New file for the feature table, to train your own model. Without --out, no labels are needed."`
+	TrainOn  []string     `placeholder:"LABEL,…" help:"Additional labels that mark reported accounts, such as SAR or 1. Training ignores other labels."`
+	Bank     config.Name  `placeholder:"NAME" help:"The bank's name in its transactions (default: the folder name)."`
 	Seed     uint64       `default:"1" help:"Random seed; the same seed gives the same scores."`
 
 	HideReports bool     `help:"Send the model's score for reported accounts too, and keep their score of 1 in the bank, as private_score."`
-	MeanScore   *float64 `placeholder:"MEAN" help:"Scale the scores to the mean that the banks have agreed on, such as 0.01. Only reports about --data then give 1. With too few reports, its own scores are scaled."`
+	MeanScore   *float64 `placeholder:"MEAN" help:"Scale the scores to the mean that the banks have agreed on, such as 0.01. Only accounts reported for the --data month then score 1. With too few reports to train, the existing scores are scaled."`
 
-	History        []flags.Folder `xor:"history" placeholder:"DIR,…" help:"Folders of earlier months to train on, the oldest first."`
+	History        []flags.Folder `xor:"history" placeholder:"DIR,…" help:"Folders of earlier months to train on, oldest first."`
 	SaveModel      string         `xor:"save" placeholder:"FILE" help:"New file for the model. It discloses who is reported: keep it secret."`
 	Model          string         `xor:"history,save,release" placeholder:"FILE" help:"Score with this stored model instead of training. No labels are needed."`
-	SaveExperience string         `xor:"release" placeholder:"FILE" help:"New file for other banks, with what the reports teach. It is differentially private."`
-	Experience     []string       `placeholder:"FILE,…" help:"Also use these files of other banks. No labels are needed."`
+	SaveExperience string         `xor:"release" placeholder:"FILE" help:"New experience file for other banks: a differentially private summary learned from the reports."`
+	Experience     []string       `placeholder:"FILE,…" help:"Also use these experience files from other banks. No labels are needed."`
 	ui.Format
 }
 
@@ -47,11 +47,11 @@ type Options struct {
 func (o Options) Validate() error {
 	switch {
 	case o.Data != "" && !o.learns() && o.Features == "":
-		return errors.New("give --out for the scores, or --save-model, --save-experience or --features")
+		return errors.New("no output specified: use --out, --save-model, --save-experience or --features")
 	case o.Out == "" && (o.Model != "" || o.HideReports):
 		return errors.New("--model and --hide-reports need --out")
 	case o.Out == "" && o.MeanScore != nil:
-		return errors.New("--mean-score needs --out: a stored model and an experience file have no scale")
+		return errors.New("--mean-score needs --out: it does not affect saved models or experience files")
 	case o.MeanScore != nil && config.CheckMeanScore(*o.MeanScore) != nil:
 		return fmt.Errorf("--mean-score: %w", config.CheckMeanScore(*o.MeanScore))
 	case !o.learns() && len(o.TrainOn)+len(o.History)+len(o.Experience) > 0:
@@ -137,9 +137,9 @@ func (o Options) check(out disk.Output) error {
 		switch {
 		case path == "":
 		case slices.Contains(copied(), strings.ToLower(filepath.Base(path))):
-			return fmt.Errorf("%s has the name of a bank's input file: choose another", path)
+			return fmt.Errorf("%s has the same name as a bank's input file: choose another name", path)
 		case slices.Contains(paths, filepath.Clean(path)):
-			return fmt.Errorf("%s is named for two files: give each its own name", path)
+			return fmt.Errorf("%s is used for two outputs: give each a different name", path)
 		default:
 			paths = append(paths, filepath.Clean(path))
 		}
@@ -247,7 +247,7 @@ func (j *job) copy(s *learn.Scoring) ([]disk.File, error) {
 		}
 	}
 	if len(others) > 0 {
-		j.Note("Not copied, since no run reads them: %s", ledger.QuoteAll(others))
+		j.Note("Not copied (not needed for a run): %s", ledger.QuoteAll(others))
 	}
 	// The accounts get their name last, so that a folder that a crash has left incomplete is refused.
 	return append(files, disk.File{Path: j.path(config.AccountsFile), Data: accounts}), nil

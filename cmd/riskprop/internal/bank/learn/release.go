@@ -49,7 +49,7 @@ type release struct {
 func (j *job) release(bank string) (*release, *learn.Experience, error) {
 	home, err := os.UserConfigDir()
 	if err != nil {
-		return nil, nil, fmt.Errorf("the privacy budget cannot be recorded: %w", err)
+		return nil, nil, fmt.Errorf("cannot locate the privacy budget record: %w", err)
 	}
 	x, err := j.history.Release(addNoise)
 	if err != nil {
@@ -63,18 +63,20 @@ func (j *job) release(bank string) (*release, *learn.Experience, error) {
 		x, err = load(record.Path(name), maxExperience, learn.ParseExperience)
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("the record of the privacy budget: %w", err)
+		return nil, nil, fmt.Errorf("cannot update the privacy budget record: %w", err)
 	}
 	kept, err := fs.Glob(os.DirFS(record.Dir), "[^.]*") // under any name, but for temporary files
 	return &release{j.SaveExperience, reused, len(kept), spent(len(kept)), learn.Delta, record.Dir}, x, err
 }
 
 func (r *release) say(u *ui.UI) {
-	how := "with new noise"
+	how := "generated with fresh noise"
 	if r.Reused {
-		how = "the same file as before, since the same accounts are reported (docs/learning.md says how to draw again)"
+		how = "identical to an earlier file, since the same accounts are reported " +
+			"(see docs/learning.md for fresh noise)"
 	}
 	u.Say("Wrote %s, which may leave the bank: %s.", r.File, how)
-	u.Answer("Privacy budget spent: ε = %v at δ = %v, for %s of ε = %d. Keep the record in %s, as a secret.",
+	u.Answer("Privacy budget spent: ε = %v at δ = %v, for %s at ε = %d per file. "+
+		"Keep the record in %s, and do not share it.",
 		r.Epsilon, r.Delta, human.Count(r.Files, "file"), learn.Epsilon, r.Record)
 }

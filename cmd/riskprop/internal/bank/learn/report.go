@@ -69,23 +69,23 @@ func (j *job) describe(m *learn.Model, bank string) *model {
 }
 
 func (r *report) say(u *ui.UI) {
-	when := "without time; the column day would add it"
+	when := "without timing (add a day column to include it)"
 	if r.Time != "" {
-		when = "with the time from the column " + r.Time
+		when = "with timing from the " + r.Time + " column"
 	}
 	u.Say("Features of %s: %d for each of %s, from %s, %s.",
 		r.Bank, len(r.Features), human.Count(r.Accounts, "account"), human.Count(r.Payments, "row"), when)
 	for k, m := range r.Months {
 		if m.Reported == 0 && k < len(r.Months)-1 {
-			u.Warn("no report concerns %s, so it does not train: give the oldest month first, "+
-				"and date the reports in a column named date of labels.csv", m.Data)
+			u.Warn("%s has no matching reports and is not used for training: "+
+				"list the oldest month first, and date the reports in the date column of labels.csv", m.Data)
 		} else if len(r.Months) > 1 {
-			u.Say("Reports that concern %s: %d.", m.Data, m.Reported)
+			u.Say("Reports for %s: %d.", m.Data, m.Reported)
 		}
 	}
 	if r.Unplaced > 0 {
-		u.Warn("reports that do not train, since their date or account is not in these data: %d; "+
-			"--history adds earlier months", r.Unplaced)
+		u.Warn("training skipped %s whose date or account is not in the data: add earlier months with --history",
+			human.Count(r.Unplaced, "report"))
 	}
 	if r.Model != nil {
 		r.Model.say(u)
@@ -94,7 +94,7 @@ func (r *report) say(u *ui.UI) {
 	if r.Out != "" {
 		r.sayScores(u)
 		if name, _ := folders.Name(r.Out); name != r.Bank {
-			u.Warn("commands with --data take the name of a folder for that of its bank: rename %s to %s for them",
+			u.Warn("--data takes the bank's name from the folder name: rename %s to %s before using it",
 				r.Out, r.Bank)
 		}
 	}
@@ -115,41 +115,42 @@ func (r *report) sayScores(u *ui.UI) {
 		source = "bank's own"
 	}
 	if r.MeanScore > 0 {
-		u.Say("Wrote %s with the %s scores, scaled to a mean of %v. Reported for this month, with the score 1: %s.",
+		u.Say("Wrote %s with the %s scores, scaled to a mean of %v. Reported for this month, with a score of 1: %s.",
 			r.Out, source, r.MeanScore, human.Count(r.Marked, "account"))
 	} else {
-		u.Say("Wrote %s: the %d accounts that its labels.csv marks as reported have the score 1, "+
-			"the others that of the model.", r.Out, r.Marked)
+		u.Say("Wrote %s with the model's scores. Reported in labels.csv, with a score of 1: %s.",
+			r.Out, human.Count(r.Marked, "account"))
 	}
 	if r.hidden && r.Marked > 0 {
-		u.Say("The 1 is in private_score, and stays in the bank. risk_score, which is sent, is the %s for all.", source)
+		u.Say("The score of 1 is stored in private_score and stays in the bank. "+
+			"Sessions send risk_score, which has the %s score for every account.", source)
 	}
 }
 
 func (m *model) sayExperience(u *ui.UI) {
 	if len(m.LeftOut) > 0 {
-		u.Say("The experience of %s is left out: with it, the bank's own reports rank lower.", human.List(m.LeftOut))
+		u.Say("Not using experience from %s: it ranks this bank's reported accounts lower.", human.List(m.LeftOut))
 	}
-	how := "unchecked, since too few reports concern the data"
+	how := "without validation, since too few reports match the data"
 	if m.Checked {
-		how = "after a check on the bank's own reports"
+		how = "validated against this bank's reports"
 	}
 	if len(m.Used) > 0 {
-		u.Say("The experience of %s is used, %s.", human.List(m.Used), how)
+		u.Say("Using experience from %s, %s.", human.List(m.Used), how)
 	}
 }
 
 func (m *model) say(u *ui.UI) {
 	if m.Reported == 0 {
-		u.Say("With fewer than %d reports, the scores come from the other banks' experience alone.", learn.MinReported)
+		u.Say("With fewer than %d reports, the scores come only from other banks' experience.", learn.MinReported)
 		return
 	}
 	if m.Stored != "" {
-		u.Say("The model is that of %s. These figures are from its training, not from this month.", m.Stored)
+		u.Say("Using the model in %s. These figures are from its training, not from this month.", m.Stored)
 	}
-	u.Say("Labels that trained: %s.", ledger.QuoteCounts(m.Trained))
-	u.Say("Labels held back, and treated like no label: %s.", ledger.QuoteCounts(m.HeldBack))
-	u.Say("Cross-validated, on reported accounts: average precision %s, base rate %s, AUC %.2f.",
+	u.Say("Labels used for training: %s.", ledger.QuoteCounts(m.Trained))
+	u.Say("Labels held back (treated as unlabelled): %s.", ledger.QuoteCounts(m.HeldBack))
+	u.Say("Cross-validated on reported accounts: average precision %s, base rate %s, AUC %.2f.",
 		human.Percent(m.Quality.AveragePrecision), human.Percent(m.Quality.BaseRate), m.Quality.AUC)
 	u.Say("Launderers that are not reported count as false alerts in these figures.")
 	const shown = 8
@@ -170,7 +171,7 @@ func (m *model) say(u *ui.UI) {
 		u.Warn("the model is hardly better than chance: its scores add little to the reports themselves")
 	}
 	if len(slices.DeleteFunc(slices.Collect(maps.Keys(m.Trained)), tabular.Reports)) > 0 {
-		u.Warn("accounts that trained have the score 1, and count as found when a ranking is judged: "+
-			"in %s, label them %s to leave them out", config.LabelsFile, ledger.Reported)
+		u.Warn("accounts selected by --train-on score 1 and count as found when a ranking is evaluated: "+
+			"in %s, label them %s to exclude them", config.LabelsFile, ledger.Reported)
 	}
 }

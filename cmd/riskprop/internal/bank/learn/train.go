@@ -17,6 +17,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/cache"
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 )
@@ -79,7 +80,7 @@ func (j *job) readHistory(ctx context.Context, spill string) (err error) {
 		}
 	}
 	if len(unused) > 0 && j.Model == "" {
-		return fmt.Errorf("--train-on names %s, but no account has that as a label of suspicion; %s",
+		return fmt.Errorf("--train-on names %s, but no account is marked as suspicious with such a label; %s",
 			ledger.QuoteAll(unused), cmp.Or(months[len(j.History)].Labels.Summary, labelsIn(j.Data)+" is missing"))
 	}
 	j.history, err = learn.NewHistory(months, j.TrainOn...)
@@ -91,7 +92,8 @@ func (j *job) readHistory(ctx context.Context, spill string) (err error) {
 func (j *job) warnOfWithdrawals(dir flags.Folder, labels ledger.Labels, standing map[string]flags.Folder) {
 	for _, id := range slices.Sorted(maps.Keys(standing)) {
 		if labels.Outcomes[id] == ledger.Cleared && labels.Reports[id] == nil {
-			j.Warn("a clearance in %s withdraws the report of %s in %s: to keep it, repeat it in the later file",
+			j.Warn("a clearance in %s withdraws the report of %s in %s: "+
+				"to keep the report, repeat it in the later file",
 				labelsIn(dir), ledger.Quote(id), labelsIn(standing[id]))
 			delete(standing, id)
 		}
@@ -143,8 +145,8 @@ func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month
 	}
 	// With the flags of release 0.2.0, a column date is passed over as it was then.
 	if len(m.Labels.Dates) > 0 {
-		j.Warn("the dates in %s are not used, so reports about other months train too: "+
-			"give the earlier months with --history", journal.Name)
+		j.Warn("the dates in %s are ignored, so training includes reports from other months: "+
+			"add the earlier months with --history", journal.Name)
 	}
 	return nil
 }
@@ -162,15 +164,16 @@ func (j *job) pipeline() learn.Pipeline {
 // warnOf says where the scores may not be what the user expects.
 func (j *job) warnOf(s *learn.Scoring) {
 	if s.Model == nil {
-		j.Warn("there is no model, so the scores of %s are scaled: %v", config.AccountsFile, j.advise(s.TooFew))
+		j.Warn("no model was trained, so the scores in %s are scaled instead: %v",
+			config.AccountsFile, j.advise(s.TooFew))
 	}
 	replaced := s.Model != nil || len(s.Reported) > 0
 	if j.Out != "" && replaced && !j.HideReports && j.features.Ledger.HasPrivate() {
 		j.Warn("private_score is replaced, so reported accounts will send a score of 1: add --hide-reports")
 	}
 	if s.Undated {
-		j.Warn("reports without a date count for the scored month, and give the score 1: "+
-			"if they are older, give them a date in %s", labelsIn(j.Data))
+		j.Warn("reports without a date are assigned to the scored month, so their accounts score 1: "+
+			"if they are older, add their dates in %s", labelsIn(j.Data))
 	}
 }
 
@@ -181,15 +184,15 @@ func (j *job) advise(err error) error {
 	case !errors.Is(err, learn.ErrTooFew) || slices.Max(j.history.ByMonth) >= learn.MinReported:
 		return err
 	case j.history.Unplaced > 0:
-		return fmt.Errorf("%w; %d more concern other months or accounts: give their folders with --history",
-			err, j.history.Unplaced)
+		return fmt.Errorf("%w; skipped %s for other months or accounts: add those months with --history",
+			err, human.Count(j.history.Unplaced, "report"))
 	case !j.labelled && len(j.History)+len(j.Experience) == 0:
-		return fmt.Errorf("%s is missing: list at least %d accounts in it, with the columns id and label and the "+
-			"label %s, or score with --model or --experience", path, learn.MinReported, ledger.Reported)
+		return fmt.Errorf("%s is missing: create it with the columns id and label and at least %d accounts labelled "+
+			"%s, or score with --model or --experience", path, learn.MinReported, ledger.Reported)
 	case len(j.heldBack) > 0:
 		return fmt.Errorf("%w; %s also has the labels %s: if they mark past cases, name them with --train-on",
 			err, path, ledger.QuoteCounts(j.heldBack))
 	}
-	return fmt.Errorf("%w: give more of them the label %s in %s, or score with --model or --experience",
+	return fmt.Errorf("%w: label more accounts as %s in %s, or score with --model or --experience",
 		err, ledger.Reported, path)
 }
