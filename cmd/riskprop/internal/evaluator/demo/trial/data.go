@@ -79,7 +79,7 @@ func generate(month string, rules ledger.Rules) (*bankData, error) {
 	if err != nil {
 		return nil, err
 	}
-	in.Name = fmt.Sprintf("%s and their generated payments of %s", human.Count(in.Accounts(), "account"), month)
+	in.Name = fmt.Sprintf("%s and their generated payments for %s", human.Count(in.Accounts(), "account"), month)
 	data := &bankData{Input: in, month: month}
 	for _, f := range banks {
 		data.files = append(data.files,

@@ -47,12 +47,12 @@ func (o *operator) addDiscovered(ctx context.Context, u *ui.UI) {
 	if len(o.party.Servers) > 1 {
 		return
 	}
-	cause := "the cluster advertises no other"
+	cause := "the cluster advertises no other server"
 	if err := cmp.Or(errs...); err != nil {
 		cause = err.Error()
 	}
-	u.Warn("the trial depends on one address, %s: unless that leads to several servers, list them all under servers "+
-		"in each config.yaml (%s)", o.party.Servers[0], cause)
+	u.Warn("the trial depends on one address, %s: unless it reaches several servers, "+
+		"list every server under servers in each config.yaml (%s)", o.party.Servers[0], cause)
 }
 
 // advertised returns the addresses that the cluster advertises, with the configured scheme.

@@ -39,9 +39,9 @@ func connect(ctx context.Context, p config.Party, id *config.Identity) (*operato
 	connection, err := logspec.Dial(ctx, p.Servers, credentials, patience, zerolog.Nop())
 	switch {
 	case errors.Is(err, jet.ErrUnreachable):
-		return nil, fmt.Errorf("%w; to start one on this machine, run nats-server -js or riskprop server", err)
+		return nil, fmt.Errorf("%w; to start a server on this machine, run nats-server -js or riskprop server", err)
 	case errors.Is(err, jet.ErrCertificate) && p.CA == "":
-		return nil, fmt.Errorf("%w; no CA is configured: name a private one with --ca or NATS_CA", err)
+		return nil, fmt.Errorf("%w; no CA is configured: specify a private CA with --ca or NATS_CA", err)
 	case errors.Is(err, jet.ErrNoTLS) && p.CA != "":
 		return nil, fmt.Errorf("%w; for a server without TLS, omit the CA %s, which turns on TLS", err, p.CA)
 	case err != nil:
@@ -73,5 +73,5 @@ func connectWithoutFolder(ctx context.Context, p config.Party) (*operator, error
 		o.connection.Close()
 	}
 	return nil, fmt.Errorf("the login has no permission to subscribe to %s.>: "+
-		"name a permitted prefix for replies with --inbox-prefix", prefixes[0])
+		"set a permitted reply prefix with --inbox-prefix", prefixes[0])
 }

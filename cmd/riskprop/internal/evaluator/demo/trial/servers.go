@@ -10,10 +10,10 @@ import (
 
 // Servers has the flags that say where a trial's log is.
 type Servers struct {
-	Server      []string `placeholder:"URL" help:"With --setup: the NATS servers (default: NATS_URL, NATS_CONTEXT, or else nats://127.0.0.1:4222). A login comes from the variables of the nats CLI, such as NATS_CREDS."`
+	Server      []string `placeholder:"URL" help:"With --setup: the NATS servers (default: NATS_URL, NATS_CONTEXT, or else nats://127.0.0.1:4222). Credentials come from the nats CLI's variables, such as NATS_CREDS."`
 	CA          string   `name:"ca" placeholder:"FILE" help:"With --setup: the servers' CA, which turns on TLS (default: NATS_CA, or else the system's)."`
-	AllowNonTLS bool     `name:"allow-non-tls" help:"With --setup: accept nats:// for another machine, on a private network."`
-	InboxPrefix string   `placeholder:"SUBJECT" help:"With --setup: the prefix of the subjects for replies (default: that of NATS_CONTEXT, or else _INBOX)."`
+	AllowNonTLS bool     `name:"allow-non-tls" help:"With --setup: allow nats:// (no TLS) to a remote server on a private network."`
+	InboxPrefix string   `placeholder:"SUBJECT" help:"With --setup: the prefix for reply subjects (default: from NATS_CONTEXT, or else _INBOX)."`
 }
 
 // Given reports whether any of the flags is set.
@@ -29,7 +29,7 @@ func (s Servers) operatorConfig(u *ui.UI, log string) (*config.Party, error) {
 		return nil, err
 	}
 	if env.Selected && env.URL == "" && s.Server == nil {
-		u.Warn("ignoring the context from nats context select: to use it, put its name into NATS_CONTEXT")
+		u.Warn("ignoring the context from nats context select: to use it, set NATS_CONTEXT to its name")
 	}
 	env.TLS = env.TLS || s.CA != ""
 	addresses, err := flags.ServerAddresses(s.Server, env, s.AllowNonTLS)

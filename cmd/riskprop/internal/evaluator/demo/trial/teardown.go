@@ -52,15 +52,16 @@ func Teardown(ctx context.Context, u *ui.UI, trial string, servers Servers) erro
 func teardownFolder(ctx context.Context, u *ui.UI, dir string) error {
 	c, err := client.Load(ctx, operatorFile(dir), u.Hooks(zerolog.Nop()))
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%v: name the folder that riskprop demo --setup has written, or the trial's log, such as "+
-			"TRIAL-ZWALBR, which nats stream ls shows", err)
+		return fmt.Errorf("%v: specify the folder created by riskprop demo --setup, or the trial's log name, "+
+			"such as TRIAL-ZWALBR (see nats stream ls)", err)
 	}
 	if err != nil {
 		return err
 	}
 	defer c.Wipe()
 	if !isTrial(c.Config) {
-		return fmt.Errorf("%s is not from riskprop demo --setup: to delete a consortium's logs, see docs/retention.md",
+		return fmt.Errorf("%s was not created by riskprop demo --setup: "+
+			"to delete a consortium's logs, see docs/retention.md",
 			operatorFile(dir))
 	}
 	o, err := connect(ctx, *c.Config, c.Identity)
@@ -68,7 +69,7 @@ func teardownFolder(ctx context.Context, u *ui.UI, dir string) error {
 		return err
 	}
 	defer o.connection.Close()
-	return o.deleteLog(ctx, u, client.Owner(c.Consortium), " The folder "+dir+" stays, with its reports.")
+	return o.deleteLog(ctx, u, client.Owner(c.Consortium), " The folder "+dir+" and its reports were kept.")
 }
 
 // deleteLog deletes the log and reports that, followed by remark. owner is nil if it is unknown.
@@ -79,7 +80,7 @@ func (o *operator) deleteLog(ctx context.Context, u *ui.UI, owner *jet.Owner, re
 	case err == nil:
 		u.Say("Deleted the log %s (%s).%s", log, human.Size(size), remark)
 	case errors.Is(err, bus.ErrNone):
-		u.Say("This login's account on %s has no log %s, so nothing is left to remove there.",
+		u.Say("Nothing to delete: this NATS account on %s has no log %s.",
 			o.connection.ConnectedUrl(), log)
 	default:
 		return fmt.Errorf("delete the log %s: %w", log, err)

@@ -84,8 +84,8 @@ func (t Trial) Setup(ctx context.Context, u *ui.UI) error {
 // checkUnused returns an error if the folder is not empty.
 func (t Trial) checkUnused() error {
 	if p, err := config.Load(operatorFile(t.Dir), config.ParseParty); err == nil && isTrial(p) {
-		return fmt.Errorf("%s already holds the trial %s: choose a new folder, or run riskprop demo --teardown %s "+
-			"before you remove this one", t.Dir, p.Log, human.ShellWord(t.Dir))
+		return fmt.Errorf("%s already contains the trial %s: choose a new folder, "+
+			"or run riskprop demo --teardown %s before you remove this one", t.Dir, p.Log, human.ShellWord(t.Dir))
 	}
 	return folders.Unused(t.Dir)
 }
@@ -117,7 +117,7 @@ func (t Trial) create(ctx context.Context, u *ui.UI, p *plan, o *operator) error
 	_, failed := jet.DeleteTrial(cleanup, o.connection, log, sessionName)
 	mayBeLeft := errors.Is(failed, context.DeadlineExceeded) || errors.Is(failed, jet.ErrDenied)
 	if mayBeLeft && !errors.Is(err, jet.ErrLimit) { // the account's limits are checked before any stream is created
-		u.Warn("empty streams may be left: riskprop demo --teardown %s removes them", log.Name)
+		u.Warn("empty streams may remain: remove them with riskprop demo --teardown %s", log.Name)
 	}
 	return errors.Join(err, p.removeFolders(t.Dir, missing != nil))
 }
@@ -145,7 +145,8 @@ func (o *operator) createLog(ctx context.Context, u *ui.UI, log jet.LogConfig) e
 	}
 	o.replicated = jet.InCluster(o.connection) && fallback == ""
 	if fallback != "" {
-		u.Warn("the log has one replica, so the trial waits while a server is down. Three are not available: %s",
+		u.Warn("the log has one replica, so the trial pauses while its server is down; "+
+			"cannot create three replicas: %s",
 			fallback)
 	}
 	for _, problem := range jet.CheckServer(o.connection, schema.MaxRecord) {
@@ -158,27 +159,29 @@ func (t Trial) sayNext(u *ui.UI, p *plan, r report, o *operator) {
 	folder := func(name string) string { return human.ShellWord(r.Folders[name]) }
 	u.Say("Set up a trial of %s, with %s.", human.List(r.Members), p.data)
 	if share := t.Parameters.AlertShare; share > 0 {
-		u.Say("Each bank gets joint scores for its riskiest %.4g %% of accounts; --alert-share 1 gives all.", 100*share)
+		u.Say("Each bank gets joint scores for its riskiest %.4g %% of accounts; use --alert-share 1 for all.",
+			100*share)
 	}
 	u.Say("The log is %s, on %s.", r.Log, strings.Join(r.Servers, ", "))
-	u.Say("\nRun each bank in a terminal of its own, or copy its folder to any machine that reaches the server:")
+	u.Say("\nRun each bank in its own terminal, or copy its folder to any machine that can reach the server:")
 	for _, name := range r.Members {
 		u.Say("  riskprop party -c %s", folder(name))
 	}
 	if login := o.credentials.Source; login != "" {
-		u.Say("The folders hold no login, so each terminal needs %s too.", login)
+		u.Say("The folders contain no NATS credentials, so each terminal needs %s too.", login)
 	}
 	if certificate, _ := o.party.ClientCertificate(); certificate != nil { // connecting has checked it
-		u.Say("The folders hold no client certificate, so each terminal needs NATS_CERT and NATS_KEY, or the context.")
+		u.Say("The folders contain no client certificate, so each terminal needs NATS_CERT and NATS_KEY, " +
+			"or the context.")
 	}
-	u.Say("Try killing a bank while it runs, and start it again: it goes on from the log.")
+	u.Say("Try killing a bank mid-run and restarting it: it resumes from the log.")
 	if o.replicated {
-		u.Say("If you also kill servers, keep this running, which gets the log going sooner:")
+		u.Say("If you also kill servers, keep this running so that the log recovers faster:")
 		u.Say("  riskprop log watch -c %s", folder(operatorName))
 	}
-	first := r.Members[0]
+	example := r.Members[1] // in the generated data, bob's first cases show the gain from the joint run
 	u.Say("\nThen open a bank's report, such as %s, and verify the run or see its rounds:",
-		filepath.Join(r.Folders[first], "scores", sessionName, "report.html"))
+		filepath.Join(r.Folders[example], "scores", sessionName, "report.html"))
 	u.Say("  riskprop audit -c %s", folder(auditorName))
 	u.Say("  riskprop replay -c %s", folder(auditorName))
 	u.Say("\nAll parties share one NATS account, so each could delete the log: see docs/nats.md before using real data.")

@@ -134,7 +134,7 @@ func TestRefusals(t *testing.T) {
 		{"plain", "", "has no JetStream"},
 		{"small", "", "max_file"},
 		{"limited", "", "CONSUMER.CREATE"},
-		{"team", "--server " + strings.Replace(address, "//", "//team:"+secret+"@", 1), "--server has a login"},
+		{"team", "--server " + strings.Replace(address, "//", "//team:"+secret+"@", 1), "--server contains credentials"},
 		{"team", "--server nats.invalid", "--allow-non-tls"},
 		{"team", "--server http://127.0.0.1:1", "--server: "},
 		{"team", "--ca missing.pem", "missing.pem"},
