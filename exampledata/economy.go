@@ -85,7 +85,7 @@ func (w World) Generate(size Size) (*Network, error) {
 // newEconomy returns an economy with accounts, and without payments.
 func (w World) newEconomy(size Size) (*economy, error) {
 	if size.Accounts < minAccounts {
-		return nil, fmt.Errorf("accounts are %d: choose at least %d for a labelled network", size.Accounts, minAccounts)
+		return nil, fmt.Errorf("a labelled network needs at least %d accounts, got %d", minAccounts, size.Accounts)
 	}
 	if err := (Config{Banks: size.Banks, Accounts: size.Accounts, Periods: 1}).Validate(); err != nil {
 		return nil, err

@@ -36,10 +36,10 @@ func (n *Network) Export(l Layout) ([]Folder, error) {
 
 func (l Layout) check() error {
 	if l.Periods < 1 || l.Periods > days {
-		return fmt.Errorf("periods are %d: choose 1 to %d for a labelled network", l.Periods, days)
+		return fmt.Errorf("periods must be between 1 and %d for a labelled network, got %d", days, l.Periods)
 	}
 	if !(l.Reported >= 0 && l.Reported <= 1) {
-		return fmt.Errorf("the reported share is %v: choose 0 to 1, such as 0.33", l.Reported)
+		return fmt.Errorf("the reported share must be between 0 and 1, got %v", l.Reported)
 	}
 	return nil
 }

@@ -35,10 +35,10 @@ type ring struct {
 // scheme repeats or ends, and new ones replace those that end.
 func (w World) Months(size Size, s Series) ([]Month, error) {
 	if s.Months < 2 || s.Months > maxMonths {
-		return nil, fmt.Errorf("months are %d: choose 2 to %d", s.Months, maxMonths)
+		return nil, fmt.Errorf("months must be between 2 and %d, got %d", maxMonths, s.Months)
 	}
 	if !(s.Launderers >= 0 && s.Launderers <= 0.1) {
-		return nil, fmt.Errorf("the share of launderers is %v: choose up to 0.1, such as 0.001", s.Launderers)
+		return nil, fmt.Errorf("the share of launderers must be between 0 and 0.1, got %v", s.Launderers)
 	}
 	g, err := w.newEconomy(size)
 	if err != nil {

@@ -84,16 +84,16 @@ func Worlds() []World {
 	return []World{
 		{"base", "base, as in the other tables", nil},
 		{"one-bank", "launderers stay within one bank", func(p *parameters) { p.OneBank = true }},
-		{"no-cash-firms", "no firm takes much cash", func(p *parameters) { p.CashFirms = 0 }},
-		{"cash-firms", "half of the firms take much cash, and more", func(p *parameters) {
+		{"no-cash-firms", "no cash-intensive firms", func(p *parameters) { p.CashFirms = 0 }},
+		{"cash-firms", "50 % cash-intensive firms, higher takings", func(p *parameters) {
 			p.CashFirms, p.Takings = 50, 1000
 		}},
-		{"little-cash", "people pay in little cash", func(p *parameters) { p.Cash = halves{20, 100, 250, 600} }},
+		{"little-cash", "people deposit little cash", func(p *parameters) { p.Cash = halves{20, 100, 250, 600} }},
 		{"small", "a fifth of the money in each scheme", func(p *parameters) {
 			p.Dirty = halves{1000, 5000, 12000, 30000, 100000}
 		}},
 		{"unseen", "cash seen in 30 % of schemes, not 70 %", func(p *parameters) { p.Placed = 30 }},
 		{"rare", "0.2 % launder, not 1 %", func(p *parameters) { p.Launderers = 2 }},
-		{"as-wages", "half of the dirty payments called wages", func(p *parameters) { p.AsWages = 50 }},
+		{"as-wages", "half of illicit payments marked as wages", func(p *parameters) { p.AsWages = 50 }},
 	}
 }

@@ -161,8 +161,8 @@ func TestOneBank(t *testing.T) {
 
 func TestRefuses(t *testing.T) {
 	for want, size := range map[string]Size{
-		"accounts are 99: choose at least 100 for a labelled network": {3, 99, 1},
-		"banks are 2: choose 3 to 31":                                 {2, 100, 1},
+		"a labelled network needs at least 100 accounts, got 99": {3, 99, 1},
+		"banks must be between 3 and 31, got 2":                  {2, 100, 1},
 	} {
 		if _, err := (World{}).Generate(size); err == nil || err.Error() != want {
 			t.Errorf("%v, want %s", err, want)

@@ -27,15 +27,15 @@ type Config struct {
 func (c Config) Validate() error {
 	switch {
 	case c.Banks < minBanks || c.Banks > maxBanks:
-		return fmt.Errorf("banks are %d: choose %d to %d", c.Banks, minBanks, maxBanks)
+		return fmt.Errorf("banks must be between %d and %d, got %d", minBanks, maxBanks, c.Banks)
 	case c.Accounts < c.Banks:
-		return fmt.Errorf("accounts are %d: choose at least one for each of %d banks", c.Accounts, c.Banks)
+		return fmt.Errorf("accounts must be at least %d (one per bank), got %d", c.Banks, c.Accounts)
 	case c.Accounts > c.Banks*maxAccounts:
-		return fmt.Errorf("accounts are %d: choose at most %d for %d banks", c.Accounts, c.Banks*maxAccounts, c.Banks)
+		return fmt.Errorf("accounts must be at most %d for %d banks, got %d", c.Banks*maxAccounts, c.Banks, c.Accounts)
 	case c.Transactions < 0 || c.Transactions > maxTransactions:
-		return fmt.Errorf("transactions are %d: choose 0 to %d", c.Transactions, maxTransactions)
+		return fmt.Errorf("transactions must be between 0 and %d, got %d", maxTransactions, c.Transactions)
 	case c.Periods < 1 || c.Periods > maxPeriods:
-		return fmt.Errorf("periods are %d: choose 1 to %d", c.Periods, maxPeriods)
+		return fmt.Errorf("periods must be between 1 and %d, got %d", maxPeriods, c.Periods)
 	}
 	return nil
 }

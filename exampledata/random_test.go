@@ -147,12 +147,12 @@ func TestConfigRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for names, change := range map[string]func(*Config){
-		"banks are 2":         func(c *Config) { c.Banks = 2 },
-		"banks are 32":        func(c *Config) { c.Banks, c.Accounts = 32, 100 },
-		"accounts are 2":      func(c *Config) { c.Accounts = 2 },
-		"transactions are -1": func(c *Config) { c.Transactions = -1 },
-		"periods are 0":       func(c *Config) { c.Periods = 0 },
-		"periods are 10001":   func(c *Config) { c.Periods = 10_001 },
+		"banks must be between 3 and 31, got 2":                 func(c *Config) { c.Banks = 2 },
+		"banks must be between 3 and 31, got 32":                func(c *Config) { c.Banks, c.Accounts = 32, 100 },
+		"accounts must be at least 3 (one per bank), got 2":     func(c *Config) { c.Accounts = 2 },
+		"transactions must be between 0 and 1073741824, got -1": func(c *Config) { c.Transactions = -1 },
+		"periods must be between 1 and 10000, got 0":            func(c *Config) { c.Periods = 0 },
+		"periods must be between 1 and 10000, got 10001":        func(c *Config) { c.Periods = 10_001 },
 	} {
 		c := good
 		change(&c)

@@ -33,7 +33,7 @@ func NewKey(n *big.Int, parties int) (*Key, error) {
 	k := &Key{n: n, square: new(big.Int).Mul(n, n), factorial: new(big.Int).MulRange(1, int64(parties))}
 	k.unit = new(big.Int).ModInverse(k.factorial, n)
 	if k.unit == nil {
-		return nil, errors.New("naive: the modulus has a prime factor up to the number of parties")
+		return nil, errors.New("naive: the modulus has a prime factor no larger than the number of parties")
 	}
 	return k, nil
 }
@@ -85,7 +85,7 @@ func (k *Key) Combine(partials []*big.Int) (*big.Int, error) {
 	for j, partial := range partials {
 		power := new(big.Int).Exp(partial, k.lagrange(j+1, len(partials)), k.square)
 		if power == nil {
-			return nil, fmt.Errorf("%w: that of party %d is not a unit", ErrPartials, j+1)
+			return nil, fmt.Errorf("%w: the value from party %d is not a unit", ErrPartials, j+1)
 		}
 		x.Mod(x.Mul(x, power), k.square)
 	}

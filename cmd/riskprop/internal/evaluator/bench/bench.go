@@ -107,7 +107,7 @@ func (b *bench) measure(ctx context.Context, logger zerolog.Logger) (err error) 
 	if b.Against == "" {
 		return nil
 	}
-	b.ui.Show("  measuring the straightforward computation …")
+	b.ui.Show("  measuring the naive implementation …")
 	key, err := r.sharedKey(ctx)
 	if err != nil {
 		return err
@@ -135,7 +135,7 @@ func (b *bench) startCluster(ctx context.Context) (*cluster.Cluster, error) {
 	}
 	binary, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("where is this program: %w", err)
+		return nil, fmt.Errorf("locate the riskprop executable: %w", err)
 	}
 	return cluster.New(ctx, cluster.Config{
 		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: float64(b.plan.quota) / 1e9})
@@ -182,7 +182,7 @@ func (b *bench) propagate(ctx context.Context, r runner, session string, in *fol
 		b.report.addKey(m.takeKey())
 	}
 	if !(largest <= limit) {
-		return fmt.Errorf("the scores are wrong, by up to %v: the measurement is worthless", largest)
+		return fmt.Errorf("invalid measurement: the scores are off by up to %v", largest)
 	}
 	run := b.report.addRun(m, in, b.terms.Propagate)
 	run.MaxError = largest

@@ -113,9 +113,9 @@ func TestShow(t *testing.T) {
 	b.report.Naive.compare(b.report.Runs[0], size{accounts: 3, parties: 3, updates: 1})
 	b.show()
 	for _, want := range []string{
-		"on 1 processor.", "  key generation                   2.00   3.00  ", "\n  propagation                      4.00   5.00  ",
-		"\n  start and end of the parties     2.00   0.50  ", "\n  total                            8.00   8.50             30\n",
-		"  opening   4.50  5.00   0.90\n", "  total     4.50  5.00   0.90\n",
+		"on 1 processor.", "  key generation                 2.00   3.00  ", "\n  propagation                    4.00   5.00  ",
+		"\n  party startup and shutdown     2.00   0.50  ", "\n  total                          8.00   8.50             30\n",
+		"  opening   4.50      5.00   0.90\n", "  total     4.50      5.00   0.90\n",
 	} {
 		if !strings.Contains(stdout.String(), want) {
 			t.Errorf("%q is not in\n%s", want, stdout.String())

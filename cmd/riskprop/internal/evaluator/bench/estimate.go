@@ -97,12 +97,12 @@ func (o *Options) checkEstimate() error {
 	banks := max(1, o.Banks) // the plan checks their number
 	switch {
 	case o.Accounts <= samples[1]:
-		return fmt.Errorf("%d accounts take less time to measure than to estimate: leave out --estimate", o.Accounts)
+		return fmt.Errorf("%d accounts take less time to measure than to estimate: omit --estimate", o.Accounts)
 	case o.Accounts/banks > schema.MaxAccounts:
-		return fmt.Errorf("a bank can have at most %d accounts: choose fewer, or more banks", schema.MaxAccounts)
+		return fmt.Errorf("a bank can have at most %d accounts: lower --accounts or raise --banks", schema.MaxAccounts)
 	case o.Transactions/banks/banks > schema.MaxEdges2/2:
 		return fmt.Errorf(
-			"two banks can have at most %d pairs of payer and payee: choose fewer transactions, or more banks",
+			"two banks can have at most %d payer-payee pairs: lower --transactions or raise --banks",
 			schema.MaxEdges2)
 	}
 	return nil
@@ -191,26 +191,26 @@ func (r runReport) phase(name string) cost {
 }
 
 func (e *estimateReport) show(u *ui.UI) {
-	u.Say("%d banks of the same size, %d accounts and %d transactions in all, %d iterations.",
-		e.Parties, e.Accounts, e.Transactions, e.Iterations)
+	u.Say("%d banks of the same size, %d accounts and %d transactions in total, %s.",
+		e.Parties, e.Accounts, e.Transactions, human.Count(e.Iterations, "iteration"))
 	u.Say("Estimated from propagations of %d and %d accounts on this machine:", e.Samples[0], e.Samples[1])
 	t := new(human.Table)
 	t.Add("time with all parties on this machine", human.Duration(e.Seconds))
-	t.Add(fmt.Sprintf("computing of a bank alone on %d processors", e.Processors), human.Duration(e.Alone))
-	t.Add("of that, what more processors do not shorten", human.Duration(e.Serial))
+	t.Add("compute time per bank on "+human.Count(e.Processors, "processor"), human.Duration(e.Alone))
+	t.Add("of which single-threaded", human.Duration(e.Serial))
 	t.Add(fmt.Sprintf("transfer at %g Mbit/s and %g ms", e.Line, 1000*e.RoundTrip), human.Duration(e.Transfer))
 	t.Add("whole run, with a machine and "+human.Count(e.Workers, "worker")+" at each bank", human.Duration(e.Session))
 	if e.Overlapped < e.Session {
 		t.Add("the same with a GOMEMLIMIT of "+human.Size(e.Limit), human.Duration(e.Overlapped))
 	}
-	t.Add("memory of a party", human.Size(e.Memory))
-	t.Add("memory of a server", human.Size(e.Server))
+	t.Add("memory per party", human.Size(e.Memory))
+	t.Add("memory per server", human.Size(e.Server))
 	t.Add("read from the log by a party, at most", human.Size(e.Read))
 	t.Add("written to the log by a party", human.Size(e.Log/int64(e.Parties)))
 	if e.Key > 0 {
-		t.Add("of that, for an average key, which all figures include", human.Size(e.Key))
+		t.Add("of which for an average key (included in all figures)", human.Size(e.Key))
 	}
-	t.Add("written to the log by all, for each server", human.Size(e.Log))
+	t.Add("written to the log by all parties, per server", human.Size(e.Log))
 	u.Table(t)
 	e.Month.show(u)
 	u.Say(

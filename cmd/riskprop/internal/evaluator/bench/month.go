@@ -126,10 +126,10 @@ func (m *months) monthly(ctx context.Context, month int) (all commandCost, round
 		return all, rounds, err
 	}
 	if outcome.State != "done" || len(outcome.Trained) != m.history() {
-		return all, rounds, fmt.Errorf("%s has ended as %q, with a model of %d months: the measurement is worthless",
+		return all, rounds, fmt.Errorf("invalid measurement: %s ended in state %q (training months: %d)",
 			name, outcome.State, len(outcome.Trained))
 	}
-	m.ui.Say("  month %s of %d accounts: %.2f s", name, m.Accounts, all.Seconds)
+	m.ui.Say("  month %s with %d accounts: %.2f s", name, m.Accounts, all.Seconds)
 	return all, rounds, nil
 }
 

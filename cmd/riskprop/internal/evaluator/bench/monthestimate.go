@@ -72,12 +72,13 @@ func (o *Options) extrapolateMonth(e *estimateReport, local [2]float64, exponent
 }
 
 func (m *monthEstimate) show(u *ui.UI) {
-	u.Say("A bank's month with this run, %d transactions and %s of history, from months of %d and %d accounts:",
+	u.Say("A bank's month with this run, %d transactions and %s of history, "+
+		"estimated from months of %d and %d accounts:",
 		m.Transactions, human.Count(m.History, "month"), m.Samples[0], m.Samples[1])
 	t := new(human.Table)
 	t.Add("whole month, from the export to the report", human.Duration(m.Seconds))
-	t.Add("of that, preparing, learning, reading and the reports", human.Duration(m.Local))
-	t.Add("of the month, what more processors do not shorten", human.Duration(m.Serial))
+	t.Add("of which preparing, training, reading and reporting", human.Duration(m.Local))
+	t.Add("single-threaded part of the month", human.Duration(m.Serial))
 	t.Add("CPU time", human.Duration(m.CPU))
 	t.Add("memory", human.Size(m.Memory))
 	u.Table(t)

@@ -249,12 +249,12 @@ func (s *sample) combine() (int, error) {
 	for i, parts := range s.partials {
 		m, err := s.key.Combine(parts[:s.threshold+1])
 		if err != nil {
-			return 0, fmt.Errorf("the straightforward computation, account %d of the sample: %w", i+1, err)
+			return 0, fmt.Errorf("naive implementation, account %d of the sample: %w", i+1, err)
 		}
 		got := fixed.Float(m, config.DefaultScoreBits+config.DefaultWeightBits)
 		if !(math.Abs(got-s.rows[i].want) <= maxError) {
-			return 0, fmt.Errorf("the straightforward computation has the score %v for account %d of the sample, "+
-				"not %v: the measurement is worthless", got, i+1, s.rows[i].want)
+			return 0, fmt.Errorf("invalid measurement: the naive implementation computed %v for account %d of the "+
+				"sample, expected %v", got, i+1, s.rows[i].want)
 		}
 	}
 	return len(s.rows), nil

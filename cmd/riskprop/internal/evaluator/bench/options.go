@@ -22,25 +22,25 @@ import (
 
 // Options are those of the command bench.
 type Options struct {
-	Accounts     int           `default:"300" help:"Accounts of all banks together."`
-	Transactions int           `default:"880" help:"Transactions of all banks together."`
-	Banks        int           `default:"3" help:"Banks, 3 to 31."`
-	Iterations   uint32        `default:"2" help:"Iterations, in one period."`
-	KeyBits      uint32        `default:"2048" help:"Bits of the shared key."`
-	AlertShare   float64       `placeholder:"SHARE" help:"Measure sessions of version 3 with this alert_share, such as 0.02. Each generates its own key."`
-	Seed         uint64        `default:"1" help:"Seed of the data."`
-	Processes    bool          `help:"Run the server and each party in a process of its own, with TLS between them. Otherwise all run in this process."`
+	Accounts     int           `default:"300" help:"Total accounts across all banks."`
+	Transactions int           `default:"880" help:"Total transactions across all banks."`
+	Banks        int           `default:"3" help:"Number of banks, 3 to 31."`
+	Iterations   uint32        `default:"2" help:"Number of iterations, in a single period."`
+	KeyBits      uint32        `default:"2048" help:"Size of the shared key in bits."`
+	AlertShare   float64       `placeholder:"SHARE" help:"Measure version 3 sessions with this alert_share, such as 0.02. Each generates its own key."`
+	Seed         uint64        `default:"1" help:"Random seed for the data."`
+	Processes    bool          `help:"Run the server and each party as separate processes, connected over TLS."`
 	Scale        Sizes         `placeholder:"N,N,…" help:"Propagate once for each number of accounts (1k, 10k, 1M), with transactions in proportion."`
-	Against      string        `enum:",naive" default:"" placeholder:"naive" help:"Compare with the straightforward computation, which is measured on a sample."`
-	Repeat       int           `default:"1" placeholder:"N" help:"Generate N keys, and show the quartiles of their seconds."`
-	Only         string        `enum:",keygen,propagate,month" default:"" placeholder:"PART" help:"Measure only keygen, or only propagate, for which a key is generated but not counted. Or month: monthly from export to report, at one bank that has all accounts and transactions."`
-	History      *int          `placeholder:"MONTHS" help:"With --only month or --estimate: the earlier months that train the model. Without it 12."`
-	Estimate     bool          `help:"Measure small propagations and months with the same proportions, and estimate this propagation and a bank's month."`
-	Processors   int           `placeholder:"N" help:"With --estimate: the processors of a bank's machine. Without it those of this machine."`
-	Workers      int           `placeholder:"N" help:"With --estimate: the workers of a bank, each with as many processors."`
-	Line         float64       `placeholder:"MBIT" help:"With --estimate: the Mbit/s of a bank's line to the servers, in each direction. Without it 1000."`
-	RoundTrip    time.Duration `placeholder:"TIME" help:"With --estimate: the round trip on that line, such as 40ms. Without it none."`
-	Keep         flags.Folder  `placeholder:"DIR" help:"Keep the data in this new folder, and with --processes all files of the consortium."`
+	Against      string        `enum:",naive" default:"" placeholder:"naive" help:"Compare with a naive implementation, measured on a sample."`
+	Repeat       int           `default:"1" placeholder:"N" help:"Generate N keys, and show the quartiles of the time taken."`
+	Only         string        `enum:",keygen,propagate,month" default:"" placeholder:"PART" help:"Measure one part: keygen, propagate (excluding key generation), or month (riskprop monthly from export to report, with all accounts and transactions at one bank)."`
+	History      *int          `placeholder:"MONTHS" help:"With --only month or --estimate: number of earlier months to train on (default: 12)."`
+	Estimate     bool          `help:"Estimate the cost of the propagation and of a bank's month from smaller runs with the same proportions."`
+	Processors   int           `placeholder:"N" help:"With --estimate: processors per bank (default: as on this machine)."`
+	Workers      int           `placeholder:"N" help:"With --estimate: workers per bank, each with the same number of processors."`
+	Line         float64       `placeholder:"MBIT" help:"With --estimate: a bank's bandwidth to the servers, in Mbit/s each way (default: 1000)."`
+	RoundTrip    time.Duration `placeholder:"TIME" help:"With --estimate: round-trip time to the servers, such as 40ms (default: 0)."`
+	Keep         flags.Folder  `placeholder:"DIR" help:"Keep the data in this new folder; with --processes, also the consortium's files."`
 	ui.Format
 }
 
@@ -70,9 +70,9 @@ func (s *Sizes) UnmarshalText(text []byte) error {
 		case err != nil:
 			return err
 		case len(*s) == maxSizes:
-			return fmt.Errorf("more than %d numbers", maxSizes)
+			return fmt.Errorf("at most %d sizes are allowed", maxSizes)
 		case len(*s) > 0 && size <= (*s)[len(*s)-1]:
-			return fmt.Errorf("%s comes after a number that is not smaller: write them in ascending order", word)
+			return fmt.Errorf("sizes must be in ascending order, but %s is not larger than the previous size", word)
 		}
 		*s = append(*s, size)
 	}
@@ -89,7 +89,7 @@ func parseSize(text string) (int, error) {
 	}
 	n, err := strconv.ParseUint(digits, 10, 31)
 	if err != nil || n == 0 || n > math.MaxInt32/uint64(unit) {
-		return 0, fmt.Errorf("%.20q is not a number of accounts: write one such as 300, 10k or 1M", text)
+		return 0, fmt.Errorf("invalid number of accounts %.20q: expected a value such as 300, 10k or 1M", text)
 	}
 	return int(n) * unit, nil
 }
@@ -98,36 +98,35 @@ func parseSize(text string) (int, error) {
 func (o *Options) Validate() error {
 	switch {
 	case o.Only == onlyKeygen && o.Scale != nil:
-		return errors.New("--scale is about propagation: leave out --only keygen")
+		return errors.New("--scale cannot be used with --only keygen")
 	case o.Only == onlyKeygen && o.Against != "":
-		return errors.New("--against is about propagation: leave out --only keygen")
+		return errors.New("--against cannot be used with --only keygen")
 	case o.Only == onlyPropagate && o.Repeat != 1:
-		return errors.New("--repeat is about the key generation: leave out --only propagate")
+		return errors.New("--repeat cannot be used with --only propagate")
 	case o.Only == onlyMonth && (o.Scale != nil || o.Against != "" || o.Repeat != 1):
-		return errors.New("--only month measures one month: leave out --scale, --against and --repeat")
+		return errors.New("--only month cannot be used with --scale, --against or --repeat")
 	case o.Only == onlyMonth && (o.Accounts < minMonthAccounts || o.Transactions < o.Accounts):
-		return fmt.Errorf("--only month needs at least %d accounts, and a transaction for each", minMonthAccounts)
+		return fmt.Errorf("--only month needs at least %d accounts and one transaction per account", minMonthAccounts)
 	case o.History != nil && o.Only != onlyMonth && !o.Estimate:
 		return errors.New("--history needs --only month or --estimate")
 	case o.history() < 1 || o.history() > maxHistory:
-		return fmt.Errorf("--history is %d: choose 1 to %d months", o.history(), maxHistory)
+		return fmt.Errorf("--history must be between 1 and %d months, got %d", maxHistory, o.history())
 	case o.Estimate && (o.Only != "" || o.Scale != nil || o.Against != "" || o.Repeat != 1 || o.Keep != ""):
-		return errors.New(
-			"--estimate is about one propagation: leave out --only, --scale, --against, --repeat and --keep")
+		return errors.New("--estimate cannot be used with --only, --scale, --against, --repeat or --keep")
 	case o.AlertShare != 0 && (o.Only == onlyKeygen || o.Against != "" || o.Repeat != 1):
-		return errors.New("--alert-share measures whole sessions: leave out --only keygen, --against and --repeat")
+		return errors.New("--alert-share cannot be used with --only keygen, --against or --repeat")
 	case o.Processors != 0 && !o.Estimate:
 		return errors.New("--processors needs --estimate: measurements use the processors of this machine")
 	case o.Processors < 0:
-		return fmt.Errorf("--processors is %d: choose at least 1", o.Processors)
+		return fmt.Errorf("--processors must be at least 1, got %d", o.Processors)
 	case (o.Workers != 0 || o.Line != 0 || o.RoundTrip != 0) && !o.Estimate:
-		return errors.New("--workers, --line and --round-trip need --estimate: measurements use this machine alone")
+		return errors.New("--workers, --line and --round-trip need --estimate: measurements use only this machine")
 	case o.Workers < 0:
-		return fmt.Errorf("--workers is %d: choose 0 or more", o.Workers)
+		return fmt.Errorf("--workers must not be negative, got %d", o.Workers)
 	case o.Line != 0 && !(o.Line >= 0.001 && o.Line <= 1e6):
-		return fmt.Errorf("--line is %v: choose 0.001 to 1000000 Mbit/s", o.Line)
+		return fmt.Errorf("--line must be between 0.001 and 1000000 Mbit/s, got %v", o.Line)
 	case o.RoundTrip < 0:
-		return fmt.Errorf("--round-trip is %v: choose a time such as 40ms", o.RoundTrip)
+		return fmt.Errorf("--round-trip must not be negative, got %v", o.RoundTrip)
 	}
 	return nil
 }
@@ -163,7 +162,7 @@ func (d dataset) input(dir string) (*folders.Input, error) {
 // plan checks everything that can be checked before the work begins.
 func (o *Options) plan() (*plan, error) {
 	if o.Repeat < 1 || o.Repeat > maxRepeat {
-		return nil, fmt.Errorf("repetitions are %d: choose 1 to %d", o.Repeat, maxRepeat)
+		return nil, fmt.Errorf("--repeat must be between 1 and %d, got %d", maxRepeat, o.Repeat)
 	}
 	p := new(plan)
 	for _, accounts := range append(Sizes{o.Accounts}, o.Scale...) {
@@ -243,7 +242,7 @@ func (o *Options) dataset(accounts int) (dataset, error) {
 		return d, err
 	}
 	if transactions > maxTransactions {
-		return d, fmt.Errorf("transactions are %d, for %d accounts: choose at most %d",
+		return d, fmt.Errorf("%d transactions for %d accounts exceed the limit of %d: lower --transactions",
 			transactions, accounts, maxTransactions)
 	}
 	return d, nil

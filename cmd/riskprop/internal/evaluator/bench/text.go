@@ -17,10 +17,10 @@ func (b *bench) show() {
 	}
 	where := "the server and all parties in this process"
 	if r.Processes {
-		where = "the server and each party in a process of its own"
+		where = "the server and each party in separate processes"
 	}
 	processors := human.Count(r.Processors, "processor")
-	b.ui.Say("\n%d banks, a key of %d bits, %s, seed %d; %s, on %s. Arithmetic: %s.",
+	b.ui.Say("\n%d banks, a %d-bit key, %s, seed %d; %s, on %s. Arithmetic: %s.",
 		r.Parties, r.KeyBits, human.Count(len(b.terms.Delta), "iteration"), r.Seed, where, processors, r.Arithmetic)
 	if b.Scale == nil {
 		b.showPhases()
@@ -36,7 +36,7 @@ func (b *bench) show() {
 		}
 	}
 	if r.Server != nil {
-		b.ui.Say("The server: %.2f s of CPU time, peak memory %s, over all sessions.",
+		b.ui.Say("Server: %.2f s of CPU time, peak memory %s, over all sessions.",
 			r.Server.CPU, human.Size(r.Server.Peak))
 	}
 	if r.Naive != nil {
@@ -47,8 +47,8 @@ func (b *bench) show() {
 // showMonth shows what a month costs one bank.
 func (b *bench) showMonth() {
 	r, m := b.report, b.report.Month
-	b.ui.Say("\nA bank with %d accounts, %d transactions a month and %s of history, beside %d tiny banks; "+
-		"a key of %d bits, seed %d, on %s. Arithmetic: %s.", m.Accounts, m.Transactions,
+	b.ui.Say("\nA bank with %d accounts, %d transactions a month and %s of history, plus %d tiny banks; "+
+		"a %d-bit key, seed %d, on %s. Arithmetic: %s.", m.Accounts, m.Transactions,
 		human.Count(m.History, "month"), r.Parties-1, r.KeyBits, r.Seed,
 		human.Count(r.Processors, "processor"), r.Arithmetic)
 	t := new(human.Table)
@@ -56,9 +56,9 @@ func (b *bench) showMonth() {
 	add := func(label string, c commandCost) {
 		t.Add(label, seconds(c.Seconds), seconds(c.CPU), human.Size(c.Peak))
 	}
-	add("the first monthly, which prepares the history", m.First)
+	add("first monthly run, which prepares the history", m.First)
 	add("monthly, from the export to the report", m.Month)
-	t.Add("of that, the rounds of the session", seconds(m.Rounds.Seconds), seconds(m.Rounds.CPU), human.Unknown)
+	t.Add("of which session rounds", seconds(m.Rounds.Seconds), seconds(m.Rounds.CPU), human.Unknown)
 	add("prepare --days", m.Prepare)
 	add("monthly after one new label", m.Label)
 	add("explain", m.Explain)
@@ -95,7 +95,7 @@ func (b *bench) showPhases() {
 		}
 	}
 	if b.Processes {
-		add("start and end of the parties", around)
+		add("party startup and shutdown", around)
 	}
 	add("total", total.plus(around))
 	b.ui.Table(t)
@@ -114,8 +114,8 @@ func (b *bench) showSizes() {
 		before = run.Micros
 	}
 	b.ui.Table(t)
-	b.ui.Say(
-		"The ratio is that of us/account to the row before; bytes/account is the peak memory of all parties together.")
+	b.ui.Say("The ratio compares us/account with the previous row; " +
+		"bytes/account is based on the combined peak memory of all parties.")
 }
 
 // showKeys shows how each key was found.
@@ -130,7 +130,7 @@ func (b *bench) showKeys() {
 			number, run.Seconds, run.Attempts, run.Candidates, run.Tested, human.Size(slices.Max(run.Peaks)))
 	}
 	if q := k.Seconds; q != nil {
-		b.ui.Say("Seconds of %d key generations: min %.2f, q1 %.2f, median %.2f, q3 %.2f, max %.2f.",
+		b.ui.Say("Seconds per key over %d runs: min %.2f, q1 %.2f, median %.2f, q3 %.2f, max %.2f.",
 			len(k.Runs), q.Min, q.Q1, q.Median, q.Q3, q.Max)
 	}
 }
@@ -150,11 +150,11 @@ func (b *bench) showRun(run runReport) {
 // showNaive compares the straightforward computation with the last propagation.
 func (b *bench) showNaive() {
 	n, run := b.report.Naive, b.report.Runs[len(b.report.Runs)-1]
-	b.ui.Say("\nThe straightforward computation, with math/big alone and without packing, was measured on %d of the "+
-		"%d accounts, with %d of the %d edges. Its scores are right. Scaled up to all accounts, in CPU seconds:",
+	b.ui.Say("\nThe naive implementation (plain math/big, no packing) was measured on %d of the %d accounts, "+
+		"with %d of the %d edges. Its scores are correct. Scaled up to all accounts, in CPU seconds:",
 		n.Accounts, run.Accounts, n.Edges, run.Edges)
 	t := new(human.Table)
-	t.Add("phase", "naive", "here", "ratio")
+	t.Add("phase", "naive", "riskprop", "ratio")
 	for _, p := range append(slices.Clone(n.Phases), n.Total) {
 		t.Add(p.label, seconds(p.Naive), seconds(p.Own), ui.Figure(p.Ratio))
 	}

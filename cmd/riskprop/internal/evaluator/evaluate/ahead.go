@@ -107,7 +107,7 @@ func (r *report) summarizeAhead(results []result) {
 }
 
 func (r display) showAhead() {
-	r.Say("A new month, of which nothing is reported yet:")
+	r.Say("A new month, with no reports yet:")
 	t := &human.Table{Left: []int{0}}
 	t.Add("step", "average precision", "change")
 	for i, s := range r.NewMonth {
@@ -119,7 +119,7 @@ func (r display) showAhead() {
 	}
 	r.Table(t)
 	if r.Data != "" && r.options.History == "" {
-		r.Say("These models were trained on other accounts of the same month: give an earlier one with --history.")
+		r.Say("These models were trained on other accounts of the same month: add an earlier month with --history.")
 	}
 	r.Say("The same month, once its own reports are known:")
 }

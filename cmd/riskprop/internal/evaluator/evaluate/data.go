@@ -147,8 +147,8 @@ func (d *data) seekFilings(u *ui.UI) {
 		}
 	}
 	if len(filings) > 0 {
-		u.Warn("the labels give no other launderers, so these are to be found: %s; the figures are too good if the "+
-			"initial scores know of them", ledger.QuoteCounts(filings))
+		u.Warn("no other launderers are labelled, so these labels are the detection targets: %s; "+
+			"results are optimistic if the initial scores already reflect them", ledger.QuoteCounts(filings))
 	}
 }
 
@@ -180,7 +180,7 @@ func (o Options) drawReports(u *ui.UI, d *data, dir string) {
 	}
 	d.marked = true
 	d.mark(d.Ledgers)
-	u.Note("drew %d of the %d launderers in %s as reported, with a score of 1 (seed %d)",
+	u.Note("randomly marked %d of the %d launderers in %s as reported, with a score of 1 (seed %d)",
 		drawn, launderers, dir, o.Seed)
 }
 
@@ -196,7 +196,7 @@ func (o Options) readData(u *ui.UI) (*data, error) {
 	}
 	o.drawReports(u, d, dir)
 	if !d.seeks() {
-		return nil, fmt.Errorf("no %s in %s has a launderer who is not reported already: there is nothing to measure",
+		return nil, fmt.Errorf("no %s in %s lists an unreported launderer: there is nothing to measure",
 			config.LabelsFile, dir)
 	}
 	if !d.scored() {
@@ -204,8 +204,8 @@ func (o Options) readData(u *ui.UI) (*data, error) {
 		d.mark(d.Ledgers)
 		if !d.scored() {
 			return nil, fmt.Errorf(
-				"all initial scores in %s are 0, so there is nothing to propagate: put scores into %s, "+
-					"or let some launderers start with a score of 1, as with --reported 0.33",
+				"all initial scores in %s are 0, so there is nothing to propagate: "+
+					"add scores to %s, or use --reported 0.33 to give some launderers a score of 1",
 				dir, config.AccountsFile)
 		}
 		u.Note("all initial scores are 0, so reported accounts start with a score of 1")
@@ -215,7 +215,7 @@ func (o Options) readData(u *ui.UI) (*data, error) {
 
 func readLabels(u *ui.UI, l *ledger.Ledger, source config.LabelSource) (own ledger.Labels, err error) {
 	if _, err := os.Stat(source.Path); err != nil {
-		return own, fmt.Errorf("the launderers of %s are not known: %w", l.Bank, err)
+		return own, fmt.Errorf("cannot read the labels of %s: %w", l.Bank, err)
 	}
 	journal, err := source.Load()
 	if err != nil || journal == nil {
@@ -228,7 +228,7 @@ func readLabels(u *ui.UI, l *ledger.Ledger, source config.LabelSource) (own ledg
 		case journal.Format.OutcomesOnly: // of another month
 			delete(own.ByID, id)
 		default:
-			return own, fmt.Errorf("%s: no account %s is in %s: fix the id, or remove the line",
+			return own, fmt.Errorf("%s: account %s is not in %s: fix the id, or remove the line",
 				source.Path, human.Printable(id), config.AccountsFile)
 		}
 	}

@@ -27,26 +27,26 @@ import (
 // Options are those of the command evaluate. The defaults of AlertShare and MinAmount are those of
 // the template, configs/neighbourhood.yaml.
 type Options struct {
-	Months       int          `placeholder:"N" help:"Count the launderers found in so many consecutive months, such as 7, where only investigated accounts get outcomes. With --data that hold months, the default is all."`
-	Launderers   float64      `placeholder:"SHARE" help:"With generated months: share of the accounts that launder in each, such as 0.001, instead of the scenario's."`
-	Capacity     int          `placeholder:"N" help:"With months: accounts that each bank investigates in a month, instead of 1 % of its accounts."`
-	Seeds        *int         `placeholder:"N" help:"Networks to generate for each scenario, or draws of the first reports in your months: 5, or 10 with --grid. More give narrower confidence intervals."`
-	Seed         uint64       `default:"1" help:"Seed of the first network; the others have the next ones."`
-	Accounts     int          `default:"20000" help:"Accounts of all banks together."`
-	Banks        int          `default:"3" help:"Banks, 3 to 31."`
-	Scenario     string       `default:"base" placeholder:"NAME" help:"Kind of the generated networks, such as one-bank. An unknown name lists all."`
-	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With months, those of the first, which only train. With 0, scores come from cash. One month of --data gets reports only if you give this flag."`
-	WholeSchemes bool         `help:"Report each scheme whole or not at all."`
+	Months       int          `placeholder:"N" help:"Count the launderers found over N consecutive months, such as 7, where only investigated accounts get outcomes. Defaults to all months in --data, if any."`
+	Launderers   float64      `placeholder:"SHARE" help:"With generated months: share of the accounts that launder each month, such as 0.001 (default: set by the scenario)."`
+	Capacity     int          `placeholder:"N" help:"With --months: accounts that each bank investigates per month (default: 1 % of its accounts)."`
+	Seeds        *int         `placeholder:"N" help:"Networks to generate per scenario or, for months in --data, random draws of the initial reports (default: 5, or 10 with --grid). More give narrower confidence intervals."`
+	Seed         uint64       `default:"1" help:"Random seed for the first network, incremented for each further one."`
+	Accounts     int          `default:"20000" help:"Total accounts across all banks."`
+	Banks        int          `default:"3" help:"Number of banks, 3 to 31."`
+	Scenario     string       `default:"base" placeholder:"NAME" help:"Scenario to generate, such as one-bank. An unknown name lists the choices."`
+	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With --months, applies to the first month, which is only for training. With 0, scores come from cash. Applies to a single month of --data only if set explicitly."`
+	WholeSchemes bool         `help:"Mark either all or none of a scheme's accounts as reported."`
 	Data         flags.Folder `placeholder:"DIR" help:"Evaluate these data instead: a folder for each bank, with the known launderers in labels.csv; or months, as gen --months writes them."`
 	History      flags.Folder `placeholder:"DIR" help:"With --data: an earlier month of the same banks, whose reports train the models for the new month."`
-	AlertShare   float64      `default:"0.02" placeholder:"SHARE" help:"Share of the accounts that is released in the rows with alerts; 0 leaves them out."`
-	Noise        float64      `default:"0.05" placeholder:"SIGMA" help:"Noise in the rows with noise."`
-	OpenShare    float64      `default:"0.25" placeholder:"SHARE" help:"Share of the accounts that is opened in those rows."`
-	MinAmount    fixed.Amount `default:"10" placeholder:"AMOUNT" help:"Minimum amount of an edge in the rows with alerts or noise."`
-	HubLimit     uint32       `placeholder:"N" help:"With the method neighbourhood, lower the scores of accounts with more counterparties than this, such as 100."`
-	Session      string       `placeholder:"FILE" help:"Take alert_share and min_amount from this session file instead; with months, also mean_score."`
-	Sweep        bool         `help:"Also vary each limit by itself, and infer scores with chains of accounts and from twelve runs. With months: also try unscaled scores, visible reports, and a bank without a model."`
-	Grid         *bool        `negatable:"" help:"Also compare the rules and settings of the method flow, in all scenarios and without reports. Slow; --json implies it unless --no-grid is given."`
+	AlertShare   float64      `default:"0.02" placeholder:"SHARE" help:"Share of the accounts released in the 'alerts' rows; 0 omits those rows."`
+	Noise        float64      `default:"0.05" placeholder:"SIGMA" help:"Standard deviation of the noise in the 'noise' rows."`
+	OpenShare    float64      `default:"0.25" placeholder:"SHARE" help:"Share of the accounts released in the 'noise' rows."`
+	MinAmount    fixed.Amount `default:"10" placeholder:"AMOUNT" help:"Minimum amount of an edge in the 'alerts' and 'noise' rows."`
+	HubLimit     uint32       `placeholder:"N" help:"With the neighbourhood method, lower the scores of accounts with more counterparties than this, such as 100."`
+	Session      string       `placeholder:"FILE" help:"Take alert_share and min_amount from this session file instead; with --months, also mean_score."`
+	Sweep        bool         `help:"Also vary each limit separately, and infer scores with chains of accounts and from twelve runs. With --months: also try unscaled scores, visible reports, and a bank without a model."`
+	Grid         *bool        `negatable:"" help:"Also compare the rules and settings of the flow method, in all scenarios and without reports. Slow; --json implies it unless --no-grid is given."`
 	Cases        bool         `help:"Instead, measure how well the cases of the report match the schemes. With --data, only their sizes."`
 	ui.Format
 
@@ -80,7 +80,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	if o.HubLimit > 0 {
-		u.Say("With the method neighbourhood, every bank has the hub limit %d.", o.HubLimit)
+		u.Say("With the neighbourhood method, every bank uses a hub limit of %d.", o.HubLimit)
 	}
 	if o.overMonths() {
 		return o.runLoops(ctx, u)
@@ -113,7 +113,8 @@ func (o *Options) readSession() error {
 	o.AlertShare, o.MinAmount = float64(m.AlertShare)/schema.ShareUnit, fixed.Units(m.MinAmount)
 	o.meanScore = s.MeanScore
 	if err == nil && o.overMonths() && (!m.Neighbourhood || m.Noise > 0 || m.OpenShare > 0) {
-		return fmt.Errorf("%s: months need the method neighbourhood, without noise and open_share", o.Session)
+		return fmt.Errorf("%s: evaluating several months requires the neighbourhood method, "+
+			"without noise or open_share", o.Session)
 	}
 	return err
 }
@@ -121,28 +122,27 @@ func (o *Options) readSession() error {
 func (o Options) check() error {
 	switch {
 	case o.seeds() < minSeeds || o.seeds() > maxSeeds:
-		return fmt.Errorf("seeds are %d: choose %d to %d", o.seeds(), minSeeds, maxSeeds)
+		return fmt.Errorf("--seeds must be between %d and %d, got %d", minSeeds, maxSeeds, o.seeds())
 	case !(o.Reported >= 0 && o.Reported < 1):
-		return fmt.Errorf("the reported share is %v: choose 0 to below 1, so that launderers are left to find",
-			o.Reported)
+		return fmt.Errorf("--reported must be at least 0 and less than 1, got %v", o.Reported)
 	case o.Months < 0 || o.Months == 1:
-		return fmt.Errorf("months are %d: choose at least 2, since the first only trains", o.Months)
+		return fmt.Errorf("--months must be at least 2 (the first is only for training), got %d", o.Months)
 	case o.Capacity < 0 || o.Capacity > 0 && !o.overMonths():
-		return errors.New("--capacity needs a positive number, and --months")
+		return errors.New("--capacity must be positive and needs --months")
 	case o.Launderers != 0 && (o.Months == 0 || o.Data != ""):
-		return errors.New("--launderers needs --months, and does not go with --data")
+		return errors.New("--launderers needs --months and cannot be used with --data")
 	case o.overMonths() && (o.Cases || o.History != "" || o.WholeSchemes || o.Grid != nil && *o.Grid):
-		return errors.New("months have a table of their own: leave out --cases, --history, --whole-schemes and --grid")
+		return errors.New("--cases, --history, --whole-schemes and --grid cannot be used with several months")
 	case o.overMonths() && (o.Noise != 0.05 || o.OpenShare != 0.25): // the flags' defaults, as below
-		return errors.New("months are limited only by alerts: leave out --noise and --open-share")
+		return errors.New("--noise and --open-share cannot be used with several months: use --alert-share")
 	case o.overMonths() && o.Data != "" && (o.Accounts != 20000 || o.Banks != 3 || o.Scenario != "base"):
-		return errors.New("--accounts, --banks and --scenario describe generated months, and do not go with --data")
+		return errors.New("--accounts, --banks and --scenario cannot be used with --data")
 	case o.Cases && (o.Sweep || o.Grid != nil && *o.Grid):
-		return errors.New("--cases has a table of its own: leave out --sweep and --grid")
+		return errors.New("--cases cannot be used with --sweep or --grid")
 	case o.History != "" && (o.Data == "" || o.Cases):
-		return errors.New("--history needs --data, and does not go with --cases")
+		return errors.New("--history needs --data and cannot be used with --cases")
 	case o.OpenShare == 0:
-		return errors.New("nothing would be opened: choose an open share above 0, or 1 for all accounts")
+		return errors.New("--open-share must be greater than 0; use 1 to release all scores")
 	}
 	p := config.Parameters{Method: neighbourhood, Noise: o.Noise, OpenShare: o.OpenShare, MinAmount: o.MinAmount}
 	_, err := p.Propagate(1)
@@ -177,7 +177,7 @@ func (o Options) world() (exampledata.World, error) {
 		}
 	}
 	return exampledata.World{},
-		fmt.Errorf("no scenario is called %q: choose one of %s", o.Scenario, strings.Join(names, ", "))
+		fmt.Errorf("unknown scenario %q: choose one of %s", o.Scenario, strings.Join(names, ", "))
 }
 
 // size returns that of generated network i.
@@ -251,7 +251,8 @@ func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 			return nil, err
 		}
 		if !slices.Equal(earlier.banks, d.banks) {
-			return nil, fmt.Errorf("%s and %s have different banks: give both a folder for each", o.History, o.Data)
+			return nil, fmt.Errorf("%s and %s have different banks: both must contain the same bank folders",
+				o.History, o.Data)
 		}
 		o.drawReports(u, earlier, string(o.History))
 	}

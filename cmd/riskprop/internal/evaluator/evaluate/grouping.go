@@ -33,7 +33,7 @@ type groupFigure struct {
 
 func groupFigures(t tally) []groupFigure {
 	return []groupFigure{
-		{"alerts", "alerts of a bank", false, t.alerts, t.banks},
+		{"alerts", "alerts per bank", false, t.alerts, t.banks},
 		{"launderers", "launderers among them, %", true, t.launderers, t.alerts},
 		{"alerts_per_case", "alerts per case", false, t.alerts, t.cases},
 		{"largest", "alerts in a bank's largest case", false, t.largest, t.banks},
@@ -43,7 +43,7 @@ func groupFigures(t tally) []groupFigure {
 		{"recall", "recall, %", true, t.right, t.related},
 		{"linkable", "pairs that a bank can link, %", true, t.linkable, t.related},
 		{"asked_in_scheme", "asked about and in the scheme, %", true, t.askedRight, t.asked},
-		{"listed", "accounts on a bank's list to ask", false, t.listed, t.lists},
+		{"listed", "accounts to ask about, per bank", false, t.listed, t.lists},
 		{"launderers_listed", "launderers among them, %", true, t.listedRight, t.listed},
 	}
 }
@@ -96,7 +96,7 @@ func (o Options) runGrouping(ctx context.Context, u *ui.UI) error {
 }
 
 func showGrouping(u *ui.UI, columns []grouping) {
-	methods, names := []string{""}, []string{"joined by"}
+	methods, names := []string{""}, []string{"grouped by"}
 	for _, g := range columns {
 		methods, names = append(methods, g.Method), append(names, g.Rule)
 	}
@@ -113,8 +113,8 @@ func showGrouping(u *ui.UI, columns []grouping) {
 		}
 	}
 	u.Table(t)
-	u.Say("The baselines join alerts by direct payments only, or also by any shared counterparty.")
-	u.Say("Precision is the share of the pairs of alerts in one case that are in one scheme, and recall the reverse.")
+	u.Say("The baselines group alerts by direct payments only, or also by any shared counterparty.")
+	u.Say("Precision is the share of same-case alert pairs that also share a scheme; recall is the reverse.")
 }
 
 // groupGenerated measures one network: flow on its cash scores, and neighbourhood on its reports.
@@ -136,7 +136,7 @@ func (o Options) groupBoth(
 ) (map[string]tallies, error) {
 	model, err := reported.train(ctx, seed)
 	if err != nil {
-		return nil, fmt.Errorf("the cases of %s need a local model: %w", neighbourhood, err)
+		return nil, fmt.Errorf("%s cases need a local model: %w", neighbourhood, err)
 	}
 	both := make(map[string]tallies)
 	if both[flow], err = initial.group(config.Parameters{Method: flow}, nil, schemes); err == nil {

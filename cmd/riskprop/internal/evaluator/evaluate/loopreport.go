@@ -73,7 +73,7 @@ func (o Options) runLoops(ctx context.Context, u *ui.UI) (err error) {
 		d := &draw{o, months, o.size(i).Seed, make(map[string]*learn.Model)}
 		r.describe(d)
 		if o.Data != "" && r.BaseRate == 0 {
-			return fmt.Errorf("%s in %s lists nobody after %s: there is nothing to measure",
+			return fmt.Errorf("%s in %s lists no launderers after %s: there is nothing to measure",
 				folders.LaunderersFile, o.Data, months[0].Name)
 		}
 		if err := r.measure(ctx, d, i); err != nil {
@@ -145,7 +145,7 @@ func (r *loopReport) average() {
 func (r *loopReport) show(u *ui.UI) {
 	u.Say("%d months of %d accounts at %d banks; %.2f %% of the accounts launder in a month.",
 		r.Months, r.Accounts, r.Banks, r.BaseRate)
-	u.Say("Of %.0f launderers not reported at the start, each ranking finds these in %.0f investigations:",
+	u.Say("Launderers found by each ranking, out of %.0f initially unreported, in %.0f investigations:",
 		r.Launderers, r.Investigations)
 	t := &human.Table{Left: []int{0}}
 	t.Add(append([]string{"ranking", "found", "gain over alone"}, r.banks...)...)
@@ -161,7 +161,7 @@ func (r *loopReport) show(u *ui.UI) {
 		"Each row learns only from its own investigations.", r.Seeds)
 	u.Say("Alone, a bank propagates its model's scores over its own payments; jointly, with the other banks' scores.")
 	if r.Data != "" {
-		u.Say("All draws share one network, so the intervals cover only the first reports and the model's seed.")
+		u.Say("All draws share one network, so the intervals cover only the initial reports and the model's seed.")
 	}
 	if r.MeanScore == 0 {
 		u.Note("the session has no mean_score, so all rows are unscaled")
@@ -170,7 +170,7 @@ func (r *loopReport) show(u *ui.UI) {
 		u.Say("The bank without a model is %s, which rates its accounts at random.", r.banks[r.Banks-1])
 	}
 	if untrained := r.Loops[jointPolicy].Untrained; untrained > 0 {
-		u.Note("in %.1f of the %d joint rankings of a draw, a bank had fewer than %d reports, and used its "+
-			"column risk_score instead of a model", untrained, r.Banks*(r.Months-1), learn.MinReported)
+		u.Note("in %.1f of the %d joint rankings of a draw, a bank had fewer than %d reports, "+
+			"and used its risk_score column instead of a model", untrained, r.Banks*(r.Months-1), learn.MinReported)
 	}
 }

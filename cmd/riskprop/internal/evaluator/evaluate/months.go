@@ -35,7 +35,7 @@ type month struct {
 func (o Options) newMonth(ctx context.Context, name string, files map[string]ledger.Files) (*month, error) {
 	start, err := time.Parse("2006-01", name)
 	if err != nil {
-		return nil, fmt.Errorf("the folder %s in %s is not a month: name it as in 2026-01", name, o.Data)
+		return nil, fmt.Errorf("invalid month folder %s in %s: expected YYYY-MM", name, o.Data)
 	}
 	m := &month{Input: folders.Input{Name: name}, launders: make(map[ledger.Endpoint]bool)}
 	m.middle = ledger.Date(start.Year()*10_000 + int(start.Month())*100 + 15)
@@ -99,7 +99,7 @@ func (o Options) monthFolders() (names []string) {
 func (o Options) readMonths(ctx context.Context, u *ui.UI) (months []*month, err error) {
 	names := o.monthFolders()
 	if need := max(2, o.Months); len(names) < need {
-		return nil, fmt.Errorf("%s has %d of the %d months needed: give each a folder, as in 2026-01/BANK/%s",
+		return nil, fmt.Errorf("%s has %d of the %d months needed: add a folder per month, such as 2026-01/BANK/%s",
 			o.Data, len(names), need, config.AccountsFile)
 	}
 	launderers, err := os.Open(filepath.Join(string(o.Data), folders.LaunderersFile))
@@ -119,11 +119,12 @@ func (o Options) readMonths(ctx context.Context, u *ui.UI) (months []*month, err
 			return nil, err
 		}
 		if k > 0 && name != months[k-1].next {
-			return nil, fmt.Errorf("%s has no banks for %s: give consecutive months", o.Data, months[k-1].next)
+			return nil, fmt.Errorf("%s has no banks for %s: months must be consecutive", o.Data, months[k-1].next)
 		}
 		months = append(months, m)
 		if !slices.Equal(m.Banks(), months[0].Banks()) {
-			return nil, fmt.Errorf("%s has other banks than %s: give every month a folder for each", dir, names[0])
+			return nil, fmt.Errorf("%s and %s have different banks: every month must contain the same bank folders",
+				dir, names[0])
 		}
 		m.Warn(u)
 		for _, bank := range m.Banks() {
@@ -144,13 +145,13 @@ func readLaunderers(u *ui.UI, file *os.File, months []*month) error {
 	for _, name := range columns {
 		found := tabular.Columns(r.Header, name)
 		if len(found) != 1 {
-			return fmt.Errorf("%s:%d: the header has %s: name each of the columns month, bank and id once",
+			return fmt.Errorf("%s:%d: the header has %s: expected the columns month, bank and id, once each",
 				r.Name, r.HeaderLine, ledger.QuoteAll(r.Header))
 		}
 		fields = append(fields, found[0])
 	}
 	if len(r.Header) > len(columns) {
-		u.Warn("%s: every line counts as a launderer, whatever its other columns say", r.Name)
+		u.Warn("%s: extra columns are ignored, so every line counts as a launderer", r.Name)
 	}
 	r.Use(fields...)
 	r.Keys(fields[2])
@@ -170,7 +171,7 @@ func readLaunderers(u *ui.UI, file *os.File, months []*month) error {
 func addLaunderer(months []*month, date, bank, id string) error {
 	k := slices.IndexFunc(months, func(m *month) bool { return strings.HasPrefix(date+"-", m.Name+"-") })
 	if k < 0 {
-		return fmt.Errorf("the month %s is not the name of a folder, such as %s", ledger.Quote(date), months[0].Name)
+		return fmt.Errorf("the month %s does not match a month folder, such as %s", ledger.Quote(date), months[0].Name)
 	}
 	for _, l := range months[k].Ledgers {
 		if i, found := l.Index(ledger.NormalizeID(id)); found && strings.EqualFold(l.Bank, bank) {
@@ -178,5 +179,5 @@ func addLaunderer(months []*month, date, bank, id string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s has no account %s at the bank %s", months[k].Name, ledger.Quote(id), ledger.Quote(bank))
+	return fmt.Errorf("%s has no account %s at bank %s", months[k].Name, ledger.Quote(id), ledger.Quote(bank))
 }

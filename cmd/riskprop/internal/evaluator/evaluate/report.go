@@ -91,7 +91,7 @@ func minus(a, b []float64) []float64 { return floats.SubTo(make([]float64, len(a
 
 // showGrid shows the tables of the variants.
 func (r display) showGrid() {
-	r.Say("The method flow on the initial scores, without limits. Each figure is the plain mean over the banks:")
+	r.Say("The flow method on the initial scores, without limits. Each figure is the unweighted mean over the banks:")
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("precision", "precision at 20 % recall")
 	t.Add("average", "average precision, over the whole ranking")
@@ -99,7 +99,7 @@ func (r display) showGrid() {
 	if r.layers {
 		t.Add("layers", "the same for layering accounts, where no bank has seen cash")
 	}
-	t.Add("gain", "joint minus alone, the local baseline")
+	t.Add("gain", "joint minus alone")
 	r.Table(t)
 	r.showRules()
 	r.showSettings()
@@ -124,7 +124,7 @@ func (r *report) columns() []string {
 func (r display) showRules() {
 	r.Say("Rules:")
 	t := &human.Table{Left: []int{0, 3}}
-	t.Add(append([]string{"rules", "delta", "iterations", "who"}, r.columns()...)...)
+	t.Add(append([]string{"rules", "delta", "iterations", "score"}, r.columns()...)...)
 	add := func(cells []string, samples func(measure int) []float64) {
 		for measure := range r.columns() {
 			cells = append(cells, cell(samples(measure)))
@@ -173,7 +173,7 @@ func (r display) showSettings() {
 // showMinSources shows what it costs to withhold scores that could reveal another bank's.
 func (r display) showMinSources() {
 	r.Say("min_sources, with own funds, delta %v, %d iterations. "+
-		"Accounts with withheld scores are ranked by the local baseline.",
+		"Accounts with withheld scores are ranked by their score alone.",
 		suggested.Delta, suggested.Iterations)
 	t := new(human.Table)
 	t.Add(append([]string{"min_sources", "withheld"}, r.columns()...)...)

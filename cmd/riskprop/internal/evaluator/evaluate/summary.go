@@ -109,21 +109,21 @@ func (r display) showSummary() {
 	t = &human.Table{Left: []int{0, 1}}
 	t.Add("alone, joint", "average precision, if each bank ranks its unreported accounts")
 	t.Add("scores recovered",
-		fmt.Sprintf("share of scores that the largest bank finds within %v (by guessing one value for all),",
+		fmt.Sprintf("share of scores that the largest bank infers to within %v (in parentheses: a constant guess),",
 			infer.Tolerance))
-	t.Add("", "of the foreign accounts that dominate one of its own")
-	t.Add("correlation", "of its estimates with those scores")
+	t.Add("", "among the foreign accounts that dominate one of its own")
+	t.Add("correlation", "between its estimates and those scores")
 	t.Add("reports inferred",
-		"average precision of its guess which foreign accounts are reported (from own data alone)")
+		"average precision of its guesses at reported foreign accounts (in parentheses: own data only)")
 	t.Add("alerts", fmt.Sprintf("alert_share %v and min_amount %v", r.options.AlertShare, r.options.MinAmount))
 	t.Add("noise", fmt.Sprintf("noise %v, min_amount %v and, with neighbourhood, open_share %v",
 		r.options.Noise, r.options.MinAmount, r.options.OpenShare))
 	r.Table(t)
 	if r.noModel != nil {
-		r.Note("the rows of the local model are left out: %v", r.noModel)
+		r.Note("skipping the local model rows: %v", r.noModel)
 	}
 	if r.periods > 1 {
-		r.Note("the %d periods are added up to one", r.periods)
+		r.Note("the %d periods are merged into one", r.periods)
 	}
 }
 
@@ -142,7 +142,7 @@ func (r Row) limitsName() string {
 
 // showSweep shows what each limit costs and hides.
 func (r display) showSweep() {
-	r.Say("Each limit by itself. The largest bank may add chains of accounts, " +
+	r.Say("Each limit separately. The largest bank may add chains of accounts, " +
 		"or take the mean of runs over the same data:")
 	t := &human.Table{Left: []int{0, 1, 2, 3}}
 	t.Add("method", "scores", "limit", "with", "joint",

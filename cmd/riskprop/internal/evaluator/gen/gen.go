@@ -14,17 +14,17 @@ import (
 
 // Options are those of the command gen.
 type Options struct {
-	Out          flags.Folder `required:"" placeholder:"DIR" help:"Folder for the data: a new one, or an empty one."`
-	Banks        int          `default:"3" help:"Banks, 3 to 31."`
-	Accounts     int          `default:"120" help:"Accounts of all banks together."`
-	Transactions int          `default:"360" help:"Transactions of all banks together, without --labelled."`
+	Out          flags.Folder `required:"" placeholder:"DIR" help:"New or empty folder for the data."`
+	Banks        int          `default:"3" help:"Number of banks, 3 to 31."`
+	Accounts     int          `default:"120" help:"Total accounts across all banks."`
+	Transactions int          `default:"360" help:"Total transactions across all banks. Ignored with --labelled."`
 	Periods      int          `default:"1" help:"Periods over which the transactions are spread."`
 	Seed         uint64       `default:"1" help:"Random seed; the same seed gives the same data."`
 	Labelled     bool         `help:"Generate four weeks of a synthetic economy with money laundering, and list the launderers in each bank's labels.csv."`
-	Reported     float64      `placeholder:"SHARE" help:"With --labelled: share of each bank's launderers that it has reported, such as 0.33. They get the label reported and the score 1, all others the score 0."`
+	Reported     float64      `placeholder:"SHARE" help:"With --labelled: share of each bank's launderers that it has reported, such as 0.33. They are labelled as reported and score 1; all other accounts score 0."`
 	Days         bool         `help:"With --labelled: write the columns day and count, for riskprop learn."`
-	Months       int          `placeholder:"N" help:"Generate so many consecutive months of that economy, with the same customers, and list the launderers in launderers.csv. --reported then writes dated reports for all months but the last, and changes no score."`
-	Launderers   float64      `placeholder:"SHARE" help:"With --months: share of the accounts that launder in each month, such as 0.001, instead of 0.01."`
+	Months       int          `placeholder:"N" help:"Generate N consecutive months of the --labelled economy, with the same customers, and list the launderers in launderers.csv. --reported then writes dated reports for all months but the last, and changes no score."`
+	Launderers   float64      `placeholder:"SHARE" help:"With --months: share of the accounts that launder in each month, such as 0.001 (default: 0.01)."`
 }
 
 // Validate is called by the parser of the command line.
@@ -33,7 +33,7 @@ func (g Options) Validate() error {
 	case g.Months == 0 && g.Launderers != 0:
 		return errors.New("--launderers needs --months")
 	case g.Months != 0 && g.Periods != 1:
-		return errors.New("each month has one period: leave out --periods")
+		return errors.New("--periods cannot be used with --months: each month is one period")
 	case g.Months == 0 && !g.Labelled && (g.Reported != 0 || g.Days):
 		return errors.New("--reported and --days need --labelled")
 	}
@@ -62,7 +62,7 @@ func (g Options) Run(ctx context.Context, u *ui.UI) error {
 	} else if g.Labelled {
 		what = fmt.Sprintf("%d accounts, with launderers and their labels,", g.Accounts)
 	}
-	u.Say("Wrote %s of %d banks to %s (seed %d).", what, g.Banks, g.Out, g.Seed)
+	u.Say("Wrote %s for %d banks to %s (seed %d).", what, g.Banks, g.Out, g.Seed)
 	return nil
 }
 
