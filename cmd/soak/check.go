@@ -20,7 +20,7 @@ func (s *soak) check(done *session) error {
 	}
 	for _, bank := range banks() {
 		if key := done.keys[banks()[0]]; key == "" || done.keys[bank] != key {
-			return fmt.Errorf("the parties have the keys %v", done.keys)
+			return fmt.Errorf("expected one shared key, got %v", done.keys)
 		}
 		if done.KeySession == "" {
 			continue
@@ -43,11 +43,11 @@ func (s *soak) check(done *session) error {
 // same returns an error unless two lists have the same accounts and, up to a limit, the same scores.
 func same(got, want []ledger.Score, limit float64) error {
 	if len(got) != len(want) || len(want) == 0 {
-		return fmt.Errorf("%d scores, not %d", len(got), len(want))
+		return fmt.Errorf("got %d scores, expected %d", len(got), len(want))
 	}
 	for i := range got {
 		if got[i].ID != want[i].ID || !(math.Abs(got[i].Final-want[i].Final) <= limit) {
-			return fmt.Errorf("account %d has the score %v, not %v", i, got[i].Final, want[i].Final)
+			return fmt.Errorf("account %d has score %v, expected %v", i, got[i].Final, want[i].Final)
 		}
 	}
 	return nil
@@ -93,7 +93,7 @@ func allVerified(audit []byte, want []string) error {
 	}
 	for _, id := range want {
 		if !verified[id] {
-			return fmt.Errorf("the audit does not verify session %s", id)
+			return fmt.Errorf("verification failed for session %s", id)
 		}
 	}
 	return nil

@@ -39,16 +39,16 @@ import (
 // options are the command line.
 type options struct {
 	Riskprop     string        `required:"" placeholder:"FILE" help:"The riskprop binary."`
-	Minutes      int           `default:"30" help:"Time after which no session begins."`
-	KeyBits      int           `default:"512" help:"Bits of the keys."`
-	Accounts     int           `default:"600" help:"Accounts of all banks together."`
-	Propagations int           `default:"4" help:"Propagations with one key."`
-	AlertShare   float64       `help:"Run sessions of version 3 with this alert_share, each with its own key."`
-	Grace        time.Duration `default:"1s" help:"How long the opening waits for all members once a majority has sent."`
+	Minutes      int           `default:"30" help:"Stop starting sessions after this many minutes."`
+	KeyBits      int           `default:"512" help:"Key size in bits."`
+	Accounts     int           `default:"600" help:"Total accounts across all banks."`
+	Propagations int           `default:"4" help:"Propagations per key."`
+	AlertShare   float64       `help:"Run version 3 sessions with this alert_share, each with its own key."`
+	Grace        time.Duration `default:"1s" help:"How long decryption waits for the remaining members once a majority has responded."`
 	Pace         time.Duration `default:"1.5s" help:"Longest pause between two kills. Raise it with --accounts."`
 	Links        bool          `default:"true" negatable:"" help:"Slow down and cut network links."`
-	Quota        float64       `help:"GB that each bank may write (default: that of a new log)."`
-	Seed         uint64        `help:"Seed of the random kills (default: the present time)."`
+	Quota        float64       `help:"GB that each bank may write (default: the log's default quota)."`
+	Seed         uint64        `help:"Seed for the random kills (default: the current time)."`
 	Dir          string        `placeholder:"DIR" help:"New folder for all files (default: a temporary one)."`
 }
 
@@ -67,7 +67,7 @@ func main() {
 // run runs sessions until the time is over.
 func (o options) run(ctx context.Context) error {
 	if o.Pace <= 0 || o.Minutes <= 0 {
-		return fmt.Errorf("--pace is %v and --minutes is %d: both must be positive", o.Pace, o.Minutes)
+		return fmt.Errorf("--pace and --minutes must be positive, got %v and %d", o.Pace, o.Minutes)
 	}
 	if o.Seed == 0 {
 		o.Seed = uint64(time.Now().UnixNano())
@@ -95,8 +95,8 @@ func (o options) run(ctx context.Context) error {
 		n, err = o.useKey(ctx, chaos, keys, end)
 		sessions += n
 	}
-	fmt.Printf("%d sessions had the right result. Parties failed %d times and went on after a restart; "+
-		"%d results were opened without all members.\n", sessions, s.retries, s.excluded)
+	fmt.Printf("%d sessions had the right result. Parties failed %d times and resumed after a restart; "+
+		"%d results were decrypted with some members absent.\n", sessions, s.retries, s.excluded)
 	fmt.Print(chaos.summary())
 	if err == nil {
 		if err = s.checkLog(ctx); err == nil {

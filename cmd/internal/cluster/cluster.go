@@ -68,7 +68,7 @@ func New(ctx context.Context, config Config) (*Cluster, error) {
 	for i := range c.ServerCount {
 		name := ServerName(i)
 		server := c.process(c.Path("nats", name), "server", "--config", c.Path("nats", name+".conf"))
-		server.Ended = func(err error) { c.fail(fmt.Errorf("%s has ended by itself: %w", name, err)) }
+		server.Ended = func(err error) { c.fail(fmt.Errorf("%s exited unexpectedly: %w", name, err)) }
 		c.Servers = append(c.Servers, server)
 		server.Start()
 	}
@@ -90,7 +90,7 @@ func (c *Cluster) startWatch() {
 	c.watch = c.process(c.Path("nats", "watch"), "log", "watch", "--config", c.Path("nats", operator+".yaml"))
 	c.watch.Ended = func(err error) {
 		if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 2 { // a panic
-			c.fail(fmt.Errorf("the watch has crashed: %w", err))
+			c.fail(fmt.Errorf("riskprop log watch crashed: %w", err))
 			return
 		}
 		time.AfterFunc(time.Second, c.watch.Start) // no server could be reached

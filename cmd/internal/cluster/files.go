@@ -92,7 +92,7 @@ func (c *Cluster) divertRoutes(firstPort int) error {
 				}
 			}
 			if !bytes.Contains(text, []byte(prefix+direct)) {
-				return fmt.Errorf("%s lacks %s%s", path, prefix, direct)
+				return fmt.Errorf("%s is missing %s%s", path, prefix, direct)
 			}
 			text = bytes.ReplaceAll(text, []byte(prefix+direct), []byte(prefix+diverted))
 		}

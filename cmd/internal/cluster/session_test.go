@@ -105,7 +105,7 @@ func TestCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = run(t.Context(), "key-4")
-	if err == nil || err.Error() != "session key-4: nats-1 has ended by itself: signal: killed" {
+	if err == nil || err.Error() != "session key-4: nats-1 exited unexpectedly: signal: killed" {
 		t.Errorf("without a server: %v", err)
 	}
 }
