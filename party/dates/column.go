@@ -100,7 +100,7 @@ func (c *Column) Day(text string) (day uint32, inferred string, err error) {
 	case day == 10101, day == 17530101, year == 1899, year == 1900, day == 19700101, year == 9999:
 		return 0, "", nil
 	case year < 1970 || year > 2099:
-		return 0, "", errors.New("this is no day or month")
+		return 0, "", errors.New("invalid date")
 	case month:
 		day -= day % 100
 	}

@@ -54,8 +54,8 @@ func TestList(t *testing.T) {
 func TestFailingChild(t *testing.T) {
 	for script, want := range map[string]string{
 		`echo ACCOUNT; echo ACCOUNT >&2; kill -9 $$`: "killed",
-		`exit 2`: "another release",
-		`echo '{"version":2,"body":["ACCOUNT"]}'; exit 1`:           "another release",
+		`exit 2`: "different release",
+		`echo '{"version":2,"body":["ACCOUNT"]}'; exit 1`:           "different release",
 		`echo '{"version":1,"body":{}}'; exit 1`:                    "status 1",
 		`echo '{"version":1,"body":{"read":"ACCOUNT"}}'`:            "no valid reply",
 		`echo '{"version":1,"body":{"kept":1}}'`:                    "no valid reply",

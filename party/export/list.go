@@ -93,7 +93,7 @@ type listing struct {
 }
 
 func (l *listing) waitFor(file string) {
-	const format = "%s: %w or hidden: let its upload or job end, or else remove or rename it"
+	const format = "%s: %w or hidden: wait for its upload or job to finish, or remove or rename it"
 	l.unfinished = cmp.Or(l.unfinished, fmt.Errorf(format, file, ErrUnfinished))
 }
 
@@ -106,7 +106,7 @@ func (l *listing) add(file, name string, parents []fs.FileInfo) error {
 	case err != nil:
 		return err
 	case slices.ContainsFunc(parents, func(parent fs.FileInfo) bool { return os.SameFile(info, parent) }):
-		return fmt.Errorf("%s: a link leads back to a folder above it: remove the link", file)
+		return fmt.Errorf("%s: a link points to a parent folder: remove the link", file)
 	case info.IsDir():
 		return l.addFolder(file, name, append(parents, info))
 	case isManifest(file):
@@ -140,7 +140,7 @@ func (l *listing) addFolder(folder, name string, parents []fs.FileInfo) error {
 		case isUnfinished(entry.Name()) && !isTrigger(file):
 			l.waitFor(file)
 		case backup.MatchString(entry.Name()) && l.has(path.Join(name, backup.ReplaceAllString(entry.Name(), ""))):
-			return fmt.Errorf("%s: a backup beside its original may repeat rows: remove it, or rename it", file)
+			return fmt.Errorf("%s: a backup next to its original may duplicate rows: remove or rename it", file)
 		default:
 			if err := l.add(file, path.Join(name, entry.Name()), parents); err != nil {
 				return err
@@ -203,8 +203,8 @@ func MayBeEmptyPart(info fs.FileInfo) bool {
 // logs match what shows that a folder may have superseded files.
 var logs = []string{"_delta_log", ".hoodie", "metadata/*.metadata.json", "_spark_metadata"}
 
-const superseded = "%s: the files of an overwriting job, a stream, or a Delta, Hudi or Iceberg table " +
-	"may repeat or lack rows: export the table to a new folder"
+const superseded = "%s: the files of an overwriting job, a stream, or a Delta, " +
+	"Hudi or Iceberg table may have duplicate or missing rows: export the table to a new folder"
 
 // inner matches the folders of a table that a user or a shell pattern may name in its place:
 // partitions, logs, and Iceberg's data.

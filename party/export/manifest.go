@@ -64,7 +64,7 @@ func readManifest(file string) (m manifest, err error) {
 	if urlLine.Match(text) {
 		m.Added = strings.FieldsFunc(string(text), func(c rune) bool { return c == '\r' || c == '\n' })
 	} else if decode(&m) != nil && (decode(new(json.RawMessage)) != nil || commit.MatchString(filepath.Base(file))) {
-		return m, fmt.Errorf("%s: %w or damaged: let its upload end, or copy it again", file, ErrUnfinished)
+		return m, fmt.Errorf("%s: %w or damaged: wait for its upload to finish, or copy it again", file, ErrUnfinished)
 	}
 	for _, url := range slices.Concat(m.Added, m.Filenames) {
 		m.Entries = append(m.Entries, part{URL: url})
@@ -99,10 +99,12 @@ func (l *listing) checkParts(dir string) error {
 		switch file, size := p.locate(); {
 		case p.URL == "", removedBy[filepath.Join(p.manifest, "..", p.URL)] != "":
 		case file == "", named[file].manifest == p.manifest && named[file].URL != p.URL: // partitions repeat names
-			return fmt.Errorf("%s: %w: the part %.300q is missing from this folder: let its upload end, or copy it "+
-				"again; if it was renamed or unpacked, remove the manifest", p.manifest, ErrUnfinished, p.URL)
+			return fmt.Errorf("%s: %w: the part %.300q is missing from this folder: wait for its upload to finish, "+
+				"or copy it again; if it was renamed or unpacked, remove the manifest",
+				p.manifest, ErrUnfinished, p.URL)
 		case p.Meta.Size != nil && *p.Meta.Size != size:
-			return fmt.Errorf("%s: %w: it has %d bytes, and %s says %d: let its upload end, or copy it again",
+			return fmt.Errorf("%s: %w: it has %d bytes, but %s says %d: wait for its upload to finish, "+
+				"or copy it again",
 				file, ErrUnfinished, size, p.manifest, *p.Meta.Size)
 		default:
 			named[file] = p
@@ -114,8 +116,8 @@ func (l *listing) checkParts(dir string) error {
 		case removedBy[file] != "":
 			return fmt.Errorf(superseded, removedBy[file])
 		case named[file].URL == "" && exhaustive[seriesOf(file)] && !partial[filepath.Dir(file)]:
-			return fmt.Errorf("%s: %w or stale: the manifest of the other parts does not name it: "+
-				"add its own manifest, or remove the file if an earlier job has left it", file, ErrUnfinished)
+			return fmt.Errorf("%s: %w or stale: the manifest of the other parts does not list it: "+
+				"add its own manifest, or remove the file if it is left over from an earlier job", file, ErrUnfinished)
 		}
 	}
 	return nil

@@ -28,8 +28,8 @@ func StrayMappings(dir, inUse string) (warnings []string) {
 		text, _ := config.ReadFile(file, limit)
 		used, _ := config.ReadFile(inUse, limit)
 		if mappingKey.Match(text) && !bytes.Equal(text, used) {
-			warnings = append(warnings, fmt.Sprintf("%q is not applied, since it lies in an export: "+
-				"if tables need its layout, add that under sources in the mapping in use", file))
+			warnings = append(warnings, fmt.Sprintf("%q is not applied, since it is inside an export: "+
+				"if tables need its layout, add it under sources in the active mapping", file))
 		}
 		return nil
 	})

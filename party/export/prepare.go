@@ -53,7 +53,7 @@ type envelope[T any] struct {
 	Body    T   `json:"body,omitempty"`
 }
 
-var errVersion = errors.New("another version of the contract")
+var errVersion = errors.New("unsupported message version")
 
 func send[T any](w io.Writer, body T) error {
 	return json.NewEncoder(w).Encode(envelope[T]{Version: version, Body: body})
@@ -74,7 +74,7 @@ func receive[T any](r io.Reader, progress func(percent int)) (body T, err error)
 			err = json.Unmarshal(message.Body, &body)
 			return body, err
 		case message.Percent <= done || message.Percent > 100:
-			return body, errors.New("a percentage is out of order")
+			return body, errors.New("progress percentage out of order")
 		}
 		done = message.Percent
 		if progress != nil {
@@ -116,8 +116,8 @@ func Prepare(ctx context.Context, program string, r Request) (Reply, error) {
 	case ctx.Err() != nil:
 		return Reply{}, context.Cause(ctx)
 	case errors.Is(unread, errVersion), child.ProcessState.ExitCode() == statusUsage:
-		return Reply{}, fmt.Errorf("%s is of another release than the program that calls it: "+
-			"install the same release, and start again", program)
+		return Reply{}, fmt.Errorf("%s is from a different release than this program: "+
+			"install the same release and restart", program)
 	case err != nil:
 		return Reply{}, fmt.Errorf("%s failed while preparing %s (%w): check that it has enough memory, "+
 			"and run riskprop prepare on the export to see the cause", program, r.Export, err)
@@ -132,7 +132,7 @@ func Prepare(ctx context.Context, program string, r Request) (Reply, error) {
 func Serve(ctx context.Context, in io.Reader, out io.Writer, convert func(context.Context, Request) Reply) error {
 	request, err := receive[Request](in, nil)
 	if err != nil {
-		err = fmt.Errorf("this is not a request of version %d: %w", version, err)
+		err = fmt.Errorf("invalid version %d request: %w", version, err)
 		return errors.Join(err, send(out, Reply{Error: err.Error()}))
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -175,7 +175,7 @@ func (r Reply) shortened() Reply {
 	all := r.Warnings
 	r.Warnings = nil
 	if omitted := len(all) - maxWarnings; omitted > 0 { // the problems come last
-		r.Warnings = []string{fmt.Sprintf("earlier warnings that only riskprop prepare shows: %d", omitted)}
+		r.Warnings = []string{fmt.Sprintf("earlier warnings omitted (run riskprop prepare to see them): %d", omitted)}
 		all = all[omitted:]
 	}
 	for _, warning := range all {

@@ -61,13 +61,13 @@ func (r *reader) parseBank(t *Table, column int) (*bank, error) {
 		return b, nil
 	}
 	if text == "" {
-		return nil, t.errorf(column, "the name of a bank is missing")
+		return nil, t.errorf(column, "the bank name is missing")
 	}
 	folded := tabular.Fold(text)
 	alike := r.members[folded]
 	member := slices.Contains(alike, text)
 	if !member && alike != nil && (r.ledger.Rules.Reconcile && folded != "" || Column(alike, text) >= 0) {
-		return nil, t.errorf(column, "bank %s takes part as %s: write its name in the same way",
+		return nil, t.errorf(column, "bank %s is spelled %s in the consortium: use the same spelling",
 			Quote(text), printable(alike[0]))
 	}
 	return &bank{name: text, member: member}, nil
@@ -84,11 +84,11 @@ func (r *reader) addBank(t *Table, b *bank) *bank {
 	if b.member { // the members may have been taken from this file by Banks, with its typing errors
 		others = append([]string{r.ledger.Bank}, r.members[folded]...)
 	} else if tabular.IsPlaceholder(b.name) && (r.list == nil || r.list.report) {
-		t.warn(fmt.Sprintf("bank %s counts as one that does not take part", Quote(b.name)))
+		t.warn(fmt.Sprintf("bank %s is treated as a non-member", Quote(b.name)))
 	}
 	for _, other := range others[:min(len(others), 100)] {
 		if other != b.name && resembles(folded, tabular.Fold(other)) {
-			t.warn(fmt.Sprintf("bank %s counts as another bank than %s: correct it if it is mistyped",
+			t.warn(fmt.Sprintf("bank %s is treated as a different bank from %s: correct it if it is mistyped",
 				Quote(b.name), Quote(other)))
 		}
 	}

@@ -86,8 +86,8 @@ func (f Files) ReadOnePeriod(rules Rules, bank string, banks []string) (*Ledger,
 // CheckPeriods returns an error if the ledger has more periods than its method takes.
 func (l *Ledger) CheckPeriods() error {
 	if l.Rules.Neighbourhood && l.Periods() > 1 {
-		return fmt.Errorf("%s has payments in period %d, but the method neighbourhood takes one period: "+
-			"remove the column period from its transactions, or prepare them as one period (time.period: all)",
+		return fmt.Errorf("%s has payments in period %d, but the neighbourhood method needs a single period: "+
+			"remove the period column from its transactions, or prepare them with time.period: all",
 			l.Bank, l.Periods()-1)
 	}
 	return nil

@@ -15,7 +15,7 @@ func (r *reader) addEdge(t *Table, w *row) {
 	case w.leftOut:
 		counts.LeftOut++
 	case Column(rules.LeaveOut, w.kind) >= 0:
-		t.warn("a kind differs only in case from one that is left out, and counts: write it in the same way")
+		t.warn("a kind differs only in case from an excluded kind, so it is still included: use the same spelling")
 	}
 	k := w.link()
 	switch {

@@ -45,8 +45,8 @@ func (l *Ledger) CheckMonth(covers string) error {
 	if wanted == 0 || found == 0 || found == wanted {
 		return nil
 	}
-	return fmt.Errorf("%s has %d rows dated %s, and %d dated %s, which the session covers: put that month's files "+
-		"there; if prepare made them, correct time.start and time.end in its mapping",
+	return fmt.Errorf("%s has %d rows dated %s, and %d dated %s, which the session covers: use that month's files; "+
+		"if prepare wrote these, check --month, or time.start and time.end in the mapping",
 		l.datedFile, l.months[found], found, l.months[wanted], wanted)
 }
 
@@ -68,11 +68,11 @@ func (l *Ledger) month() month {
 func (l *Ledger) SessionWarnings(covers string) []string {
 	list := slices.Clone(l.idWarnings)
 	if rows := l.months[0]; rows > 0 && covered(covers) != 0 {
-		list = append(list, fmt.Sprintf("%s: the dates of %d rows cannot be compared with %s, which the session "+
-			"covers: write them as in 2026-11-03", l.datedFile, rows, covers))
+		list = append(list, fmt.Sprintf("%s: the dates of %d rows cannot be compared with %s, "+
+			"which the session covers: use the format YYYY-MM-DD", l.datedFile, rows, covers))
 	}
 	if l.mostlySmall() {
-		list = append(list, fmt.Sprintf("min_amount is %s and leaves out most edges between accounts (%d): "+
+		list = append(list, fmt.Sprintf("min_amount is %s and excludes most edges between accounts (%d): "+
 			"check that it is in the currency unit of the data", l.Rules.MinAmount, l.Counts.Small))
 	}
 	return list

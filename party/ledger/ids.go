@@ -48,7 +48,7 @@ func asNumber(id string) string {
 	const remedy = ": export the ids as text, in pandas with dtype=str"
 	switch {
 	case IsRounded(id):
-		return "an id is written as a number with an exponent, which may stand for several accounts" + remedy
+		return "an id is written as a number with an exponent, which may merge several accounts" + remedy
 	case consistsOf(fractionOf(id), "0"):
 		return "an id is written as a floating-point number, and does not match the same id without .0" + remedy
 	}

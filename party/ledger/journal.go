@@ -143,8 +143,8 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 		}
 		if len(j.Events) > maxEvents || len(meanings) > maxWords {
 			j = &Journal{Name: f.Name, Format: format}
-			j.BadLines.Addf("%s:%d: there are more than %d labels, or more than %d different words: "+
-				"remove old lines, and free text", f.Name, t.line, maxEvents, maxWords)
+			j.BadLines.Addf("%s:%d: more than %d labels, or more than %d different label values: "+
+				"remove old lines and free text", f.Name, t.line, maxEvents, maxWords)
 			return j
 		}
 	}
@@ -263,7 +263,7 @@ func isoDate(text string) (uint32, string, error) {
 	if date := cmp.Or(parseDate(text), parseDate(text+"-01")/100*100); date != 0 {
 		return uint32(date), "", nil
 	}
-	return 0, "", errors.New("this is no day or month")
+	return 0, "", errors.New("invalid date")
 }
 
 // withoutTime cuts a time such as 9:30 off a date, so that a long journal has few distinct dates.
@@ -310,11 +310,11 @@ func (j *Journal) addDates(t *Table, texts []string) {
 		switch {
 		case twice:
 			e.Date = BadDate
-			j.BadDates.Add(t.errorf(journalDate, "the column is there twice: remove one"))
+			j.BadDates.Add(t.errorf(journalDate, "duplicate column: remove one"))
 		case r.err != nil:
 			e.Date = BadDate
-			j.BadDates.Add(t.errorf(journalDate, "%v, found %s: write that of the payments as 2026-11-03 or "+
-				"2026-11, or give a layout in labels.yaml", r.err, Quote(text)))
+			j.BadDates.Add(t.errorf(journalDate, "%v, found %s: write the date of the payments as 2026-11-03 or "+
+				"2026-11, or set layout in labels.yaml", r.err, Quote(text)))
 		case r.inferred != "":
 			t.warn("a date is read as " + r.inferred + ", the only order that fits the other dates: " +
 				"confirm it as the layout in labels.yaml")

@@ -200,9 +200,10 @@ func (j *Journal) describeConflicts(labels *Labels, all caseHistory) {
 		}
 		return fmt.Sprintf(text, j.Name, c.clearing.Line, Quote(c.report.ID), c.report.Line)
 	})
-	overruled := firstFew(j, all.overruled, shown, "reports that stand beside a clearance", func(c conflict) string {
-		return fmt.Sprintf("%s:%d: the report of %s stands beside the clearance on line %d, since the file is "+
-			"an export: to withdraw it, change its own row", j.Name, c.report.Line, Quote(c.report.ID), c.clearing.Line)
+	overruled := firstFew(j, all.overruled, shown, "reports that remain despite a clearance", func(c conflict) string {
+		return fmt.Sprintf("%s:%d: the report of %s remains despite the clearance on line %d, "+
+			"since the file is an export: to withdraw the report, edit its row",
+			j.Name, c.report.Line, Quote(c.report.ID), c.clearing.Line)
 	})
 	standing := firstFew(j, all.conflicts, shown, "clearances that leave a report standing", func(c conflict) string {
 		return fmt.Sprintf("%s:%d: this clearance leaves the report on line %d standing: "+
@@ -259,8 +260,9 @@ func (j *Journal) describe(labels *Labels) {
 			"list them under reported, cleared or open in labels.yaml", j.Name, words)}
 		labels.Warnings = append(labels.Warnings, labels.Notices...)
 	default:
-		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s: unknown labels count as launderers: %s; that is "+
-			"in an evaluation only: to give a status and to train, list them under reported or cleared in labels.yaml",
+		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s: unknown labels count as launderers: %s; "+
+			"this applies only to evaluation: to use them for alert status and training, "+
+			"list them under reported or cleared in labels.yaml",
 			j.Name, counts(unknown)))
 	}
 }
@@ -270,8 +272,8 @@ func (j *Journal) wrongIDs(l *Ledger, labels Labels) []string {
 	if labels.labelled < 5 || len(l.Accounts) == 0 || labels.found > 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("none of the %d ids in %s is an account of these data: "+
-		"give the ids that the payments have, not numbers of customers or cases", labels.labelled, j.Name)}
+	return []string{fmt.Sprintf("none of the %d ids in %s matches an account in the data: "+
+		"use the account ids from the payments, not customer or case numbers", labels.labelled, j.Name)}
 }
 
 // Strangers warns of labelled accounts that a ledger lacks, unless their labels are of another
@@ -313,7 +315,7 @@ func (j *Journal) Doubts(l *Ledger, labels Labels, now string) (warnings, notice
 		}
 	}
 	lines := firstFew(j, future, shown, "dates in the future", func(line int) string {
-		return fmt.Sprintf("%s:%d: the date is in the future: give that of the payments", j.Name, line)
+		return fmt.Sprintf("%s:%d: the date is in the future: use the date of the payments", j.Name, line)
 	})
 	warnings, notices = j.strangers(l, labels)
 	return append(warnings, lines...), append(notices, lines...)

@@ -48,7 +48,8 @@ func (p *list) opener(open opener) opener {
 		t, err := open(f, append(columns, paymentColumns()...), required)
 		switch {
 		case err != nil && p.report:
-			p.Warnings = append(p.Warnings, fmt.Sprintf("%v; until then, the report has no days or dates", err))
+			p.Warnings = append(p.Warnings, fmt.Sprintf("%v; until this is fixed, the report has no days or dates",
+				err))
 			return open(f, columns, required)
 		case err != nil, t.plain():
 		case p.report: // a stray quote in a column that is passed over must not cost the row
@@ -67,7 +68,7 @@ func (p *list) parse(t *Table, w *row) error {
 	}
 	err := p.parsePayment(t, w)
 	if err != nil {
-		w.item.flaw = "a payment that counts in no score cannot be read, and is missing from the amounts: correct it"
+		w.item.flaw = "an unreadable payment affects no score, but is missing from the report's amounts: correct it"
 	} else if w.item.listed {
 		err = w.parseTime(t)
 	}
@@ -124,7 +125,7 @@ func (w *row) parseTime(t *Table) error {
 	}
 	err := cmp.Or(errDay, errCount)
 	if err != nil {
-		it.flaw = "a day or count that is no plain number is not shown in the report: write it as in 12.5"
+		it.flaw = "an invalid day or count is not shown in the report: use a plain number, such as 12"
 	}
 	return err
 }
@@ -136,7 +137,7 @@ func (p *list) add(t *Table, w *row) {
 		t.warnOnce(&p.Warnings, it.flaw)
 	}
 	if it.badDate {
-		t.warnOnce(&p.Warnings, "a date in another form than 2026-11-03 is not shown in the report: write it so")
+		t.warnOnce(&p.Warnings, "a date in an unsupported format is not shown in the report: use YYYY-MM-DD")
 	}
 	likeWithdrawal := w.form != withdrawal && w.destination.number == 0 && strings.EqualFold(w.kind, Withdrawal)
 	if !it.listed || w.source.own && !w.source.scored || w.source.badID || w.destination.badID || likeWithdrawal {

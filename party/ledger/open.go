@@ -30,7 +30,8 @@ func openEncoded(f Input, columns []string, required int, encoding string) (*Tab
 		return nil, fmt.Errorf("%s: %w", name, other)
 	}
 	if errors.Is(err, tabular.ErrEmpty) {
-		return nil, fmt.Errorf("%w: its first line names the columns %s", err, strings.Join(columns[:required], ","))
+		return nil, fmt.Errorf("%w: expected a header line with the columns %s",
+			err, strings.Join(columns[:required], ","))
 	}
 	if err != nil {
 		return nil, err
@@ -57,12 +58,12 @@ func (t *Table) locate(header []string, required int, find func(header []string,
 		if len(fields) == 0 && i < required {
 			err := fmt.Errorf("the header has %s", QuoteAll(header))
 			if tabular.LooksLikeData(header) {
-				err = fmt.Errorf("%w, which looks like data: add a line that names the columns", err)
+				err = fmt.Errorf("%w, which looks like data: add a header line", err)
 			}
 			return &ValueError{Where: fmt.Sprintf("%s:%d: column %s is missing", t.Name, t.line, column), Err: err}
 		}
 		if len(fields) > 1 {
-			return fmt.Errorf("%s:%d: column %s is there twice: remove one", t.Name, t.line, column)
+			return fmt.Errorf("%s:%d: duplicate column %s: remove one", t.Name, t.line, column)
 		}
 		t.Field = append(t.Field, append(fields, -1)[0])
 	}

@@ -98,7 +98,7 @@ func (r *reader) parseTransaction(t *Table, w *row) (err error) {
 		w.form = withdrawal
 		if !strings.EqualFold(w.kind, Withdrawal) {
 			return t.errorf(destinationBank,
-				"the name of a bank is missing; for cash that was paid out, write the kind %s", Withdrawal)
+				"the bank name is missing; for a cash withdrawal, set kind to %s", Withdrawal)
 		}
 		return nil
 	}
@@ -129,8 +129,8 @@ func (r *reader) parseTransaction(t *Table, w *row) (err error) {
 		return nil
 	}
 	return t.errorf(sourceBank,
-		"a transaction between %s and %s is not one of %s: its file has those with an account of %s "+
-			"on at least one side (a bank is named by its configuration, or else by its folder)",
+		"a transaction between %s and %s does not involve %s: "+
+			"at least one account must be at %s (the bank's name comes from its configuration, or else its folder)",
 		Quote(t.Text(sourceBank)), Quote(t.Text(destinationBank)), own, own)
 }
 

@@ -38,7 +38,7 @@ func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 // read takes the size of the first batch; with 0 there are none.
 func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledger, error) {
 	if !slices.Contains(banks, bank) {
-		return nil, fmt.Errorf("bank %s is none of those that take part: %s", Quote(bank), strings.Join(banks, ", "))
+		return nil, fmt.Errorf("bank %s is not among the participants: %s", Quote(bank), strings.Join(banks, ", "))
 	}
 	// Protocol 4 reads each file as strict CSV if it can.
 	openers := []opener{openStrict, open}
@@ -126,8 +126,8 @@ func (r *reader) isScored(number uint32) bool {
 // admit gives a side its number. It adds a bank and an account that are new, and warns of them.
 func (r *reader) admit(t *Table, s *side) {
 	if s.placeholder {
-		t.warn("a placeholder such as N/A is not an account: money from it counts as from outside, " +
-			"and money to it does not count")
+		t.warn("a placeholder such as N/A is not an account: money from it counts as outside income, " +
+			"and money to it is ignored")
 	}
 	if s.bank == nil || s.number != 0 {
 		return
@@ -180,8 +180,8 @@ func (r *reader) accounts(f Input, open opener) error {
 		}
 		number := r.number(t, r.banks[l.Bank], a.id)
 		if other := r.endpoints[number].ID; other != a.id {
-			return t.errorf(accountID, "%s and %s in line %d match as one account: "+
-				"remove one, or agree on distinct ids",
+			return t.errorf(accountID, "%s and %s on line %d are treated as the same account: remove one, "+
+				"or agree on distinct ids",
 				Quote(a.id), Quote(other), lines.Get(other))
 		}
 		a.scores.ID = r.endpoints[number].ID
@@ -241,7 +241,7 @@ func (t *Table) initialScores() (Account, error) {
 	whole, err := t.score(accountPrivate)
 	if err == nil && whole < sent {
 		err = t.errorf(accountPrivate,
-			"found %s, which is below risk_score: write the whole score here, or leave it empty",
+			"found %s, which is below risk_score: enter the full score, or leave it empty",
 			Quote(t.Text(accountPrivate)))
 	}
 	return Account{Score: sent}.Raised(whole), err
@@ -282,15 +282,15 @@ func (r *reader) transactions(f Input, open opener) error {
 	switch kinds := strings.Join(l.Rules.LeaveOut, ", "); {
 	case len(l.Rules.LeaveOut) == 0:
 	case !t.Has(kind):
-		warn("no column kind: transactions that the session leaves out (%s) are known from the other banks alone",
+		warn("no kind column: only the other banks' data can identify the transactions that the session excludes (%s)",
 			kinds)
 	case l.Counts.LeftOut == 0 && len(r.rows) > 0:
-		warn("no transaction is of a kind that the session leaves out (%s): are they called something else here?",
+		warn("no transaction is of a kind that the session excludes (%s): does this file use other names?",
 			kinds)
 	}
 	if r.omitted > 0 {
-		warn("transactions left out because their source has no score in the accounts file: %d, of %d accounts, "+
-			"the first %s", r.omitted, len(r.unscored), r.unscoredSample)
+		warn("transactions skipped because the payer has no score in the accounts file: %d (payers: %d), the first %s",
+			r.omitted, len(r.unscored), r.unscoredSample)
 	}
 	l.Counts.Unscored = len(r.unscored)
 	return nil
@@ -325,7 +325,7 @@ func (r *reader) add(t *Table, w *row) {
 func (r *reader) omit(t *Table, w *row) {
 	id := r.endpoints[w.source.number].ID
 	if r.omitted == 0 {
-		r.unscoredSample = fmt.Sprintf("%s in line %d", Quote(id), t.idLine)
+		r.unscoredSample = fmt.Sprintf("%s on line %d", Quote(id), t.idLine)
 	}
 	r.omitted++
 	r.unscored[id] = true

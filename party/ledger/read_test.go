@@ -151,7 +151,7 @@ func TestWarnings(t *testing.T) {
 	want := []string{
 		`A.csv: columns ignored: "name", "since"`,
 		`T.csv: columns ignored: "note"`,
-		`T.csv: transactions left out because their source has no score in the accounts file: 3, of 2 accounts, the first "ghost" in line 2`,
+		`T.csv: transactions skipped because the payer has no score in the accounts file: 3 (payers: 2), the first "ghost" on line 2`,
 	}
 	if !slices.Equal(l.Warnings, want) {
 		t.Errorf("warnings\n%s\nwant\n%s", strings.Join(l.Warnings, "\n"), strings.Join(want, "\n"))
@@ -175,34 +175,34 @@ func TestManyUnknownColumnsMakeOneShortWarning(t *testing.T) {
 func TestErrorsInAccounts(t *testing.T) {
 	long := strings.Repeat("x", 101)
 	for _, c := range []struct{ what, file, want string }{
-		{"empty", "", `A.csv: the file is empty: its first line names the columns id,risk_score`},
-		{"only a mark", "\ufeff", `A.csv: the file is empty: its first line names the columns id,risk_score`},
+		{"empty", "", `A.csv: the file is empty: expected a header line with the columns id,risk_score`},
+		{"only a mark", "\ufeff", `A.csv: the file is empty: expected a header line with the columns id,risk_score`},
 		{"missing column", "id,score\n", `A.csv:1: column risk_score is missing: the header has "id", "score"`},
 		{"column after blank lines", "\n\nid,x\n", `A.csv:3: column risk_score is missing: the header has "id", "x"`},
-		{"double column", "id,risk_score,id\n", `A.csv:1: column id is there twice: remove one`},
+		{"double column", "id,risk_score,id\n", `A.csv:1: duplicate column id: remove one`},
 		{"too few fields", "id,risk_score\na\n",
-			`A.csv:2: the line has 1 field, the header has 2: complete it, or remove it if it is no data`},
-		{"too many fields", "id,risk_score\na,0.5\nb,0.5,\n", `A.csv:3: the line has 3 fields, the header has 2: put a field with the delimiter in quotes`},
+			`A.csv:2: the line has 1 field, the header has 2: complete it, or remove it if it is not data`},
+		{"too many fields", "id,risk_score\na,0.5\nb,0.5,\n", `A.csv:3: the line has 3 fields, the header has 2: quote any field that contains the delimiter`},
 		{"stray quote", "id,risk_score\na\"b,1\n",
 			`A.csv:2: a quote within a field: put the field in quotes and double the quotes inside`},
 		{"open quote", "id,risk_score\n\"a,1\nb,1\n",
-			`A.csv:2: a quoted field that does not end as one: close it with a quote, before the delimiter or the end of the line`},
+			`A.csv:2: unterminated quoted field: add a closing quote just before the delimiter or the end of the line`},
 		{"text after a quote", "id,risk_score\n\"a\"b,1\n",
-			`A.csv:2: a quoted field that does not end as one: close it with a quote, before the delimiter or the end of the line`},
-		{"not UTF-8", "id,risk_score\né,1\nb\xff,1\n", `A.csv:3: not valid UTF-8: save the file in that encoding`},
+			`A.csv:2: unterminated quoted field: add a closing quote just before the delimiter or the end of the line`},
+		{"not UTF-8", "id,risk_score\né,1\nb\xff,1\n", `A.csv:3: not valid UTF-8: save the file as UTF-8`},
 		{"cut short within a character", "id,risk_score\né,\xe2\x82",
-			`A.csv:2: not valid UTF-8: save the file in that encoding`},
+			`A.csv:2: not valid UTF-8: save the file as UTF-8`},
 		{"empty id", "id,risk_score\n,0.5\n", `A.csv:2: column id: an account id is missing`},
 		{"long id", "id,risk_score\n" + long + ",0.5\n",
-			`A.csv:2: column id: an account id has at most 100 characters, found "` + long[:40] + `"…`},
+			`A.csv:2: column id: an account id must have at most 100 characters, found "` + long[:40] + `"…`},
 		{"control character", "id,risk_score\n\"a\x1b[2J\",0.5\n",
-			`A.csv:2: column id: an account id has no control characters, found "a\x1b[2J"`},
+			`A.csv:2: column id: an account id must not contain control characters, found "a\x1b[2J"`},
 		{"newline in an id", "id,risk_score\n\"a\nb\",0.5\n",
-			`A.csv:2: column id: an account id has no control characters, found "a\nb"`},
+			`A.csv:2: column id: an account id must not contain control characters, found "a\nb"`},
 		{"id rounded by a spreadsheet", "id,risk_score\n1E+1x,0.5\nE+1,0.5\n1.23457E+15,0.5\n",
 			`A.csv:4: column id: a spreadsheet has rounded this account number: export the file again, without opening it in one, found "1.23457E+15"`},
 		{"duplicate", "id,risk_score\na,0.5\nb,0.5\n\na,0.5\n",
-			`A.csv:5: column id: an account has one line, and "a" is in line 2 already`},
+			`A.csv:5: column id: duplicate account "a", first seen on line 2`},
 		{"score missing", "id,risk_score\na,\n",
 			`A.csv:2: column risk_score: a number is missing: write a decimal fraction such as 0.25, found ""`},
 		{"score a word", "risk_score,id\nhigh,a\n",
@@ -216,8 +216,8 @@ func TestErrorsInAccounts(t *testing.T) {
 		{"score with underscore", "id,risk_score\na,0_1\n",
 			`A.csv:2: column risk_score: not a decimal number: write digits with a point, such as 0.25, found "0_1"`},
 		{"score huge", "id,risk_score\na,1e999\n", `A.csv:2: column risk_score: number out of range, found "1e999"`},
-		{"score above 1", "id,risk_score\na,1\nb,1.01\n", `A.csv:3: column risk_score: a score is from 0 to 1, found "1.01"`},
-		{"score negative", "id,risk_score\na,-0.1\n", `A.csv:2: column risk_score: a score is from 0 to 1, found "-0.1"`},
+		{"score above 1", "id,risk_score\na,1\nb,1.01\n", `A.csv:3: column risk_score: the score must be between 0 and 1, found "1.01"`},
+		{"score negative", "id,risk_score\na,-0.1\n", `A.csv:2: column risk_score: the score must be between 0 and 1, found "-0.1"`},
 	} {
 		if _, err := read(c.file, goodHeader); err == nil || err.Error() != c.want {
 			t.Errorf("%s:\n got %v\nwant %s", c.what, err, c.want)
@@ -229,23 +229,23 @@ func TestErrorsInTransactions(t *testing.T) {
 	const good = "b1,bob,a1,alice,1,0\n"
 	long := strings.Repeat("€", 101)
 	for _, c := range []struct{ what, file, want string }{
-		{"empty", "", `T.csv: the file is empty: its first line names the columns id_source,bank_source,id_destination,bank_destination,amount`},
+		{"empty", "", `T.csv: the file is empty: expected a header line with the columns id_source,bank_source,id_destination,bank_destination,amount`},
 		{"missing column", "id_source,bank_source,id_destination,bank_destination\n",
 			`T.csv:1: column amount is missing: the header has "id_source", "bank_source", "id_destination", "bank_destination"`},
-		{"double optional column", "period," + goodHeader, `T.csv:1: column period is there twice: remove one`},
-		{"too few fields", goodHeader + good + "b1,bob\n", `T.csv:3: the line has 2 fields, the header has 6: put a field with the delimiter in quotes`},
+		{"double optional column", "period," + goodHeader, `T.csv:1: duplicate column period: remove one`},
+		{"too few fields", goodHeader + good + "b1,bob\n", `T.csv:3: the line has 2 fields, the header has 6: quote any field that contains the delimiter`},
 		{"empty source", goodHeader + ",bob,a1,alice,1,0\n", `T.csv:2: column id_source: an account id is missing`},
 		{"empty destination", goodHeader + "b1,bob,,alice,1,0\n", `T.csv:2: column id_destination: an account id is missing`},
 		{"long foreign id", goodHeader + good + long + ",bob,a1,alice,1,0\n",
-			`T.csv:3: column id_source: an account id has at most 100 characters, found "` + strings.Repeat("€", 40) + `"…`},
+			`T.csv:3: column id_source: an account id must have at most 100 characters, found "` + strings.Repeat("€", 40) + `"…`},
 		{"bank in another case", goodHeader + "b1,Bob,a1,alice,1,0\n",
-			`T.csv:2: column bank_source: bank "Bob" takes part as bob: write its name in the same way`},
-		{"no source bank", goodHeader + "b1,,a1,alice,1,0\n", `T.csv:2: column bank_source: the name of a bank is missing`},
-		{"no destination bank", goodHeader + "a1,alice,b1,,1,0\n", `T.csv:2: column bank_destination: the name of a bank is missing`},
-		{"own funds of another bank", goodHeader + ",,b1,bob,1,0\n", `T.csv:2: column bank_source: the name of a bank is missing`},
+			`T.csv:2: column bank_source: bank "Bob" is spelled bob in the consortium: use the same spelling`},
+		{"no source bank", goodHeader + "b1,,a1,alice,1,0\n", `T.csv:2: column bank_source: the bank name is missing`},
+		{"no destination bank", goodHeader + "a1,alice,b1,,1,0\n", `T.csv:2: column bank_destination: the bank name is missing`},
+		{"own funds of another bank", goodHeader + ",,b1,bob,1,0\n", `T.csv:2: column bank_source: the bank name is missing`},
 		{"own funds without a score", goodHeader + ",,ghost,alice,1,0\n",
 			`T.csv:2: column id_destination: account "ghost" receives money but has no score: add it to the accounts file`},
-		{"not ours", goodHeader + good + "b1,bob,c1,charlie,1,0\n", `T.csv:3: column bank_source: a transaction between "bob" and "charlie" is not one of alice: its file has those with an account of alice on at least one side (a bank is named by its configuration, or else by its folder)`},
+		{"not ours", goodHeader + good + "b1,bob,c1,charlie,1,0\n", `T.csv:3: column bank_source: a transaction between "bob" and "charlie" does not involve alice: at least one account must be at alice (the bank's name comes from its configuration, or else its folder)`},
 		{"amount missing", goodHeader + "b1,bob,a1,alice,,0\n", `T.csv:2: column amount: an amount is missing, found ""`},
 		{"amount zero", goodHeader + "b1,bob,a1,alice,0,0\n",
 			`T.csv:2: column amount: an amount is greater than 0, found "0"`},
@@ -266,8 +266,8 @@ func TestErrorsInTransactions(t *testing.T) {
 		{"neither side has a score", goodHeader + "spook,alice,ghost,alice,1,0\n",
 			`T.csv:2: column id_destination: account "ghost" receives money but has no score: add it to the accounts file`},
 		{"line after a quoted newline", goodHeader + "b1,bob,a1,alice,1,0\n\"b\n1\",bob,a1,alice,1,0\n",
-			`T.csv:3: column id_source: an account id has no control characters, found "b\n1"`},
-		{"not UTF-8", goodHeader + "b\x811,bob,a1,alice,1,0\n", `T.csv:2: not valid UTF-8: save the file in that encoding`},
+			`T.csv:3: column id_source: an account id must not contain control characters, found "b\n1"`},
+		{"not UTF-8", goodHeader + "b\x811,bob,a1,alice,1,0\n", `T.csv:2: not valid UTF-8: save the file as UTF-8`},
 	} {
 		if _, err := read(goodAccounts, c.file); err == nil || err.Error() != c.want {
 			t.Errorf("%s:\n got %v\nwant %s", c.what, err, c.want)
@@ -344,7 +344,7 @@ func TestOneCurrency(t *testing.T) {
 
 func TestALeftOutKindWithoutTheColumnIsMentioned(t *testing.T) {
 	l, err := Read(Rules{LeaveOut: []string{"rent", "wages"}}, "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(goodHeader)})
-	const want = "T.csv: no column kind: transactions that the session leaves out (rent, wages) are known from the other banks alone"
+	const want = "T.csv: no kind column: only the other banks' data can identify the transactions that the session excludes (rent, wages)"
 	if err != nil || !slices.Equal(l.Warnings, []string{want}) {
 		t.Errorf("%v, %v", l, err)
 	}
@@ -355,7 +355,7 @@ func TestALeftOutKindThatNobodyHasIsMentioned(t *testing.T) {
 	const text = "id_source,bank_source,id_destination,bank_destination,amount,kind\na1,alice,a2,alice,5,wages\n"
 	for kind, want := range map[string][]string{
 		"wages": nil,
-		"wage":  {"T.csv: no transaction is of a kind that the session leaves out (wage): are they called something else here?"},
+		"wage":  {"T.csv: no transaction is of a kind that the session excludes (wage): does this file use other names?"},
 	} {
 		l, err := Read(Rules{LeaveOut: []string{kind}}, "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(text)})
 		if err != nil || !slices.Equal(l.Warnings, want) {
@@ -365,12 +365,12 @@ func TestALeftOutKindThatNobodyHasIsMentioned(t *testing.T) {
 }
 
 func periodError(found string) string {
-	return `T.csv:2: column period: a period is a whole number from 0 to 9999, without leading zeros, found ` + found
+	return `T.csv:2: column period: the period must be a whole number from 0 to 9999, without leading zeros, found ` + found
 }
 
 func TestABankOutsideTheRosterIsRefused(t *testing.T) {
 	_, err := Read(Rules{}, "mallory", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(goodHeader)})
-	if want := `bank "mallory" is none of those that take part: alice, bob, charlie`; err == nil || err.Error() != want {
+	if want := `bank "mallory" is not among the participants: alice, bob, charlie`; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }
@@ -385,7 +385,7 @@ func TestProblems(t *testing.T) {
 	if value, ok := errors.AsType[*ValueError](err); !ok || value != problems.First[0] {
 		t.Errorf("the first is %v", problems.First[0])
 	}
-	if text := err.Error(); !strings.HasSuffix(text, `:2: column risk_score: a score is from 0 to 1, found "2"; and 30 more problems in this file`) {
+	if text := err.Error(); !strings.HasSuffix(text, `:2: column risk_score: the score must be between 0 and 1, found "2"; and 30 more in this file`) {
 		t.Error(text)
 	}
 }

@@ -99,12 +99,12 @@ func (r *Rows) explain(parse *csv.ParseError, fields int) (line int, plain error
 	switch parse.Err {
 	case csv.ErrFieldCount:
 		return parse.Line, fmt.Errorf("the line has %d fields, the header has %d: "+
-			"put a field with the delimiter in quotes", fields, r.FieldsPerRecord)
+			"quote any field that contains the delimiter", fields, r.FieldsPerRecord)
 	case csv.ErrBareQuote:
 		return parse.Line, errors.New("a quote within a field: put the field in quotes and double the quotes inside")
 	}
-	return parse.StartLine, errors.New("a quoted field that does not end as one: " +
-		"close it with a quote, before the delimiter or the end of the line")
+	return parse.StartLine, errors.New("unterminated quoted field: " +
+		"add a closing quote just before the delimiter or the end of the line")
 }
 
 // lines is a text in which every line ends in LF. It asks for the next line only when it needs it.

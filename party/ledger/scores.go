@@ -174,7 +174,7 @@ func (t *Table) parseScore(neighbourhood bool) (s Score, err error) {
 // readNeighbourhood reads g of the current row, and checks its basis.
 func (s *Score) readNeighbourhood(t *Table) (err error) {
 	if !strings.EqualFold(t.Text(scoreBasis), string(s.Basis())) {
-		return t.refuse(scoreBasis, "write withheld if risk_score is empty, and otherwise joint or alone")
+		return t.refuse(scoreBasis, "expected withheld if risk_score is empty, otherwise joint or alone")
 	}
 	if s.Withheld {
 		return nil

@@ -61,7 +61,7 @@ func (s *strictText) next(t *Table) error {
 func (s *strictText) review(t *Table, problems int) bool {
 	for _, field := range t.Row {
 		if t.multiline && strings.Count(field, string(t.Comma)) >= len(t.Row)-1 {
-			t.warn("a quoted field spans lines that look like rows, which do not count: remove any stray quotes")
+			t.warn("a quoted field spans lines that look like rows, which are ignored: remove any stray quotes")
 		}
 	}
 	t.multiline = false // the next row may be that of a fork

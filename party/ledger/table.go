@@ -82,7 +82,7 @@ type Problems struct {
 }
 
 func (p *Problems) Error() string {
-	return fmt.Sprintf("%v; and %d more problems in this file", p.First[0], p.Count-1)
+	return fmt.Sprintf("%v; and %d more in this file", p.First[0], p.Count-1)
 }
 
 // Unwrap returns the first errors.
@@ -153,9 +153,9 @@ func (t *Table) id(column int) (string, error) {
 	case id == "":
 		return "", t.errorf(column, "an account id is missing")
 	case utf8.RuneCountInString(id) > MaxID:
-		return "", t.refuse(column, "an account id has at most %d characters", MaxID)
+		return "", t.refuse(column, "an account id must have at most %d characters", MaxID)
 	case strings.ContainsFunc(id, unicode.IsControl):
-		return "", t.refuse(column, "an account id has no control characters")
+		return "", t.refuse(column, "an account id must not contain control characters")
 	case isRefused(id):
 		return "", t.refuse(column, Rounded)
 	}
@@ -165,7 +165,7 @@ func (t *Table) id(column int) (string, error) {
 // addID adds the current line of an id to lines, and refuses an id that is there already.
 func (t *Table) addID(column int, id string, lines *idtable.Table) error {
 	if line := lines.Get(id); line != 0 {
-		return t.errorf(column, "an account has one line, and %s is in line %d already", Quote(id), line)
+		return t.errorf(column, "duplicate account %s, first seen on line %d", Quote(id), line)
 	}
 	lines.Add(id, uint32(t.line))
 	return nil

@@ -26,7 +26,7 @@ func (t *Table) score(column int) (float64, error) {
 		return 0, t.refuse(column, "%w", err)
 	}
 	if x < 0 || x > 1 {
-		return 0, t.refuse(column, "a score is from 0 to 1")
+		return 0, t.refuse(column, "the score must be between 0 and 1")
 	}
 	return x, nil
 }
@@ -58,7 +58,7 @@ func (t *Table) plainAmount(column int, currency string, aside bool) (string, er
 	case err != nil:
 		return "", err
 	case currency != "" && !n.In(currency):
-		return "", errors.New("the column currency names another currency: correct one of them")
+		return "", errors.New("the amount's currency differs from the currency column")
 	case len(n.Fraction) > 8 && (n.Fraction[4:8] == "0000" || n.Fraction[4:8] == "9999"): // as in 0.30000000000000004
 		exact, _ := new(big.Rat).SetString(n.String())
 		return exact.FloatString(4), nil
@@ -105,7 +105,7 @@ func periodOf(t *Table) (uint16, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 || n > MaxPeriod || strconv.Itoa(n) != text {
-		return 0, t.refuse(period, "a period is a whole number from 0 to %d, without leading zeros", MaxPeriod)
+		return 0, t.refuse(period, "the period must be a whole number from 0 to %d, without leading zeros", MaxPeriod)
 	}
 	return uint16(n), nil
 }

@@ -47,8 +47,8 @@ func (t *Table) day() (float64, error) {
 		return math.NaN(), t.refuse(day, "%w", err)
 	}
 	if err != nil || !(math.Abs(x) <= maxDay) {
-		return math.NaN(), t.refuse(day, "a day is the number of days since any start, such as 12.5 "+
-			"(riskprop prepare --days converts dates)")
+		return math.NaN(), t.refuse(day, "the day must be a number of days from any fixed start, "+
+			"such as 12.5 (riskprop prepare --days converts dates)")
 	}
 	return x, nil
 }
@@ -57,7 +57,7 @@ func (t *Table) day() (float64, error) {
 func (t *Table) count() (uint32, error) {
 	x, err := t.float(count)
 	if err != nil || x < 1 || x > maxCount || x != math.Trunc(x) {
-		return 1, t.refuse(count, "a count is the number of payments in the row, from 1 to %d and without separators",
+		return 1, t.refuse(count, "the payment count must be a whole number from 1 to %d, without separators",
 			maxCount)
 	}
 	return uint32(x), nil

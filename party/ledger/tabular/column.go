@@ -49,7 +49,7 @@ func (r *Reader) Number(field int) (Number, error) {
 		n, err = ParseNumber(text, c.mark)
 	case err != nil || n.Mark == 0:
 	case c.mark != 0 && c.mark != n.Mark:
-		err = fmt.Errorf("the decimal mark is %q here and %q in line %d: use the same in all rows",
+		err = fmt.Errorf("the decimal mark is %q here but %q on line %d (use the same mark in all rows)",
 			n.Mark, c.mark, c.line)
 	case c.mark == 0 || c.assumed:
 		c.mark = n.Mark

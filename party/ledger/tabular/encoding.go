@@ -32,7 +32,7 @@ func lookUp(name string) (encoding.Encoding, error) {
 	if e, err := ianaindex.IANA.Encoding(name); err == nil && e != nil {
 		return e, nil
 	}
-	return nil, fmt.Errorf("the encoding %.40q is unknown: use a name such as utf-8, utf-16le or windows-1252", name)
+	return nil, fmt.Errorf("unknown encoding %.40q: use a name such as utf-8, utf-16le or windows-1252", name)
 }
 
 // decode converts text to UTF-8. A byte order mark overrides the named encoding. Text that is taken

@@ -16,7 +16,7 @@ var (
 // CheckFormat returns an error that names the format if the first bytes of a file, 512 or more,
 // show that it is not delimited text.
 func CheckFormat(start []byte) error {
-	const export, save, unpack = "export the table as CSV", "save it as CSV", "unpack it, and give the tables in it"
+	const export, save, unpack = "export the table as CSV", "save it as CSV", "unpack it and use the tables inside"
 	raw := string(start[:min(len(start), 4096)])
 	for _, f := range []struct {
 		at                  int

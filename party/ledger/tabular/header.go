@@ -87,7 +87,7 @@ func (r *Reader) readHeader(sample []Record) error {
 	if at < 0 {
 		at = guessHeader(sample, r.options.NoHeader, r.text == nil)
 	} else if line := dataAbove(sample, at); line > 0 {
-		return fmt.Errorf("%s:%d: this looks like data, and the header is in line %d: move the header to the top",
+		return fmt.Errorf("%s:%d: this looks like data, but the header is on line %d: move the header to the top",
 			r.Name, line, sample[at].Line)
 	}
 	for range at {

@@ -24,7 +24,7 @@ var (
 	ErrAmbiguous = errors.New("the separator may mark decimals or thousands: " +
 		"write the number with two or four decimals")
 
-	errSyntax = errors.New("not a number: write digits with at most one decimal mark, such as 1234.50")
+	errSyntax = errors.New("not a number: expected digits with at most one decimal mark, such as 1234.50")
 	errRange  = errors.New("number out of range")
 )
 
@@ -264,7 +264,7 @@ func (n *Number) setDigits(text string, mark rune, scientific bool) error {
 	case !allDigits(n.Whole) || !allDigits(n.Fraction) || n.Whole == "" && n.Fraction == "":
 		return errSyntax
 	case mark != 0 && n.Mark != 0 && n.Mark != mark:
-		return fmt.Errorf("the decimal mark is set to %q, and this number has %q: correct one of them", mark, n.Mark)
+		return fmt.Errorf("the decimal mark is set to %q, but this number uses %q", mark, n.Mark)
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ const (
 // Errors that callers may want to extend with a remedy of their own.
 var (
 	ErrEmpty    = errors.New("the file is empty")
-	ErrEncoding = errors.New("not valid UTF-8: save the file in that encoding")
+	ErrEncoding = errors.New("not valid UTF-8: save the file as UTF-8")
 )
 
 // Options describe a table. The zero value detects everything.
@@ -227,7 +227,7 @@ func (r *Reader) Kind(field int) Kind {
 	return r.kinds[field]
 }
 
-var errNoData = errors.New("over a million rows in succession have no data: remove them")
+var errNoData = errors.New("over a million consecutive rows have no data: remove them")
 
 // Next advances to the next data row, and returns io.EOF after the last. Other errors have the form
 // "NAME:LINE: cause: remedy", and the caller may go on: after a fatal one, Next returns io.EOF.
@@ -346,12 +346,12 @@ func (r *Reader) accept(record Record) error {
 }
 
 var errOpenQuote = errors.New(
-	"a quoted field that does not end as one: close it with a quote, before the delimiter or the end of the line")
+	"unterminated quoted field: add a closing quote just before the delimiter or the end of the line")
 
 // checkWidth allows trailing delimiters only if all data rows have the same: a single wider row has
 // an unquoted delimiter in it, which shifts its values.
 func (r *Reader) checkWidth(record Record) error {
-	const remedy = "put a field with the delimiter in quotes"
+	const remedy = "quote any field that contains the delimiter"
 	n, header := len(record.Cells), len(r.Header)
 	fits := n >= r.named && isEmpty(record.Cells[min(n, header):])
 	if fits && r.width == 0 {
@@ -369,7 +369,8 @@ func (r *Reader) checkWidth(record Record) error {
 	case r.MinWidth > 0 && n >= r.MinWidth && isEmpty(record.Cells[min(n, header):]):
 		return nil
 	case n == 1:
-		return fmt.Errorf("the line has 1 field, the header has %d: complete it, or remove it if it is no data", header)
+		return fmt.Errorf("the line has 1 field, the header has %d: complete it, or remove it if it is not data",
+			header)
 	case fits && r.width != header:
 		return fmt.Errorf("the line has %d fields, line %d has %d: %s", n, r.widthLine, r.width, remedy)
 	}

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-var errBlank = errors.New("over 8 MB of rows in succession are empty: remove them")
+var errBlank = errors.New("over 8 MB of consecutive rows are empty: remove them")
 
 var errWide = fmt.Errorf("the row has more than %d fields: is this the right file, and does it have line breaks?",
 	MaxColumns)
@@ -198,7 +198,7 @@ func (s *scanner) repair(r *Record, at int) int {
 			switch wide, alike := spansRows(lines, s.delimiter, width); {
 			case r.stray == nil && len(cells) > width: // an escape has joined rows, which checkWidth reports
 			case alike:
-				r.err = fmt.Errorf("a quote opens here and closes in line %d, around what look like rows: "+
+				r.err = fmt.Errorf("a quote opens here and closes on line %d, enclosing lines that look like rows: "+
 					"remove the stray quotes or, if it is one value, its line breaks", r.Line+len(lines)-1)
 			case wide:
 				s.notes.add(noteMultiline, r.Line)

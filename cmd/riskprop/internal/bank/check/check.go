@@ -31,11 +31,11 @@ import (
 
 // Options name the data to look at.
 type Options struct {
-	Dir     flags.Folder  `arg:"" optional:"" help:"Folder of a bank, which has the bank's name, or a folder with one for each of several banks."`
-	Data    flags.Folder  `placeholder:"DIR" xor:"data" help:"The same as the argument."`
-	Config  string        `placeholder:"FILE" xor:"data" help:"Configuration of a member, in place of the folder: says where its data are, and who takes part."`
-	Session string        `placeholder:"FILE" help:"Parameters of a propagation (default: those of demo)."`
-	With    []config.Name `placeholder:"BANK,…" help:"Other banks that take part (default: all that have a folder beside it, or else all that the transactions name)."`
+	Dir     flags.Folder  `arg:"" optional:"" help:"A bank's data folder, named after the bank, or a folder of such folders."`
+	Data    flags.Folder  `placeholder:"DIR" xor:"data" help:"Same as the folder argument."`
+	Config  string        `placeholder:"FILE" xor:"data" help:"Take the data folder and the participants from a member's configuration."`
+	Session string        `placeholder:"FILE" help:"Session file to check against (default: the terms of demo)."`
+	With    []config.Name `placeholder:"BANK,…" help:"Other banks that take part (default: those with a folder, or else all named in the transactions)."`
 	ui.Format
 }
 
@@ -43,9 +43,9 @@ type Options struct {
 func (o Options) Validate() error {
 	switch flagged := o.Data != "" || o.Config != ""; {
 	case o.Dir == "" && !flagged:
-		return errors.New("missing flags: name a folder, or give --data or --config")
+		return errors.New("no data to check: pass a folder, --data or --config")
 	case o.Dir != "" && flagged:
-		return errors.New("the folder takes the place of --data and --config: leave them out")
+		return errors.New("a folder argument cannot be combined with --data or --config")
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if err := u.Report(r); err != nil || r.Problems == 0 {
 		return err
 	}
-	return fmt.Errorf("problems in the data: %d; fix them before a run", r.Problems)
+	return fmt.Errorf("found %s in the data that must be fixed before a run", human.Count(r.Problems, "problem"))
 }
 
 // report is the JSON object of the command.
@@ -136,7 +136,7 @@ func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 	for i, m := range matched {
 		for _, p := range m.Peers {
 			if propagate.ExceedsUnmatched(t.PropagateManifest, p) {
-				r.add(u, fmt.Errorf("%s: more is unmatched with %s than max_unmatched of the session allows",
+				r.add(u, fmt.Errorf("%s: unmatched payments with %s exceed the session's max_unmatched",
 					ledgers[i].Bank, p.Peer))
 			}
 		}
@@ -196,7 +196,7 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 	}
 	found, err := filepath.Glob(filepath.Join(dir, "*", config.AccountsFile))
 	if err != nil || len(found) == 0 {
-		return nil, nil, fmt.Errorf("%s holds no %s, and no folder in it does: name the folder of a bank",
+		return nil, nil, fmt.Errorf("%s has no %s, nor do its subfolders: pass a bank's data folder",
 			o.Data, config.AccountsFile)
 	}
 	for _, path := range found {
@@ -220,7 +220,7 @@ func (o Options) configured(members []string, t *terms) ([]bank, []string, error
 		return nil, nil, err
 	}
 	if party.Data == "" {
-		return nil, nil, fmt.Errorf("%s names no folder with data: add it under data", o.Config)
+		return nil, nil, fmt.Errorf("%s does not name a data folder: add the data key", o.Config)
 	}
 	t.hubLimit = party.HubLimit
 	consortium, err := config.Load(party.Consortium, config.ParseConsortium)
@@ -284,7 +284,8 @@ func (r *report) look(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledger, 
 	labels, err := analysis.ReadLabels(b.folder, l)
 	if err != nil {
 		f.Warnings = append(f.Warnings,
-			fmt.Sprintf("%v; until then, alone and plain refuse the folder, and a party writes no report", err))
+			fmt.Sprintf("%v; until this is fixed, riskprop alone and riskprop plain reject the folder, "+
+				"and a party writes no report", err))
 	}
 	nearCeiling, overCeiling := t.session.CheckAccounts(b.name, f.Accounts)
 	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.FolderWarnings(b.folder), t.session.Warnings,
@@ -298,7 +299,7 @@ func (r *report) look(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledger, 
 		}
 	}
 	if guessed && len(f.Peers) > 0 {
-		u.Say("This assumes that all other banks in the data (%d) take part. Name those that do with --with.",
+		u.Say("This assumes that all other banks in the data (%d) take part. Use --with to list the participants.",
 			len(f.Peers))
 	}
 	if t.fromFile && f.Periods > int(t.Periods) { // the later ones may have only what the session does not count
@@ -325,23 +326,23 @@ func (f *facts) refusals(t terms) (reasons []string) {
 	add := func(format string, args ...any) { reasons = append(reasons, fmt.Sprintf(format, args...)) }
 	switch {
 	case f.Periods > 1 && t.Neighbourhood:
-		add("the last period is %d, and the method neighbourhood takes one period: "+
-			"remove the column period from the transactions, or prepare them as one period (time.period: all)",
+		add("the last period is %d, but the neighbourhood method needs a single period: "+
+			"remove the period column from the transactions, or prepare them with time.period: all",
 			f.Periods-1)
 	case f.Periods > int(t.Periods):
-		add("the last period is %d, and the session has the periods 0 to %d: "+
-			"leave out the later ones, or agree on more, or prepare them as one (time.period: all)",
+		add("the last period is %d, but the session ends with period %d: remove the later periods, agree on more, "+
+			"or prepare the data with time.period: all",
 			f.Periods-1, t.Periods-1)
 	}
 	for _, peer := range f.Peers {
 		if peer.Edges > int(t.MaxEdges) {
-			add("there are %d transactions with %s, and max_edges of the session is %d: agree on more",
+			add("there are %d transactions with %s, but the session's max_edges is %d: agree on a higher limit",
 				peer.Edges, human.Printable(peer.Name), t.MaxEdges)
 		}
 	}
 	if limit := int(t.MaxSingleSource); t.LimitDisclosure && t.MinSources < 2 && f.Payers[1] > limit {
-		add("%d accounts have a single %s at other banks, and disclosure.max_single_source of the session is %d: "+
-			"agree on more, or on min_sources", f.Payers[1], t.source(), limit)
+		add("accounts with a single %s at other banks: %d, but the session's disclosure.max_single_source is %d; "+
+			"agree on a higher limit, or on min_sources", t.source(), f.Payers[1], limit)
 	}
 	if _, err := propagate.PerCiphertext(t.PropagateManifest, t.keyBits()); err != nil {
 		add("%v", err)

@@ -117,8 +117,8 @@ func (c runCost) warnings() []string {
 	if most <= max(1e9, 2*(c.Written-int64(c.Key+c.Comparison))) {
 		return nil
 	}
-	return []string{fmt.Sprintf("the key and the comparison can take %s of this bank's quota, "+
-		"and as much of its line: ask the operator for a quota that covers it (riskprop log create --quota)",
+	return []string{fmt.Sprintf("key generation and the comparison can use %s of this bank's quota, "+
+		"and as much network traffic: ask the operator for a quota that covers it (riskprop log create --quota)",
 		human.Size(most))}
 }
 

@@ -12,8 +12,8 @@ import (
 
 // say says what is in the data, what a run costs, and what its scores reveal.
 func (f *facts) say(u *ui.UI, folder string, t terms) {
-	u.Say("%s: %d accounts and %d transactions in %s, aggregated by payer, payee and period. Periods: %d.",
-		f.Bank, f.Accounts, f.Edges, folder, f.Periods)
+	u.Say("%s: %s and %s in %s, aggregated by payer, payee and period. Periods: %d.",
+		f.Bank, human.Count(f.Accounts, "account"), human.Count(f.Edges, "transaction"), folder, f.Periods)
 	if f.Periods > 1 && !t.Neighbourhood {
 		u.Say("On generated data, several periods find fewer launderers than one: riskprop evaluate measures it.")
 	}
@@ -25,33 +25,33 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 	u.WarnEach(f.Warnings)
 	f.sayIncome(u, t)
 	if t.MinAmount > 0 {
-		u.Say("Edges that min_amount leaves out: %d of %d.", f.Small, f.Edges)
+		u.Say("Edges excluded by min_amount: %d of %d.", f.Small, f.Edges)
 	}
 	if t.Neighbourhood {
 		u.Say("The method is neighbourhood: an account's counterparties are its payers and its payees.")
 	}
 	if t.OpenShare > 0 {
-		u.Say("The session opens the %d accounts that rank first alone. The figures on disclosure are about these.",
-			f.Opened)
+		u.Say("The session releases joint scores for the top %s by score alone. "+
+			"The disclosure figures cover only these.", human.Count(f.Opened, "account"))
 	}
 	if f.Budget > 0 {
-		u.Say("The session opens only this bank's alerts, at most %d. Any account can be one, "+
-			"so the figures on disclosure are about all.", f.Budget)
+		u.Say("The session releases only this bank's alerts, at most %d. Any account can be an alert, "+
+			"so the disclosure figures cover all accounts.", f.Budget)
 	}
 	u.Say("Estimated cost to this bank of %s with a %d-bit key: "+
 		"%s written to the log, %s read from it, %s of memory and %s of CPU time.",
 		human.Iterations(t.Iterations(), int(t.Periods)), t.keyBits(),
 		human.Size(f.Cost.Written), human.Size(f.Cost.Read), human.Size(f.Cost.Memory), human.Duration(f.Cost.CPU))
 	if t.OwnKey() {
-		u.Say("That includes the search for the session's key: %s written on average, and over %s in one run of 100.",
+		u.Say("That includes generating the session's key: %s written on average, and over %s in one run in 100.",
 			human.Size(int64(f.Cost.Key)), human.Size(int64(f.Cost.KeyHigh)))
 	} else {
-		u.Say("Generating the key writes more: give a consortium's session file as --session to include that.")
+		u.Say("Generating the key writes more: pass a consortium's session file with --session to include that.")
 	}
-	u.Say("Of what it reads, %s are for an average key.", human.Size(int64(f.Cost.KeyRead)))
+	u.Say("Key generation accounts for %s of the data read, on average.", human.Size(int64(f.Cost.KeyRead)))
 	if f.Cost.Guessed {
-		u.Say("The traffic also depends on the other banks' accounts, guessed at %d in all. If that is far off, "+
-			"give each member's number under max_accounts in the session file.", f.Cost.Others)
+		u.Say("The traffic also depends on the other banks' accounts, guessed at %d in total. If that is far off, "+
+			"set each member's number under max_accounts in the session file.", f.Cost.Others)
 	}
 	f.sayPayers(u, t)
 }
@@ -82,7 +82,7 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 			rest += p.Income
 		}
 	}
-	add(fmt.Sprintf("%d more banks", len(f.Peers)-maxPeers), rest, "")
+	add(human.Count(len(f.Peers)-maxPeers, "more bank"), rest, "")
 	add("banks that do not take part", f.Outside,
 		map[bool]string{true: "counts with a score of 0", false: "does not count"}[t.Outside])
 	if all > 0 {
@@ -93,7 +93,7 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 			f.counts.Repeated)
 	}
 	if f.counts.LeftOut > 0 {
-		u.Say("Transactions of kinds that the session leaves out: %d.", f.counts.LeftOut)
+		u.Say("Transactions of kinds that the session excludes: %d.", f.counts.LeftOut)
 	}
 }
 
@@ -105,7 +105,7 @@ func (f *facts) sayPayers(u *ui.UI, t terms) {
 			t.source())
 		return
 	case f.Opened > 0 && f.Payers[0] == f.Opened && f.Withheld[most] == 0:
-		u.Say("None of them has a counterparty at another bank that takes part.")
+		u.Say("No released account has a counterparty at another bank that takes part.")
 		return
 	}
 	sources, all := "payers", "all scores"

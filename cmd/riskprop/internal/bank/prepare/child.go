@@ -30,7 +30,7 @@ func (Child) Run(ctx context.Context) error {
 // answer converts an export, and returns its rows and alarms.
 func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply, err error) {
 	if r.Export == "" || r.Mapping == "" || r.Out == "" {
-		return reply, errors.New("the request lacks export, mapping or out")
+		return reply, errors.New("the request is missing export, mapping or out")
 	}
 	o := Options{Map: r.Mapping, Invitation: r.Invitation, Month: r.Month, Banks: 1, Days: true,
 		Previous: flags.Folder(r.Previous), Out: flags.Folder(r.Out)}

@@ -36,8 +36,8 @@ func hasStatements(draft string) bool {
 // reportNext says what would spoil a result from the folders in dir, and which command computes it.
 func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 	if r.Dealt {
-		u.Say("The mapping names no banks, so the accounts were divided among made-up ones. " +
-			"For the real ones, map their columns, or list the codes of their IBANs under banks.")
+		u.Say("The mapping names no banks, so the accounts were divided among made-up ones. To use the real banks, " +
+			"map the bank columns, or list their IBAN bank codes under banks.")
 	}
 	if pooled && r.Banks > len(r.Folders) {
 		u.Say("Only %d of %d banks got a folder (see --banks), and payments among the others are unused.",

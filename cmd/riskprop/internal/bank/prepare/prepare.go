@@ -23,19 +23,19 @@ import (
 
 // Options are those of the command prepare.
 type Options struct {
-	From        string       `placeholder:"PRESET" xor:"map" required:"" help:"Data set whose files these are: ${presets}. reference is the format of TNO's library."`
-	Map         string       `placeholder:"FILE" xor:"map" required:"" help:"Description of your own tables, in place of --from."`
-	Suggest     bool         `xor:"map,out,json" required:"" help:"Print a mapping for a table to start from, and write nothing."`
-	Out         flags.Folder `xor:"out" required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`
-	Bank        config.Name  `placeholder:"NAME" help:"The one bank whose files these are. Omit it for a pooled file of several banks."`
-	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
-	Days        bool         `help:"Add up payments by day, not by period: write day and count for learn, and date for the report."`
+	From        string       `placeholder:"PRESET" xor:"map" required:"" help:"Built-in mapping for a known data set: ${presets}. reference is the format of TNO's library."`
+	Map         string       `placeholder:"FILE" xor:"map" required:"" help:"Mapping that describes your own tables, instead of --from."`
+	Suggest     bool         `xor:"map,out,json" required:"" help:"Print a draft mapping for the tables, and write nothing."`
+	Out         flags.Folder `xor:"out" required:"" placeholder:"DIR" help:"Output folder. Each bank gets a new subfolder."`
+	Bank        config.Name  `placeholder:"NAME" help:"Bank that the files belong to. Omit it for a pooled file of several banks."`
+	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. The largest are chosen; if the data name no banks, accounts are split among this many."`
+	Days        bool         `help:"Aggregate payments by day instead of by period. Adds the columns day and count for learn, and date for the report."`
 	Invitation  string       `and:"month" placeholder:"FILE" help:"Take the bank codes, time zone and currency from an invitation, as monthly does."`
-	Month       string       `and:"month" placeholder:"2026-11" help:"With --invitation: the month, in place of time.start and time.end."`
+	Month       string       `and:"month" placeholder:"2026-11" help:"With --invitation: the month to prepare. Replaces time.start and time.end."`
 	Previous    flags.Folder `placeholder:"DIR" help:"Last month's --out: warn of large changes in rows, money, days, cash, members and accounts."`
-	ControlRows controlTotal `placeholder:"N" help:"Fail unless the tables of transactions have so many rows."`
-	ControlSum  controlTotal `placeholder:"AMOUNT" help:"Fail unless their amounts, signed and not converted, add up to this."`
-	Files       []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx, or folders of them. The header tells which is which."`
+	ControlRows controlTotal `placeholder:"N" help:"Fail unless the transactions tables have exactly this many rows."`
+	ControlSum  controlTotal `placeholder:"AMOUNT" help:"Fail unless the signed, unconverted amounts add up to this."`
+	Files       []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx, or folders of them. Each is recognised by its header."`
 	ui.Format
 
 	Serial bool `kong:"-"` // parse without forks, for tests to compare with
@@ -82,7 +82,7 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 		return nil, err
 	}
 	if o.Banks < 1 || o.Banks > schema.MaxMembers {
-		return nil, fmt.Errorf("--banks is %d: choose 1 to %d", o.Banks, schema.MaxMembers)
+		return nil, fmt.Errorf("--banks must be between 1 and %d, got %d", schema.MaxMembers, o.Banks)
 	}
 	result, err := convert.Run(ctx, convert.Job{
 		Files: files, Mapping: mapping, Preset: o.From, Invited: o.Invitation != "",
@@ -97,7 +97,7 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 		return nil, err
 	}
 	if o.Days && !result.HasDays {
-		u.Warn("--days wrote only the column count: for the column day, map a date under transactions.time")
+		u.Warn("--days wrote only the count column: for the day column, map a date under transactions.time")
 	}
 	return result, nil
 }

@@ -14,14 +14,20 @@ import (
 // report says what was read, what was left out, and what was written to dir. pooled says that the
 // tables are those of all banks.
 func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
-	u.Say("Rows of transactions: %d, from %s to %s. Accounts: %d at %d banks.",
-		r.Read, r.FirstDay, r.LastDay, r.Accounts, r.Banks)
+	span := "from " + r.FirstDay + " to " + r.LastDay
+	switch {
+	case r.FirstDay == r.LastDay && r.HasDays:
+		span = "on " + r.FirstDay
+	case r.FirstDay == r.LastDay:
+		span = "in " + r.FirstDay
+	}
+	u.Say("Rows of transactions: %d, %s. Accounts: %d at %s.", r.Read, span, r.Accounts, human.Count(r.Banks, "bank"))
 	leftOut := reportLeftOut(u, r.LeftOut)
 	if r.Reversals > 0 {
 		u.Say("Reversals, netted against their payments: %d.", r.Reversals)
 	}
 	if r.Mirrored > 0 {
-		u.Say("Money that is in the statements of both payer and payee, and counts once: %.2f.", r.Mirrored)
+		u.Say("Money in both the payer's and the payee's statement, counted once: %.2f.", r.Mirrored)
 	}
 	if r.Currency != "" {
 		u.Say("Amounts are in %s.", r.Currency)
@@ -35,7 +41,7 @@ func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
 	}
 	reportTotals(u, r)
 	reportFolders(u, r.Folders)
-	u.Say("Wrote %s. See what is in it: riskprop check --data %s",
+	u.Say("Wrote %s. To inspect it: riskprop check --data %s",
 		dir, human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)))
 	reportNext(u, dir, r, pooled)
 
@@ -56,19 +62,19 @@ func reportLeftOut(u *ui.UI, rows convert.LeftOut) map[string]int {
 		count    int
 		key, why string
 	}{
-		{rows.Filtered, "filtered", "by only and skip"},
+		{rows.Filtered, "filtered", "excluded by the only and skip filters"},
 		{rows.Repeated, "repeated", "with the id of an earlier row"},
 		{rows.ToItself, "to_itself", "from an account to itself"},
 		{rows.ZeroAmount, "zero_amount", "with an amount of 0"},
-		{rows.CashOut, "cash_out", "with cash that was paid out"},
+		{rows.CashOut, "cash_out", "cash withdrawals"},
 		{rows.NoDestination, "no_destination", "without a destination"},
-		{rows.Early, "early", "from before the first period"},
-		{rows.Late, "late", "from after time.end"},
+		{rows.Early, "early", "before the first period"},
+		{rows.Late, "late", "after the last period"},
 		{rows.OtherBanks, "other_banks", "between other banks"},
 	} {
 		leftOut[left.key] = left.count
 		if left.count > 0 {
-			u.Say("Rows left out: %d, %s.", left.count, left.why)
+			u.Say("Rows skipped: %d (%s).", left.count, left.why)
 		}
 	}
 	return leftOut
@@ -85,7 +91,7 @@ func reportTotals(u *ui.UI, r *convert.Result) {
 	if r.Sources != nil {
 		reportSources(u, r)
 	}
-	u.Say("Control sum, of the amounts as they are written: %s.", r.ControlSum.FloatString(2))
+	u.Say("Control sum of the amounts as exported: %s.", r.ControlSum.FloatString(2))
 }
 
 // reportSources shows what each source has delivered.
@@ -95,7 +101,7 @@ func reportSources(u *ui.UI, r *convert.Result) {
 	for _, s := range r.Sources {
 		table.Add(human.Printable(s.Name), strconv.Itoa(s.Files), strconv.Itoa(s.Rows), s.Money.FloatString(2))
 		if s.Rows > 0 && !s.InPeriod {
-			u.Warn("no row of the source %s counts: check its month, its dates and its filters", ledger.Quote(s.Name))
+			u.Warn("no rows of the source %s were used: check its month, dates and filters", ledger.Quote(s.Name))
 		}
 	}
 	u.Table(table)
@@ -105,7 +111,7 @@ func reportSources(u *ui.UI, r *convert.Result) {
 // reportFolders shows the size of each bank's folder, and how it compares with last month's.
 func reportFolders(u *ui.UI, folders []convert.Folder) {
 	table := new(human.Table)
-	table.Add("bank", "accounts", "transactions, added up")
+	table.Add("bank", "accounts", "aggregated transactions")
 	for _, f := range folders {
 		bank := human.Printable(f.Bank)
 		table.Add(bank, strconv.Itoa(f.Accounts), strconv.Itoa(f.Transactions))
@@ -128,7 +134,7 @@ func reportProblems(u *ui.UI, p *ledger.Problems) error {
 		u.Detail("%v", problem)
 	}
 	if p.Count == len(p.First) {
-		return fmt.Errorf("problems: %d; nothing was written", p.Count)
+		return fmt.Errorf("found %d problems; nothing was written", p.Count)
 	}
-	return fmt.Errorf("problems: %d, of which the first %d are above; nothing was written", p.Count, len(p.First))
+	return fmt.Errorf("found %d problems (the first %d are shown above); nothing was written", p.Count, len(p.First))
 }

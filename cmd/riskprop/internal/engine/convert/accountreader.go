@@ -134,7 +134,7 @@ func (r *accountReader) bankInColumn(column int) uint32 {
 	}
 	text := strings.Clone(r.row.clean(column))
 	if len(r.banks.byText) >= maxBanks {
-		r.row.fail(column, fmt.Sprintf("there are more than %d banks: is this the right column?", maxBanks))
+		r.row.fail(column, fmt.Sprintf("more than %d different banks (is this the right column?)", maxBanks))
 	}
 	if r.row.failed || r.row.abortFork() {
 		return 0

@@ -117,10 +117,11 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 	converts := r.mapping.Rates != nil && r.currencies.listedRate(name) != config.OneRate
 	switch {
 	case !tabular.SameCurrency(d.sign, name):
-		return 0, fmt.Errorf("the row's currency is %s: correct one of the two", ledger.Quote(name))
+		return 0, fmt.Errorf("the amount's currency differs from the row's currency %s", ledger.Quote(name))
 	case disputed && (converts || d.cell == "" || r.mapping.Base != ""):
-		return 0, fmt.Errorf("the header of the amounts says %s, and the row's currency is %s: "+
-			"if the amounts are converted already, remove currency from the mapping", header, name)
+		return 0, fmt.Errorf("the amount column's header says %s, "+
+			"but the row's currency is %s (if the amounts are already converted, remove currency from the mapping)",
+			header, name)
 	case name == "" && !r.row.has(columns.Currency):
 		r.notePathCurrency()
 		return config.OneRate, nil
@@ -136,13 +137,14 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 	case err != nil:
 		return 0, err
 	case rate == 0 && r.mapping.Base != "":
-		return 0, fmt.Errorf("the consortium counts in %s, and there is no rate for %s: have the operator add it to "+
-			"the invitation, or add it under rates", base, ledger.Quote(name))
+		return 0, fmt.Errorf("the consortium's currency is %s, "+
+			"and there is no rate for %s (ask the operator to add it to the invitation, or add it under rates)",
+			base, ledger.Quote(name))
 	case rate == 0 && r.row.has(columns.Currency):
-		return 0, errors.New("there is no rate for this currency: add it under rates")
+		return 0, errors.New("no rate for this currency (add it under rates)")
 	case rate == 0, stated == "" && base == "" && rate != config.OneRate:
-		return 0, fmt.Errorf("the amounts are in %s: write its code under currency in the mapping, "+
-			"and what it is worth under rates", name)
+		return 0, fmt.Errorf("the amounts are in %s (set currency in the mapping to its code, "+
+			"and add its exchange rate under rates)", name)
 	case stated == "" && strings.EqualFold(name, base): // a rate other than 1 is meant for a source in cents
 		return config.OneRate, nil
 	}

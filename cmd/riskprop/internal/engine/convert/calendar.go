@@ -52,7 +52,7 @@ func (w *window) ofFile(name string) (cell.Day, error) {
 	period, err := strconv.Atoi(after)
 	if !found || err != nil || period > ledger.MaxPeriod {
 		return 0, fmt.Errorf(
-			"%s: the name of a table of transactions ends in %s and the number of its period, from 0 to %d",
+			"%s: the file name must end in %s followed by a period number from 0 to %d",
 			name, w.InFileName, ledger.MaxPeriod)
 	}
 	return cell.Day(period), nil

@@ -163,7 +163,7 @@ func TestPeriods(t *testing.T) {
 	o = prepare(t, strings.Replace(plainMap, "7d", "7d, start: 2026-02-03", 1), rows)
 	o.wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,5.5,0,\n1,a,2,a,10,1,\n")
-	if !strings.Contains(o.stdout, "Rows left out: 1, from before the first period.") || o.stderr != "" {
+	if !strings.Contains(o.stdout, "Rows skipped: 1 (before the first period).") || o.stderr != "" {
 		t.Errorf("%s%s", o.stdout, o.stderr)
 	}
 }
@@ -190,7 +190,7 @@ rates: {EUR: 1, JPY: 0.0061}
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,12.5,0,\n1,a,3,a,61,0,\n1,a,4,a,0.0183,0,\n")
 
 	prepare(t, german, "von;an;Betrag;Währung\n1;2;12,50;EUR\n1;3;10000;GBP\n").wantProblem(t,
-		`t1.csv:3: column Währung: there is no rate for this currency: add it under rates, found "GBP"; nothing was written`)
+		`t1.csv:3: column Währung: no rate for this currency (add it under rates), found "GBP"; nothing was written`)
 	prepare(t, german, "von;an;Betrag;Währung\n1;2;1.250,00;EUR\n1;3;12.001.250,5;EUR\n").wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,1250,0,\n1,a,3,a,12001250.5,0,\n")
 	prepare(t, german, "von;an;Betrag;Währung\n1;2;1\u00a0250,00;EUR\n1;3;12\u202f001\u202f250,5;EUR\n1;4;1'250,00;EUR\n").wantSuccess(t)
@@ -200,7 +200,7 @@ rates: {EUR: 1, JPY: 0.0061}
 	}
 	withoutRates, _, _ := strings.Cut(german, "rates")
 	prepare(t, withoutRates, "von;an;Betrag;Währung\n1;2;12,50;USD\n1;3;10000;JPY\n").wantProblem(t,
-		`t1.csv:3: column Währung: this payment is in "JPY" and the first in "USD"`)
+		`t1.csv:3: column Währung: this payment is in "JPY", but the first is in "USD"`)
 }
 
 // TestCash: cash that is paid in is own funds and makes the initial score, and cash that is paid
@@ -217,8 +217,8 @@ score: {constant: 500}
 	wantFile(t, "a/transactions.csv", transactions+",,1,a,1000,0,deposit\n2,a,1,a,500,0,wages\n(no payer),(outside),2,a,5,0,other\n")
 	wantFile(t, "a/accounts.csv", "id,risk_score\n1,0.500000\n2,0.000000\n3,0.000000\n")
 	wantFile(t, "a/labels.csv", "id,label\n1,launderer\n")
-	for _, left := range []string{"1, with cash that was paid out", "1, from an account to itself", "1, with an amount of 0"} {
-		if !strings.Contains(o.stdout, "Rows left out: "+left+".\n") {
+	for _, left := range []string{"1 (cash withdrawals)", "1 (from an account to itself)", "1 (with an amount of 0)"} {
+		if !strings.Contains(o.stdout, "Rows skipped: "+left+".\n") {
 			t.Errorf("%s\nlacks %s", o.stdout, left)
 		}
 	}
@@ -271,36 +271,36 @@ accounts: {id: id, score: score}
 	prepare(t, text, "id;score\n1;0,25\n", "from;to;amount\n2;1;1\n").wantSuccess(t)
 	wantFile(t, "a/accounts.csv", "id,risk_score\n1,0.25\n")
 	prepare(t, text, "id;score\n1;0,25\n", "from;to;amount\n1;2;1\n").wantProblem(t,
-		`account "2" of bank "a" receives money in line 2 and is in no table of accounts: add it with its score`)
-	prepare(t, text, "id;score\n1;25\n", "from;to;amount\n1;1;1\n").wantProblem(t, `t1.csv:2: column score: a score is from 0 to 1, found "25"`)
+		`account "2" of bank "a" receives money on line 2 but is not in any accounts table: add it with its score`)
+	prepare(t, text, "id;score\n1;25\n", "from;to;amount\n1;1;1\n").wantProblem(t, `t1.csv:2: column score: the score must be between 0 and 1, found "25"`)
 	prepare(t, text, "id;score\n1;1\n1;0\n", "from;to;amount\n1;1;1\n").
-		wantProblem(t, `t1.csv:3: column id: this account is there twice`)
+		wantProblem(t, `t1.csv:3: column id: duplicate account with different values`)
 }
 
 // TestOneProblem: each says where it is, and what to do.
 func TestOneProblem(t *testing.T) {
 	const row = "1,a,2,b,3,2026-10-01\n"
 	for table, want := range map[string]string{
-		"":                                      "t1.csv: the file is empty: its first line names the columns",
+		"":                                      "t1.csv: the file is empty: expected a header line",
 		header:                                  "no payments were found",
 		strings.ReplaceAll(header, ",", ":"):    `t1.csv:1: these columns are missing: "from", "from bank", "to", "to bank", "amount", "date"; the header has "from:from bank:to:to bank:amount:date"`,
 		"\ufeff" + header + row[1:]:             `t1.csv:2: column from: an account id is missing, found ""`,
 		"from,to\n1,2\n":                        `t1.csv:1: these columns are missing: "from bank", "to bank", "amount", "date"; the header has "from", "to"`,
 		"\n\nfrom\n1\n":                         `t1.csv:3: these columns are missing: "from bank", "to", "to bank"`,
-		"from," + header + row:                  "t1.csv:1: column from is there twice: write column 1, for example, for the first one",
+		"from," + header + row:                  "t1.csv:1: duplicate column from: map it by position, such as column 1 for the first one",
 		header + row + "1,a,2,b,3\n":            "t1.csv:3: the line has 5 fields, the header has 6",
-		header + row + "1,a,2,b,3,1.10.2026\n":  `t1.csv:3: column date: a time looks like 2026-12-31 here (see time.layout), found "1.10.2026"`,
-		header + row + "1,a,2,b,3,2026-02-30\n": `t1.csv:3: column date: a time looks like 2026-12-31 here (see time.layout), found "2026-02-30"`,
-		header + row + "1,a,2,b,3,1026-10-01\n": "the payments span 52178 periods, from 1026-10-01 to 2026-10-01, and there can be 10000: is a date wrong",
+		header + row + "1,a,2,b,3,1.10.2026\n":  `t1.csv:3: column date: expected a date like 2026-12-31 (see time.layout), found "1.10.2026"`,
+		header + row + "1,a,2,b,3,2026-02-30\n": `t1.csv:3: column date: expected a date like 2026-12-31 (see time.layout), found "2026-02-30"`,
+		header + row + "1,a,2,b,3,1026-10-01\n": "the payments span 52178 periods, from 1026-10-01 to 2026-10-01, but the limit is 10000: check the dates",
 		header + row + "1,a,2,b,,2026-10-01\n":  `t1.csv:3: column amount: a number is missing`,
-		header + row + "1,a,2,b,99999999999999999999,2026-10-01\n":                  `t1.csv:3: column amount: an amount is at most 900 trillion`,
+		header + row + "1,a,2,b,99999999999999999999,2026-10-01\n":                  `t1.csv:3: column amount: the amount must be at most 900 trillion`,
 		header + row + "1,a,\xf1\xf7\xb8\xf2,b,3,2026-10-01\n":                      "t1.csv:3: not valid UTF-8",
-		header + row + "1,a,2\a,b,3,2026-10-01\n":                                   "t1.csv:3: column to: this has control characters",
-		header + row + strings.Repeat("1", 101) + ",a,2,b,3,2026-10-01\n":           "t1.csv:3: column from: this has more than 100 characters",
+		header + row + "1,a,2\a,b,3,2026-10-01\n":                                   "t1.csv:3: column to: the value must not contain control characters",
+		header + row + strings.Repeat("1", 101) + ",a,2,b,3,2026-10-01\n":           "t1.csv:3: column from: the value must have at most 100 characters",
 		header + row + "1,a,x\"y,b,3,2026-10-01\n":                                  "t1.csv:3: a quote within a field",
-		header + row + "1,a,\"x\"y,b,3,2026-10-01\n":                                "t1.csv:3: a quoted field that does not end as one",
-		header + row + "1,a,\"x,b,3,2026-10-01\n" + row:                             "t1.csv:3: a quoted field that does not end as one",
-		header + row + "1,a,\"" + strings.Repeat(row, 100_000):                      "t1.csv:3: a quoted field that does not end",
+		header + row + "1,a,\"x\"y,b,3,2026-10-01\n":                                "t1.csv:3: unterminated quoted field",
+		header + row + "1,a,\"x,b,3,2026-10-01\n" + row:                             "t1.csv:3: unterminated quoted field",
+		header + row + "1,a,\"" + strings.Repeat(row, 100_000):                      "t1.csv:3: unterminated quoted field",
 		header + row + strings.Repeat("1", 2<<20):                                   "t1.csv:3: the row has more than 1048576 bytes",
 		strings.Repeat("from,", 1<<20):                                              "t1.csv:1: the row has more than 1048576 bytes",
 		"PAR1\x15\x04":                                                              "Parquet",
@@ -331,14 +331,14 @@ accounts: {id: id}
 `
 	o := prepare(t, text, "from,to,amount\n0012,0034,5\n0034,56,5\n", "id\n12\n34\n56\n")
 	o.wantSuccess(t)
-	if want := `accounts that have payments and are in no table of accounts: 2, the first "0012" at a; ` +
-		"check that both tables write them in the same way: spreadsheets remove zeros"; !strings.Contains(o.stderr, want) {
+	if want := `accounts with payments that are not in any accounts table: 2, the first "0012" at a; ` +
+		"check that both tables use the same id format (spreadsheets remove leading zeros)"; !strings.Contains(o.stderr, want) {
 		t.Errorf("%s, want %s", o.stderr, want)
 	}
 	prepare(t, plainMap, header+"1.23457E+15,a,2,b,3,2026-10-01\n").wantProblem(t,
 		`t1.csv:2: column from: a spreadsheet or data frame has rounded this account number: export the ids again, as text, found "1.23457E+15"`)
 	prepare(t, plainMap, header+"#N/A,a,2,b,3,2026-10-01\n").wantProblem(t,
-		`t1.csv:2: column from: a spreadsheet has not found this account number: correct it there, found "#N/A"`)
+		`t1.csv:2: column from: the account id is a failed spreadsheet lookup (correct it in the spreadsheet), found "#N/A"`)
 }
 
 // TestNull: databases write that there is no value in their own ways.
@@ -351,10 +351,10 @@ func TestNull(t *testing.T) {
 func TestManyProblems(t *testing.T) {
 	bad := header + strings.Repeat("1,a,2,b,x,yesterday\n", 15)
 	o := prepare(t, plainMap, bad, bad, "from\n")
-	if o.err == nil || o.err.Error() != "problems: 61, of which the first 20 are above; nothing was written" {
+	if o.err == nil || o.err.Error() != "found 61 problems (the first 20 are shown above); nothing was written" {
 		t.Errorf("%v", o.err)
 	}
-	if strings.Count(o.stderr, "\n") != 20 || !strings.Contains(o.stderr, "riskprop: t1.csv:2: column date: a time looks like") {
+	if strings.Count(o.stderr, "\n") != 20 || !strings.Contains(o.stderr, "riskprop: t1.csv:2: column date: expected a date like") {
 		t.Errorf("%s", o.stderr)
 	}
 }
@@ -365,7 +365,7 @@ func TestTwice(t *testing.T) {
 	o := prepare(t, plainMap, header+row+row+row)
 	o.wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,b,9,0,\n")
-	if !strings.Contains(o.stderr, "rows that are the same as an earlier one in every column: 2, the first in t1.csv:3;") {
+	if !strings.Contains(o.stderr, "rows identical to an earlier row in every column: 2, the first in t1.csv:3;") {
 		t.Errorf("%s", o.stderr)
 	}
 }
@@ -407,29 +407,29 @@ func TestBankNames(t *testing.T) {
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,b,3,0,\n")
 
 	prepare(t, plainMap, header+"1,A,2,INGBNL2A,3,2026-10-01\n").wantProblem(t,
-		`no account is at bank a: the tables name the banks "A", "INGBNL2A"; say under banks which of them it is`)
+		`no account belongs to bank a: the tables name the banks "A", "INGBNL2A"; map its code to its name under banks`)
 
 	// Here the own bank has another name, except where the table leaves it out.
 	const others = header + "1,A,2,INGBNL2A,3,2026-10-01\n"
 	o := prepare(t, plainMap, others+"1,A,2,,3,2026-10-01\n")
 	o.wantSuccess(t)
-	if !strings.Contains(o.stdout, "Rows left out: 1, between other banks.") ||
-		!strings.Contains(o.stderr, `payments between other banks: if one of the names "A", "INGBNL2A" means a, say so under banks`) {
+	if !strings.Contains(o.stdout, "Rows skipped: 1 (between other banks).") ||
+		!strings.Contains(o.stderr, `payments between other banks: if one of the names "A", "INGBNL2A" means a, map it under banks`) {
 		t.Errorf("%s%s", o.stdout, o.stderr)
 	}
 	prepare(t, plainMap+"accounts: {id: id}\n", others, "id\n1\n").wantProblem(t,
-		`no payment is from or to bank a: the tables name the banks "A", "INGBNL2A"; say under banks which of them it is`)
+		`no payment involves bank a: the tables name the banks "A", "INGBNL2A"; map its code to its name under banks`)
 
 	write(t, "t2.csv", header+"1,Bank 1,2,b,3,2026-10-01\n")
 	options := Options{Map: "map.yaml", Out: "new", Banks: 3, Files: []string{"t2.csv"}}
-	runWith(t, options).wantProblem(t, `may hold only letters, digits, - and _: give it another one under banks`)
+	runWith(t, options).wantProblem(t, `may hold only letters, digits, - and _; map the bank to another name under banks`)
 }
 
 // TestWhoseAccounts: a table of accounts that names no banks needs --bank.
 func TestWhoseAccounts(t *testing.T) {
 	options := Options{From: "reference", Out: "out", Banks: 3, Files: []string{"testdata/nodes_local0.csv", "testdata/transactions_local0_period0.csv"}}
-	runWith(t, options).wantProblem(t, "testdata/nodes_local0.csv: the table does not say whose accounts these are: "+
-		"give one bank's files in each call, and name it with --bank; nothing was written")
+	runWith(t, options).wantProblem(t, "testdata/nodes_local0.csv: cannot tell which bank these accounts belong to: "+
+		"run prepare separately for each bank, with --bank; nothing was written")
 }
 
 // TestNothingOverwritten: a bank's folder that is there stays as it is.
@@ -438,7 +438,7 @@ func TestNothingOverwritten(t *testing.T) {
 	prepare(t, plainMap, header+row).wantSuccess(t)
 	u := ui.New(io.Discard, io.Discard, nil)
 	err := (Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"t1.csv"}}).Run(t.Context(), u)
-	if err == nil || !strings.HasPrefix(err.Error(), "out/a is there already, and nothing in it is overwritten") {
+	if err == nil || !strings.HasPrefix(err.Error(), "out/a already exists: move it away") {
 		t.Errorf("%v", err)
 	}
 	if err := (Options{Map: "map.yaml", Out: "out", Bank: "b", Banks: 3, Files: []string{"t1.csv"}}).Run(t.Context(), u); err != nil {

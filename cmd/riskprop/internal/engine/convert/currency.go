@@ -64,8 +64,8 @@ func (c *currencies) checkSingle(names ...string) error {
 		first := *cmp.Or(c.first, &name)
 		if config.FoldValue(name) != config.FoldValue(first) &&
 			(name == "" || first == "" || !tabular.SameCurrency(name, first)) {
-			return fmt.Errorf("this payment is in %s and the first in %s: map a column of currencies, "+
-				"and write under rates what each is worth", ledger.Quote(name), ledger.Quote(first))
+			return fmt.Errorf("this payment is in %s, but the first is in %s (map a currency column, "+
+				"and add the exchange rates under rates)", ledger.Quote(name), ledger.Quote(first))
 		}
 		if !config.IsCurrencyCode(strings.ToUpper(first)) { // kr fits both SEK and NOK, so keep the code
 			first = name
@@ -87,7 +87,8 @@ func (c *currencies) listedName(name string) (string, error) {
 			continue
 		}
 		if found != "" {
-			return "", fmt.Errorf("%s fits several of the rates: write the code under currency in the mapping", name)
+			return "", fmt.Errorf("%s matches several currencies under rates (set currency in the mapping to its code)",
+				name)
 		}
 		found = code
 	}

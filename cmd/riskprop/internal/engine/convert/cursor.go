@@ -81,9 +81,9 @@ func (c *cursor) next(add func()) bool {
 func withRemedy(err error) error {
 	switch {
 	case errors.Is(err, tabular.ErrEmpty):
-		return fmt.Errorf("%w: its first line names the columns", err)
+		return fmt.Errorf("%w: expected a header line", err)
 	case errors.Is(err, tabular.ErrEncoding):
-		return fmt.Errorf("%w, or name its code page in the mapping, such as encoding: windows-1250", err)
+		return fmt.Errorf("%w, or set its encoding in the mapping, such as encoding: windows-1250", err)
 	case errors.Is(err, tabular.ErrAmbiguous):
 		return fmt.Errorf(`%w, or set decimal: "," or "." in the mapping`, err)
 	}
@@ -159,9 +159,9 @@ func (c *cursor) clean(column int) string {
 	case !utf8.ValidString(text):
 		c.fail(column, withRemedy(tabular.ErrEncoding).Error())
 	case len(text) > ledger.MaxID && utf8.RuneCountInString(text) > ledger.MaxID:
-		c.fail(column, fmt.Sprintf("this has more than %d characters", ledger.MaxID))
+		c.fail(column, fmt.Sprintf("the value must have at most %d characters", ledger.MaxID))
 	case strings.ContainsFunc(text, unicode.IsControl):
-		c.fail(column, "this has control characters: remove them")
+		c.fail(column, "the value must not contain control characters")
 	}
 	return text
 }
@@ -182,9 +182,9 @@ func (c *cursor) id(column int) string {
 	case c.blank(column):
 		c.fail(column, "an account id is missing")
 	case cell.IsFailedLookup(id):
-		c.fail(column, "a spreadsheet has not found this account number: correct it there")
+		c.fail(column, "the account id is a failed spreadsheet lookup (correct it in the spreadsheet)")
 	case ledger.IsRounded(id):
-		c.fail(column, "a spreadsheet or data frame has rounded this account number: export the ids again, as text")
+		c.fail(column, "a spreadsheet or data frame has rounded this account number (export the ids again as text)")
 	}
 	return cell.NormalAccountID(id)
 }
@@ -199,7 +199,7 @@ func (c *cursor) count() uint32 {
 	}
 	count, err := strconv.ParseUint(strings.TrimSuffix(c.text(columns.Count), ".0"), 10, 32)
 	if err != nil || count < 1 || count > maxCount {
-		c.fail(columns.Count, "a count is a whole number from 1 to a billion, without separators")
+		c.fail(columns.Count, "the count must be a whole number from 1 to a billion, without separators")
 	}
 	return uint32(count)
 }
@@ -216,7 +216,7 @@ func (c *cursor) labelIn(column int) tabular.Label {
 // with its column.
 func (c *cursor) isPositive(column int, l tabular.Label) bool {
 	if l != tabular.Negative && l != tabular.Positive {
-		c.fail(column, "a label is 0 or 1, or true or false")
+		c.fail(column, "the label must be 0, 1, true or false")
 	}
 	return l == tabular.Positive
 }

@@ -37,7 +37,7 @@ func (r *listReader) add() {
 	if r.row.has(columns.ListScore) {
 		x, err := tabular.ParseScore(l.score)
 		if err != nil || x < 0 || x > 1 {
-			r.row.fail(columns.ListScore, "a score is from 0 to 1")
+			r.row.fail(columns.ListScore, "the score must be between 0 and 1")
 		}
 		l.score = strings.Replace(l.score, ",", ".", 1)
 		if _, err := fixed.ParseDecimal(l.score); err != nil || !cell.IsDigit(l.score[0]) {
@@ -47,7 +47,7 @@ func (r *listReader) add() {
 	if !r.row.blank(columns.ListFunds) {
 		funds, negative := r.amounts.read(columns.ListFunds)
 		if negative {
-			r.row.fail(columns.ListFunds, "own funds are not negative: write 0 for an overdraft")
+			r.row.fail(columns.ListFunds, "own funds must not be negative (use 0 for an overdraft)")
 		}
 		if !twice {
 			a.cash += funds.float()
@@ -62,7 +62,7 @@ func (r *listReader) add() {
 	l.labelled = r.row.isPositive(columns.ListLabel, r.row.labelIn(columns.ListLabel))
 	if twice && l != first {
 		r.row.fail(columns.ListID,
-			"this account is there twice, with different values: keep one row, or make them agree")
+			"duplicate account with different values (keep only one row)")
 		return
 	}
 	r.repeatsAccount = r.repeatsAccount || twice
@@ -78,9 +78,10 @@ func (r *listReader) check(log Logger, hasSources bool) {
 	if !found || r.row.Patterns != nil {
 		return
 	}
-	text := fmt.Sprintf("%s fits only the mapping's accounts, but has dates and amounts in %s, which do not count "+
-		"there: describe its payments under sources (riskprop prepare --suggest FOLDER drafts them), or name "+
-		"a customer list under accounts.files", r.row.Name, ledger.QuoteAll([]string{signs.Date, signs.Amount}))
+	text := fmt.Sprintf("%s matches only the mapping's accounts section, which ignores the dates and amounts in %s: "+
+		"if these are payments, describe them under sources (riskprop prepare --suggest FOLDER drafts them); "+
+		"if it is a customer list, add it to accounts.files",
+		r.row.Name, ledger.QuoteAll([]string{signs.Date, signs.Amount}))
 	sure := signs.Clear && !r.row.has(columns.ListScore) && !r.row.has(columns.ListFunds)
 	if !hasSources { // earlier releases accepted a list of loans with such a mapping
 		sure = sure && signs.NamedAsCash

@@ -108,7 +108,7 @@ func (c *duplicateChecker) addVersion(r *parsedRow, leg entryFlags, p payment) (
 	x := &c.seen.versions
 	line := uint64(x.lines.of(c.row))
 	if line > math.MaxUint32 {
-		c.row.fail(columns.ID, "ids are compared in at most 4 billion lines: split the export by month")
+		c.row.fail(columns.ID, "cannot compare ids across more than 4 billion lines (split the export by month)")
 		return v, first
 	}
 	inSystem := func(system int) uint64 { return r.identity.hash ^ uint64(system)*(legBits+1) }
@@ -135,7 +135,7 @@ func (c *duplicateChecker) addVersion(r *parsedRow, leg entryFlags, p payment) (
 	for booked := range filteredLeg {
 		if left.line != 0 && (leg == booked || leg == filteredLeg) {
 			if kept := s.find(hash | uint64(booked)); kept.line != 0 {
-				c.seen.partlyFiltered.addAt(x.place(*kept) + ", left out in " + x.place(*left))
+				c.seen.partlyFiltered.addAt(x.place(*kept) + ", filtered out in " + x.place(*left))
 				c.layouts[c.row.layout.system].shapes.PartlyFiltered = true
 			}
 		}
@@ -154,15 +154,15 @@ func (c *duplicateChecker) isRepeat(r *parsedRow) bool {
 	}
 	for _, column := range []int{columns.ID, columns.IDPart} {
 		if r.identity.lost && cell.IsLostID(c.row.text(column)) {
-			c.row.fail(column, "a spreadsheet or data frame has rounded or lost this id: export the ids again, as text")
+			c.row.fail(column, "a spreadsheet or data frame has rounded or lost this id (export the ids again as text)")
 			return false
 		}
 	}
 	v, first := c.addVersion(r, r.flags&bookedLegs, r.payment)
 	if v.content != first.content {
-		c.row.problems.Addf("%s: the payment with the id %s is also in %s, with another account, amount, day, "+
-			"kind, count or label: remove the outdated row, or leave it out with skip; if these are two payments, "+
-			"give transactions.id a second column that tells them apart, or remove it",
+		c.row.problems.Addf("%s: payment id %s is also in %s, with a different account, amount, day, kind, "+
+			"count or label: remove or skip the outdated row; if these are two payments, "+
+			"add a second column to transactions.id, or remove that key",
 			c.row.place(), ledger.Quote(c.row.text(columns.ID)), c.seen.versions.place(first))
 	}
 	return v != first

@@ -95,7 +95,7 @@ func (p *paymentParser) debitOrCredit() (m money, f entryFlags, negative bool) {
 			return credit, 0, minus
 		}
 		if credit > 0 {
-			p.row.fail(columns.Credit, "the row has both a debit and a credit: export them as two rows")
+			p.row.fail(columns.Credit, "the row has both a debit and a credit (export them as two rows)")
 		}
 	}
 	return m, debited, negative
@@ -116,9 +116,9 @@ func (p *paymentParser) againstSign(f entryFlags, negative bool) bool {
 	signs.negative, signs.positive = signs.negative || negative, signs.positive || !negative
 	if signs.negative && (signs.positive || side == 0) {
 		signs.positive, p.row.failed = true, true
-		p.row.problems.Addf("%s: the signs of the debits and credits are ambiguous: "+
-			"write negative: reversal in the mapping "+
-			"if a minus marks a reversal, or negative: debit (or credit) if that side normally has one", p.row.place())
+		p.row.problems.Addf("%s: the signs of the debits and credits are ambiguous: set negative: "+
+			"reversal in the mapping if a minus marks a reversal, or negative: "+
+			"debit (or credit) if that side is normally negative", p.row.place())
 	}
 	return false
 }
@@ -137,7 +137,7 @@ func (p *paymentParser) direction() entryFlags {
 		return 0
 	case !usual:
 		p.row.fail(columns.Direction,
-			"this is neither debit nor credit: list it under direction.debit or direction.credit")
+			"neither debit nor credit (list the value under direction.debit or direction.credit)")
 	case text == "D" && len(p.layout.Debits) > 0:
 		p.findings.unlistedD.add(p.row)
 	}

@@ -83,7 +83,7 @@ func TestWrongDatesInOnePeriod(t *testing.T) {
 			header+lines("1,a,2,b,1,2026-11-02 / 1,a,2,b,1,"+date))
 	}
 	with("9999-12-31").wantProblem(t, "t1.csv:3")
-	if o := with("1970-01-01"); !strings.Contains(o.stderr, "no payment is from 1970-01-02 to 2026-11-01") {
+	if o := with("1970-01-01"); !strings.Contains(o.stderr, "no payments from 1970-01-02 to 2026-11-01") {
 		t.Errorf("no warning of the gap: %s %v", o.stderr, o.err)
 	}
 	if o := with("2025-11-02"); strings.Contains(o.stderr, "no payment") {

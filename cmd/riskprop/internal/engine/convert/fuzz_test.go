@@ -50,7 +50,7 @@ func FuzzPrepare(f *testing.F) {
 		}
 		_, err = input.Read(ledger.DefaultRules(), "a", []string{"a", "b"})
 		// prepare does not guess that "A" or "B" is a member. The party refuses such a name, with the remedy.
-		if err != nil && !strings.Contains(err.Error(), "takes part as") {
+		if err != nil && !strings.Contains(err.Error(), "in the consortium: use the same spelling") {
 			t.Errorf("%q gives files that are refused: %v", table, err)
 		}
 	})

@@ -42,7 +42,7 @@ func toMoney(n tabular.Number, rate config.Rate) (money, error) {
 	return money(units), nil
 }
 
-var errTooLarge = errors.New("an amount is at most 900 trillion")
+var errTooLarge = errors.New("the amount must be at most 900 trillion")
 
 // append adds the amount as a decimal number without superfluous zeros.
 func (m money) append(text []byte) []byte {

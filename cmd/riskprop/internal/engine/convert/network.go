@@ -24,6 +24,7 @@ type network struct {
 	journal    *journal
 	findings   *findings
 	caveats    []Caveat
+	month      string // YYYY-MM if the window comes with an invitation, not from the mapping
 }
 
 func newNetwork(job Job) *network {
@@ -38,11 +39,27 @@ func newNetwork(job Job) *network {
 		journal:    newJournal(job.Mapping.Time),
 		findings:   new(findings),
 	}
+	if job.Invited {
+		n.month = job.Mapping.Time.Start.Format("2006-01")
+	}
 	n.branches = newBranchTable(n.banks)
 	if job.Bank == "" && !n.layouts.hasColumn(columns.SourceBank) {
 		n.banks.dealTo(job.Banks)
 	}
 	return n
+}
+
+// describeWindow names the range of days for a message, in the terms in which the user chose it.
+func (n *network) describeWindow() string {
+	switch t := n.mapping.Time; {
+	case n.month != "":
+		return "in " + n.month
+	case t.End.IsZero():
+		return "on or after time.start"
+	case t.Start.IsZero():
+		return "on or before time.end"
+	}
+	return "between time.start and time.end"
 }
 
 // addCaveat keeps the first caveat of each kind.
@@ -82,9 +99,9 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 	signUnexplained := func(l *layout) bool { return l.used && l.Negative == "" && l.Reversals == nil }
 	if slices.ContainsFunc(n.layouts, signUnexplained) && unmatched.count > 0 &&
 		(!n.journal.counted.Set || unmatched.count > max(2, n.journal.totals.fates[fateRead].rows/10)) {
-		problems.Addf("%s: negative amounts that reverse no payment: %d; "+
-			"if this is a statement, map account and counterparty; "+
-			"if a minus only marks outgoing payments, write negative: debit; or else negative: reversal",
+		problems.Addf("%s: negative amounts that reverse no payment: %d; if this is a statement, "+
+			"map account and counterparty; if a minus marks outgoing payments, set negative: debit; "+
+			"otherwise set negative: reversal",
 			unmatched.first,
 			unmatched.count)
 	}
@@ -112,26 +129,26 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	j := n.journal
 	if !j.counted.Set && j.leftOut.Early+j.leftOut.Late > 0 {
 		if !j.withinMargin(n.calendar()) {
-			p.Addf("no payments were found from time.start to time.end: the rows are from %s to %s; "+
-				"check these and time.layout",
+			p.Addf("this export has no payments %s: its rows are from %s to %s; "+
+				"check that it is the right export, and that time.layout matches its dates", n.describeWindow(),
 				j.window.format(j.exported.First), j.window.format(j.exported.Last))
 			return nil
 		}
 		j.counted, j.onlyMargin = j.exported, true
 	}
 	if outgoing := j.leftOut.NoDestination + j.leftOut.CashOut; !j.counted.Set && outgoing+j.leftOut.ZeroAmount > 0 {
-		p.Addf("no payments were found that bring money into an account (rows without a payee: %d; with an amount "+
-			"that rounds to 0: %d): check the mapping's accounts and amount", outgoing, j.leftOut.ZeroAmount)
+		p.Addf("no payments into an account were found (rows without a payee: %d; "+
+			"with an amount that rounds to 0: %d): check the account and amount columns in the mapping",
+			outgoing, j.leftOut.ZeroAmount)
 		return nil
 	}
 	if !j.counted.Set {
-		p.Addf("no payments were found: " +
-			"is there a table of transactions among the files, with payments between two accounts, " +
-			"that pass only and skip?")
+		p.Addf("no payments were found: check that the files include payments between two accounts, " +
+			"and that the only and skip filters do not exclude them all")
 		return nil
 	}
 	if _, there := n.banks.byName[n.banks.own]; !there && n.banks.own != "" {
-		p.Addf("no account is at bank %s: the tables name the banks %s; say under banks which of them it is",
+		p.Addf("no account belongs to bank %s: the tables name the banks %s; map its code to its name under banks",
 			n.banks.own, ledger.QuoteAll(n.banks.names))
 		return nil
 	}
@@ -144,14 +161,14 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	for _, bank := range banks {
 		chosen[bank] = true
 		if err := schema.ValidateName(n.banks.names[bank]); err != nil {
-			p.Addf("a bank gets a folder of its name, but %v: give it another one under banks", err)
+			p.Addf("cannot name a folder after a bank: %v; map the bank to another name under banks", err)
 		}
 	}
 	n.checkSpan(p)
 	if n.mapping.Accounts.Score != "" {
 		for i, a := range n.accounts.all {
 			if _, listed := n.accounts.listed[i]; chosen[a.bank] && a.cash+a.income > 0 && !listed {
-				p.Addf("account %s of bank %s receives money in line %d and is in no table of accounts: "+
+				p.Addf("account %s of bank %s receives money on line %d but is not in any accounts table: "+
 					"add it with its score",
 					ledger.Quote(a.id), ledger.Quote(n.banks.names[a.bank]), a.line)
 			}
@@ -166,13 +183,14 @@ func (n *network) checkSpan(p *ledger.Problems) {
 	const maxYears = 800 // about as long as the most monthly periods
 	j := n.journal
 	if periods := n.calendar().period(j.counted.Last); periods > ledger.MaxPeriod {
-		p.Addf("the payments span %d periods, from %s to %s, and there can be %d: "+
-			"is a date wrong, or time.period too short? "+
-			"The last is in %s", periods+1, j.window.format(j.counted.First), j.window.format(j.counted.Last),
+		p.Addf("the payments span %d periods, from %s to %s, but the limit is %d: "+
+			"check the dates (the latest is in %s), or use a longer time.period",
+			periods+1, j.window.format(j.counted.First), j.window.format(j.counted.Last),
 			ledger.MaxPeriod+1, j.latest)
 	}
 	if j.window.OnePeriod && j.counted.Last-j.counted.First > maxYears*daysPerYear {
-		p.Addf("the payments span more than %d years, from %s to %s in %s: correct the date, or time.layout",
+		p.Addf("the payments span more than %d years, from %s to %s: "+
+			"check the dates (the latest is in %s) and time.layout",
 			maxYears, j.window.format(j.counted.First), j.window.format(j.counted.Last), j.latest)
 	}
 }
@@ -189,7 +207,7 @@ func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 		j.leftOut.OtherBanks = before - len(j.payments)
 		if before > 0 && len(j.payments) == 0 {
 			p.Addf(
-				"no payment is from or to bank %s: the tables name the banks %s; say under banks which of them it is",
+				"no payment involves bank %s: the tables name the banks %s; map its code to its name under banks",
 				n.banks.own, n.banks.otherNames())
 		}
 	}

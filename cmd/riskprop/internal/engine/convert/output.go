@@ -48,8 +48,7 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 		_ = disk.Sweep(filepath.Join(dir, name)) // what stays is reported below
 		entries, err := os.ReadDir(filepath.Join(dir, name))
 		if len(entries) > 0 || err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("%s is there already, and nothing in it is overwritten: "+
-				"choose another folder with --out, or move it away",
+			return fmt.Errorf("%s already exists: move it away, or choose another folder with --out",
 				filepath.Join(dir, name))
 		}
 		add := func(file string, text func(io.Writer) error) {

@@ -144,7 +144,7 @@ func (p *paymentParser) kind() uint16 {
 	}
 	text = strings.Clone(p.row.clean(columns.Kind))
 	if len(p.kinds.list) > maxKinds {
-		p.row.fail(columns.Kind, fmt.Sprintf("there are more than %d kinds of transactions: is this the right column?",
+		p.row.fail(columns.Kind, fmt.Sprintf("more than %d kinds of transactions (is this the right column?)",
 			maxKinds))
 	}
 	if !preset.AllowsKind(p.layout.preset, text) {

@@ -42,7 +42,7 @@ func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record
 	}
 	before, known, err := readPrevious(previous)
 	if err != nil {
-		return nil, fmt.Errorf("--previous: %w; name the folder that prepare wrote last month, "+
+		return nil, fmt.Errorf("--previous: %w; pass the folder that prepare wrote last month, "+
 			"or prepare that month again; nothing was written", err)
 	}
 	r := n.measure(bank, known)

@@ -47,14 +47,14 @@ func checkTable(row *cursor, banks *bankTable, log Logger) error {
 	l := row.layout
 	bankless := !row.has(columns.SourceBank) && banks.dealt == 0 // ListBank is the same column
 	if banks.own == "" && (bankless || l.Transactions.Account != "") {
-		remedy := "give one bank's files in each call, and name it with --bank"
+		remedy := "run prepare separately for each bank, with --bank"
 		if bankless && row.IsList && l.preset == "" {
-			remedy = "map the column of their banks as accounts.bank or, if all are at one bank, name it with --bank"
+			remedy = "map the bank column as accounts.bank, or use --bank if all are at one bank"
 		}
-		return fmt.Errorf("%s: the table does not say whose accounts these are: %s", row.Name, remedy)
+		return fmt.Errorf("%s: cannot tell which bank these accounts belong to: %s", row.Name, remedy)
 	}
 	if !row.ByName() && l.Header == nil && row.Header[0] != "column 1" && row.Format != tables.Parquet {
-		log.Say("%s is taken for a header. If it is data, write header: false in the mapping.", row.place())
+		log.Say("%s is treated as a header. If it is data, set header: false in the mapping.", row.place())
 	}
 	if row.IsList || l.preset == "" {
 		return nil
@@ -64,7 +64,7 @@ func checkTable(row *cursor, banks *bankTable, log Logger) error {
 		return fmt.Errorf("%s: %w", row.place(), err)
 	}
 	if unknown != nil {
-		log.Warn("%s: --from %s ignores the columns %s, which its data set does not have: perhaps %s",
+		log.Warn("%s: --from %s ignores the unexpected columns %s: %s",
 			row.Name, l.preset, ledger.QuoteAll(unknown), preset.OtherDataSet)
 	}
 	return nil
@@ -179,7 +179,7 @@ func (s *scanner) proceed(ctx context.Context) bool {
 	const reportEvery = 1 << 15
 	s.rows++
 	if count := s.row.problems.Count; count >= maxProblems {
-		s.log.Detail("%s: reading stops here, after %d problems", s.row.place(), count)
+		s.log.Detail("%s: stopped reading after %d problems", s.row.place(), count)
 		return false
 	}
 	if s.rows%reportEvery != 0 {

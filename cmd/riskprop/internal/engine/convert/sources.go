@@ -145,11 +145,11 @@ func (all layouts) best(file string) (*layout, error) {
 	case header == nil:
 		return nil, unreadable
 	case best == nil:
-		return nil, fmt.Errorf("%s fits no source (%s); the header has %s; add its layout under sources, with the "+
-			"same name if a system has changed its columns: riskprop prepare --suggest FOLDER drafts them",
+		return nil, fmt.Errorf("%s matches no source (%s); the header has %s; add its layout under sources, "+
+			"reusing the name if a system has changed its columns (riskprop prepare --suggest FOLDER drafts them)",
 			file, strings.Join(reasons, "; "), ledger.QuoteAll(header))
 	case len(names) > 1:
-		return nil, fmt.Errorf(`%s fits the sources %s alike: tell them apart by a pattern for the path, such as `+
+		return nil, fmt.Errorf(`%s matches the sources %s equally well: add a path pattern, such as `+
 			`files: "cash*.csv" or files: "2026-10/*"`, file, ledger.QuoteAll(names))
 	}
 	return best, nil
@@ -158,7 +158,7 @@ func (all layouts) best(file string) (*layout, error) {
 // explain adds the place, the header and a remedy to the error of a table that does not fit its
 // layout.
 func (c *cursor) explain(err error) error {
-	hint := "; riskprop prepare --suggest FILE prints a mapping for it, and further layouts go under sources"
+	hint := "; draft a mapping with riskprop prepare --suggest FILE (additional layouts go under sources)"
 	bankless, _ := columns.Names(&c.layout.Map)
 	bankless[columns.SourceBank] = ""
 	bankless[columns.DestinationBank] = ""
@@ -171,7 +171,7 @@ func (c *cursor) explain(err error) error {
 	} else if tabular.LooksLikeData(c.Header) {
 		hint = `; if the file has no header, map its columns as "column 1" and so on`
 	} else if strings.ContainsFunc(err.Error(), func(r rune) bool { return r > 0x7f }) {
-		hint = "; if it is garbled, name the code page under encoding"
+		hint = "; if it is garbled, set encoding in the mapping"
 	}
 	return fmt.Errorf("%s: %w; the header has %s%s", c.place(), err, ledger.QuoteAll(c.Header), hint)
 }

@@ -16,7 +16,7 @@ func TestForms(t *testing.T) {
 	runExamples(t, "transactions: {source: from, destination: to, amount: amount}", "", []example{
 		{name: "title and total", rows: "October / " + head + "1;2;1250 / Total;;1250", want: want, warning: "line 4"},
 		{name: "empty rows", rows: head + "1;2;1250" + strings.Repeat("\n;;;;;;;;", 200_000), want: want},
-		{name: "wrong throughout", rows: head + strings.Repeat("1;2;x\n", 20_000), problem: "problems: 10000,"},
+		{name: "wrong throughout", rows: head + strings.Repeat("1;2;x\n", 20_000), problem: "found 10000 problems ("},
 		{name: "spellings", rows: head + "1;2;+1 000 / 1;2;2.6e2 / 1;2;(7) / 1;2;3.50- / 1;2;€ .50", want: want},
 		{name: "unrounded", rows: head + "1;2;123456789.123456789012345 / 1;2;3.4e-05", want: "1,a,2,a,123456789.1235,0,"},
 		{name: "ambiguous", rows: head + "1;2;1.250", problem: "decimal:"},

@@ -58,8 +58,8 @@ func (r *timeReader) read() (d cell.Day, column int, err error) {
 // warnOfMixedForms warns of a file in which a spreadsheet seems to have converted some dates.
 func (r *timeReader) warnOfMixedForms(log Logger) {
 	if text, iso := r.dateForms[0], r.dateForms[1]; text.count > 0 && iso.count > 0 {
-		log.Warn("date cells or ISO dates, as in %s, stand beside text dates, as in %s: "+
-			"a spreadsheet may have swapped day and month up to the 12th, "+
-			"so export the file again without opening it in one", iso.first, text.first)
+		log.Warn("date cells or ISO dates (%s) are mixed with text dates (%s): a spreadsheet may have swapped day "+
+			"and month up to the 12th; export the file again without opening it in a spreadsheet",
+			iso.first, text.first)
 	}
 }

@@ -78,7 +78,7 @@ func TestDatesThatLeaveOutMostRows(t *testing.T) {
 	for month, warns := range map[string]bool{"10": true, "11": false, "12": true} {
 		o := prepare(t, "version: 1\ntransactions: {source: from, destination: to, amount: amount, time: date}\n"+
 			"time: {layout: YYYY-MM-DD, period: month, start: 2026-"+month+"-01, end: 2026-"+month+"-30}\n", export)
-		if o.err != nil || strings.Contains(o.stderr, "leave out 4 of 5 rows") != warns {
+		if o.err != nil || strings.Contains(o.stderr, "4 of 5 rows are neither") != warns {
 			t.Errorf("month %s: %v\n%s", month, o.err, o.stderr)
 		}
 	}

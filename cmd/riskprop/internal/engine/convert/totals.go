@@ -90,8 +90,8 @@ func (t *totals) move(fate int, rows uint32, m money) {
 // check compares what was read with the control totals, either of which may be nil.
 func (t *totals) check(rows, sum *big.Rat) error {
 	if read := t.fates[fateRead].rows; rows != nil && rows.RatString() != strconv.Itoa(read) {
-		return fmt.Errorf("--control-rows is %s, and %d rows were read: look for a file or sheet that is missing, "+
-			"cut off or there twice; nothing was written", rows.RatString(), read)
+		return fmt.Errorf("--control-rows is %s, but the tables have %d: look for a missing, "+
+			"truncated or duplicated file or sheet; nothing was written", rows.RatString(), read)
 	}
 	if sum == nil {
 		return nil
@@ -100,8 +100,8 @@ func (t *totals) check(rows, sum *big.Rat) error {
 	difference := new(big.Rat).Sub(sum, read)
 	tolerance := big.NewRat(100+int64(t.control.rows), 2*int64(unit)) // half a cent, and the rounding
 	if difference.Abs(difference).Cmp(tolerance) > 0 {
-		return fmt.Errorf("--control-sum is %s, and the amounts that were read add up to %s: look for lost rows, "+
-			"and check the column of amounts, its signs and its decimal mark; nothing was written",
+		return fmt.Errorf("--control-sum is %s, but the amounts add up to %s: look for missing rows, "+
+			"and check the amount column, its signs and its decimal mark; nothing was written",
 			sum.FloatString(2), read.FloatString(2))
 	}
 	return nil

@@ -30,9 +30,9 @@ func TestTransactionIDs(t *testing.T) {
 		{name: "reversed", rows: "T,1,2,7,1.10.26, / T,1,2,-2,2.10.26, / T,1,2,-2,2.10.26,", want: once},
 		{name: "pending", mapping: skip, rows: "T,1,2,6,,pending / T,1,2,5,1.10.26,", want: once},
 		{name: "cancelled", mapping: skip, rows: "T,1,2,5,1.10.26, / T,1,2,5,,cancelled", want: once,
-			warning: "t1.csv:2, left out in t1.csv:3"},
+			warning: "t1.csv:2, filtered out in t1.csv:3"},
 		{name: "cancelled above", mapping: skip, rows: "T,1,2,5,,cancelled / T,1,2,5,1.10.26,", want: once,
-			warning: "t1.csv:3, left out in t1.csv:2"},
+			warning: "t1.csv:3, filtered out in t1.csv:2"},
 	})
 	runExamples(t, strings.Replace(idMap, "id: id", "id: [id, note]", 1), idHeader, []example{
 		{name: "batch", rows: two("B", "B") + " / " + two("B", "B"), want: twice},

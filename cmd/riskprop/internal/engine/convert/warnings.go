@@ -38,26 +38,26 @@ func (n *network) review(banks []uint32, sums *periodSums) []Note {
 	}
 	if t := n.mapping.Time; n.banks.own != "" && t.Layout != "" && t.Start.IsZero() {
 		out.warn("period 0 begins on %s, the first day in these tables: "+
-			"other banks must begin on the same day, so write it under time.start",
+			"set time.start so that all banks begin on the same day",
 			n.journal.window.format(n.journal.counted.First))
 	}
 	if n.journal.leftOut.OtherBanks > 0 {
 		out.warn(
-			"the tables of %s have payments between other banks: if one of the names %s means %s, say so under banks",
+			"the tables of %s have payments between other banks: if one of the names %s means %s, map it under banks",
 			n.banks.own, n.banks.otherNames(), n.banks.own)
 	}
 	if count, first := n.accounts.unlisted(banks); count > 0 {
 		a := n.accounts.list[first]
-		out.warn("accounts that have payments and are in no table of accounts: %d, the first %s at %s; "+
-			"check that both tables write them in the same way: spreadsheets remove zeros at the beginning",
+		out.warn("accounts with payments that are not in any accounts table: %d, the first %s at %s; "+
+			"check that both tables use the same id format (spreadsheets remove leading zeros)",
 			count, ledger.Quote(a.id), human.Printable(n.banks.names[a.bank]))
 	}
-	out.warnOfPeriods(n.journal, sums)
+	out.warnOfPeriods(n, sums)
 	out.warnOfRows(n.findings, n.duplicates, &n.journal.netter)
 	for _, l := range n.layouts {
 		out.warnOfLayout(l, n.mapping.Sources != nil)
 	}
-	out.warnOfCodes(n.banks, n.accounts)
+	out.warnOfCodes(n.banks, n.accounts, n.month != "")
 	out.warnOfOddIDs(n.banks, n.accounts)
 	out.warnOfBanks(n.banks)
 	return *out
@@ -80,16 +80,17 @@ func (out *notes) reportPayerless(kinds *kindTable) {
 	}
 	if rows > 0 {
 		out.say(
-			"Rows without a payer that are not under cash.in: %d, of the kinds %s. They are income with a score of 0.",
+			"Rows without a payer that are not under cash.in: %d, of the kinds %s. "+
+				"They count as income with a score of 0.",
 			rows, ledger.QuoteAll(income))
 	}
 	if unlisted != nil {
-		out.warn("the kinds %s look like cash and raise no score: list deposits under cash.in",
+		out.warn("the kinds %s look like cash but do not raise any score: list deposits under cash.in",
 			ledger.QuoteAll(unlisted))
 	}
 	if cash != nil {
-		out.warn("money without a payer counts as cash, also of the kinds %s: "+
-			"list the kinds that are cash under cash.in", ledger.QuoteAll(cash))
+		out.warn("all money without a payer counts as cash, including the kinds %s: list the cash kinds under cash.in",
+			ledger.QuoteAll(cash))
 	}
 }
 
@@ -140,14 +141,14 @@ func (out *notes) reportMargin(j *journal, c calendar) {
 
 // warnOfPeriods warns of dates that are probably wrong: most rows are outside the window, no period
 // has a payment, or there is a gap of more than a year.
-func (out *notes) warnOfPeriods(j *journal, sums *periodSums) {
-	c := sums.calendar
+func (out *notes) warnOfPeriods(n *network, sums *periodSums) {
+	j, c := n.journal, sums.calendar
 	if rows := j.totals.fates[fateRead].rows - j.totals.fates[fateFiltered].rows; 2*j.beyondMargin > rows {
-		out.warn("time.start and time.end leave out %d of %d rows, besides the margin: "+
-			"check that the mapping is for the period of this export", j.beyondMargin, rows)
+		out.warn("%d of %d rows are neither %s nor in the margin: check that the export is for this period",
+			j.beyondMargin, rows, n.describeWindow())
 	}
 	if j.onlyMargin {
-		out.warn("no payment is from time.start to time.end: all are in the margin")
+		out.warn("this export has no payments %s: all are in the margin", n.describeWindow())
 	}
 	if gap := sums.gap; gap.Set {
 		from, to := gap.First, gap.Last
@@ -155,8 +156,8 @@ func (out *notes) warnOfPeriods(j *journal, sums *periodSums) {
 			from, to = c.lastDay(c.period(from-1))+1, c.lastDay(c.period(to+1)-1)
 		}
 		if to-from >= daysPerYear {
-			out.warn("no payment is from %s to %s, and the last is in %s: "+
-				"correct wrong dates, or set time.start and time.end", c.format(from), c.format(to), j.latest)
+			out.warn("no payments from %s to %s, and the latest is in %s: "+
+				"correct any wrong dates, or set time.start and time.end", c.format(from), c.format(to), j.latest)
 		}
 	}
 }
@@ -164,7 +165,7 @@ func (out *notes) warnOfPeriods(j *journal, sums *periodSums) {
 // warnOfRows warns of the rows that may have been misread, and says how to correct the mapping or
 // the export.
 func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
-	twice := "rows that are the same as an earlier one in every column"
+	twice := "rows identical to an earlier row in every column"
 	if d.repeats.partial {
 		twice += " that is mapped"
 	}
@@ -175,49 +176,50 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 		tally
 		what, remedy string
 	}{
-		{d.identical, twice, "they count, so check that nothing was exported twice"},
-		{d.overlaps, "files with the same payments or cash deposits as another on a whole day",
-			"they count twice, so map transactions.id if extracts overlap, or skip what two sources list"},
-		{f.unconverted, "columns of amounts whose file or folder is named after another currency",
+		{d.identical, twice, "they are included, so check that nothing was exported twice"},
+		{d.overlaps, "files with the same payments or cash deposits as another file for a whole day",
+			"they count twice, so map transactions.id if extracts overlap, or skip the rows in one source"},
+		{f.unconverted, "amount columns whose file or folder is named after another currency",
 			"they are not converted, so give each currency a source with the keys files and currency"},
-		{d.withoutID, "rows without a transaction id", "they count each time that they were exported"},
+		{d.withoutID, "rows without a transaction id", "duplicates among them are not removed"},
 		{d.inTwoSources, "payments that two sources list with the same id",
 			"they count twice, so give both sources the same name if they are the same payments"},
-		{d.partlyFiltered, "payments of which only or skip leaves out another version",
-			"they count, so remove the row that counts if the other one cancels it"},
+		{d.partlyFiltered, "payments with another version that the only or skip filter excludes",
+			"they are included, so remove the remaining row if the excluded one cancels it"},
 		{f.withoutHolder, "rows in which neither payer nor payee is the statement's account",
 			"that account replaces the payer of a debit and the payee of a credit, so check transactions.account"},
 		{f.returns, "credits that name another payee, and debits that name another payer",
-			"that party is taken for the other side, so mark returned payments under reversals"},
+			"that party is treated as the counterparty, so mark returned payments under reversals"},
 		{f.undirected, "rows whose parties do not show the direction",
-			"they count as credits, so map transactions.direction, or write negative: debit if debits have a minus"},
+			"they count as credits, so map transactions.direction, or set negative: debit if debits are negative"},
 		{f.unbooked, "rows whose status says that they were not booked",
-			"they count unless you list that status under skip"},
+			"they are included unless you list that status under skip"},
 		{f.unmarkedReversals, "rows whose kind suggests a reversal",
 			"they count as payments unless you list that kind under reversals"},
 		{netted.unmatched, "reversals that exceed the earlier payments between their accounts",
-			fmt.Sprintf("the excess of %.2f is left out; if a minus marks a debit, write negative: debit",
+			fmt.Sprintf("the excess of %.2f is ignored; if a minus marks a debit, set negative: debit",
 				netted.unmatchedMoney)},
-		{netted.bothWays, "reversals that fit a payment in either direction",
-			"they are taken off the latest; export them with the original's payer and a negative amount to be exact"},
-		{f.bankConflicts, "accounts whose IBAN belongs to another bank than their row says",
-			"the row counts, so add its code under banks if both are the same bank"},
+		{netted.bothWays, "reversals that match a payment in either direction",
+			"they are deducted from the latest; to be exact, " +
+				"export them with the original payer and a negative amount"},
+		{f.bankConflicts, "accounts whose IBAN and bank column name different banks",
+			"the bank column is used, so add its code under banks if both are the same bank"},
 		{f.placeholderIDs, "account ids that look like placeholders",
-			"if they stand for no account, list them under missing"},
+			"if they are not real accounts, list them under missing"},
 		{f.floatIDs, "account ids that look like floating-point numbers",
-			"they count as written, so export ids as text"},
+			"they are used as written, so export ids as text"},
 		{f.groupedIDs, "account ids with thousands separators",
 			"the same number without them is another account, so export ids as text"},
 		{f.paddedIDs, "pairs of ids that differ only in leading zeros",
-			"they are two accounts, so export all ids in one form if they are not"},
-		{f.cashWithoutAccount, "rows of cash that have no account on the usual side",
-			"they are left out, so list their kind under both cash.in and cash.out, or set cash.account"},
+			"they count as two accounts, so export all ids in one format if they are the same"},
+		{f.cashWithoutAccount, "cash rows that have no account on the usual side",
+			"they are skipped, so list their kind under both cash.in and cash.out, or set cash.account"},
 		{f.unlistedD, "rows with the direction D, which the mapping does not list",
-			"they are debits unless you list D, for a deposit, under direction.credit"},
+			"they count as debits, so list D under direction.credit if it means deposit"},
 		{f.movedToUTC, "times that may fall on another day in UTC",
-			"that day counts unless time.zone names the consortium's zone"},
+			"the UTC day is used unless you set time.zone to the consortium's zone"},
 		{f.unreadZone, "times that end in an unknown zone",
-			"they count as written; export an offset such as +01:00"},
+			"they are used as written, so export an offset such as +01:00"},
 	} {
 		if w.count > 0 {
 			out.warn("%s: %d, the first in %s; %s", w.what, w.count, w.first, w.remedy)
@@ -233,8 +235,8 @@ func (out *notes) warnOfLayout(l *layout, isSource bool) {
 		of = " of the source " + ledger.Quote(l.Name)
 	}
 	if slices.Min(l.sides[:]) == 0 && slices.Max(l.sides[:]) > 1 && !l.oneSided() {
-		out.warn("all rows%s have the same direction: if a column tells debits from credits, name it under "+
-			"transactions.direction, and list its values under direction.debit and direction.credit", of)
+		out.warn("all rows%s have the same direction: if a column distinguishes debits from credits, "+
+			"map it as transactions.direction, and list its values under direction.debit and direction.credit", of)
 	}
 	if l.oneSided() && !isSource {
 		out.warn("each row has only one account, so risk cannot spread: " +
@@ -242,16 +244,17 @@ func (out *notes) warnOfLayout(l *layout, isSource bool) {
 			"or transactions.counterparty if it is a statement")
 	}
 	if l.clock.AtMidnight() {
-		out.warn("all times%s are at the same hour, as local midnight is in UTC, so dates may be a day early: "+
+		out.warn("all times%s are at the same hour, possibly local midnight in UTC, so dates may be a day early: "+
 			"set time.zone, and time.export_zone: UTC if the times have no offset", of)
 	}
 }
 
 // warnOfCodes names the bank codes that neither the mapping nor the rows assign to a bank.
-func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable) {
+func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable, invited bool) {
 	if banks.inferred != nil {
-		out.warn("IBANs with the bank codes %s count as accounts of %s, since their payments have no other customer: "+
-			"list the codes of %[2]s under banks", ledger.QuoteAll(banks.inferred), banks.own)
+		out.warn("IBANs with the bank codes %s count as accounts of %s, "+
+			"since their payments would otherwise involve none of its customers: list the codes of %[2]s under banks",
+			ledger.QuoteAll(banks.inferred), banks.own)
 	}
 	unknown := make(map[string]bool)
 	count, first := 0, ""
@@ -268,13 +271,17 @@ func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable) {
 		}
 	}
 	if len(unknown) > 0 {
-		out.warn("IBANs with the bank codes %s count as outside the consortium: list those of members under banks "+
-			"in the mapping, or have the operator add them to the invitation's codes",
-			ledger.QuoteAll(slices.Sorted(maps.Keys(unknown))))
+		alternative := ""
+		if invited {
+			alternative = ", or ask the operator to add them to the invitation's codes"
+		}
+		out.warn("IBANs with the bank codes %s count as outside the consortium: "+
+			"list members' codes under banks in the mapping%s",
+			ledger.QuoteAll(slices.Sorted(maps.Keys(unknown))), alternative)
 	}
 	if count > 0 {
-		out.warn("accounts with neither a bank nor an IBAN: %d, the first %s; they count as outside the consortium "+
-			"unless a table of accounts lists them", count, ledger.Quote(first))
+		out.warn("accounts with neither a bank nor an IBAN: %d, the first %s; "+
+			"they count as outside the consortium unless an accounts table lists them", count, ledger.Quote(first))
 	}
 }
 
@@ -298,11 +305,12 @@ func (out *notes) warnOfOddIDs(banks *bankTable, accounts *accountTable) {
 		}
 	}
 	if atPeers.count > 0 && ibans > 0 {
-		out.warn("accounts of other members that have no IBAN: %d, the first %s; they match only if their bank writes "+
-			"the same, so export IBANs, or list placeholders under missing", atPeers.count, ledger.Quote(atPeers.first))
+		out.warn("accounts of other members that have no IBAN: %d, the first %s; "+
+			"they match only if their bank uses the same ids, so export IBANs, or list placeholders under missing",
+			atPeers.count, ledger.Quote(atPeers.first))
 	}
 	if odd.count > 0 && ibans > 0 && len(accounts.listed) == 0 {
-		out.warn("accounts of %s that have no IBAN, unlike its others: %d, the first %s; if they are no customers, "+
+		out.warn("accounts of %s that have no IBAN, unlike its others: %d, the first %s; if they are not customers, "+
 			"fill in their bank, or list placeholders under missing", banks.own, odd.count, ledger.Quote(odd.first))
 	}
 }
@@ -324,8 +332,8 @@ func (out *notes) warnOfBanks(banks *bankTable) {
 		return members[name] || !offices[office(name)]
 	})
 	if len(near) > 0 {
-		out.warn("these banks look like some under banks, but for the branch or leading zeros, "+
-			"and count as others: %s; add them there if they are the same", ledger.QuoteAll(near))
+		out.warn("these codes differ from entries under banks only in the branch or leading zeros, "+
+			"but count as different banks: %s; add them under banks if they are the same", ledger.QuoteAll(near))
 	}
 }
 
@@ -337,6 +345,7 @@ func (n *network) sourceWarnings() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf(
-		"rows of cash whose account is no IBAN, unlike others of the bank: %d, the first in %s; "+
-			"an account number and its IBAN count as two accounts, so export one form", rows.count, rows.first)}
+		"cash rows whose account is not an IBAN, unlike other accounts of the bank: %d, the first in %s; "+
+			"an account number and its IBAN count as two accounts, so export ids in one format",
+		rows.count, rows.first)}
 }

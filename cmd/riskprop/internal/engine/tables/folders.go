@@ -16,7 +16,7 @@ import (
 // Files replaces each path by the files that [export.List] finds there. It leaves out parts that
 // turn out to be empty, and refuses a file that is reached twice.
 func Files(paths []string) ([]string, error) {
-	const none = "%s: no table is here, at most markers and empty parts: export it again"
+	const none = "%s: no table found (marker files and empty parts are ignored): export it again"
 	l := listing{bySize: make(map[int64][]fs.FileInfo)}
 	for _, path := range paths {
 		before := len(l.files)
@@ -69,7 +69,7 @@ func (l *listing) addFile(path string) error {
 	case export.MayBeEmptyPart(info) && isEmpty(path):
 		return nil
 	case slices.ContainsFunc(l.bySize[info.Size()], func(other fs.FileInfo) bool { return os.SameFile(info, other) }):
-		return fmt.Errorf("%s: the file is reached twice, by a link or by two arguments: give it once", path)
+		return fmt.Errorf("%s: the file is included twice, through a link or two arguments: pass it only once", path)
 	}
 	l.files = append(l.files, path)
 	l.bySize[info.Size()] = append(l.bySize[info.Size()], info)

@@ -41,7 +41,7 @@ type parquetColumn struct {
 	unread []parquet.Value
 }
 
-var errType = errors.New("lists, maps and other types without a plain value are not read: export it as text")
+var errType = errors.New("lists, maps and other non-scalar types are not supported: export the column as text")
 
 func (t *Table) openParquet(name string, data *io.SectionReader, o Options) (err error) {
 	uses := func(field int) bool { return t.Uses(field) || slices.Contains(t.decoded, field) }

@@ -40,7 +40,7 @@ func checkFooter(data *io.SectionReader) error {
 	}
 	size := int64(binary.LittleEndian.Uint32(tail[:]))
 	if size > maxFooter {
-		return fmt.Errorf("the footer has more than %d MB: write the file with fewer row groups or columns",
+		return fmt.Errorf("the footer exceeds %d MB: write the file with fewer row groups or columns",
 			maxFooter>>20)
 	}
 	footer := make([]byte, size)
@@ -67,7 +67,7 @@ func checkFooter(data *io.SectionReader) error {
 		}
 	}
 	if len(meta.Schema) > tabular.MaxColumns || groups > maxGroups {
-		return fmt.Errorf("more than %d columns, or %d nested ones: export those that are needed",
+		return fmt.Errorf("more than %d columns, or %d nested ones: export only the columns you need",
 			tabular.MaxColumns, maxGroups)
 	}
 	return nil
@@ -224,7 +224,7 @@ func (p *pageCheck) decompress(codec format.CompressionCodec, packed []byte, siz
 	case format.Brotli:
 		stream = brotli.NewReader(bytes.NewReader(packed))
 	default:
-		return nil, fmt.Errorf("the compression %s is not read: write the file with snappy or zstd", codec)
+		return nil, fmt.Errorf("unsupported compression %s: write the file with snappy or zstd", codec)
 	}
 	if stream != nil && err == nil {
 		out := bytes.NewBuffer(p.unpacked)

@@ -116,7 +116,7 @@ func (t *Table) Notes() []string {
 	notes := t.Reader.Notes()
 	for _, sheet := range t.sheets {
 		if sheet != t.Sheet {
-			notes = append(notes, fmt.Sprintf("%s: the sheet %.31q has data, and was not read: %s",
+			notes = append(notes, fmt.Sprintf("%s: the sheet %.31q has data but was not read: %s",
 				t.Name, sheet, sheetsRemedy))
 		}
 	}
@@ -165,7 +165,7 @@ func randomAccess(file *os.File, content io.Reader, start []byte) (*io.SectionRe
 	}
 	data, err := io.ReadAll(io.LimitReader(content, limit+1))
 	if len(data) > limit {
-		err = fmt.Errorf("at most %d MB of Parquet or xlsx are read from a pipe, gzip or zstd: give the file itself",
+		err = fmt.Errorf("Parquet or xlsx from a pipe, gzip or zstd is limited to %d MB: pass the unpacked file",
 			limit>>20)
 	}
 	return io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), err

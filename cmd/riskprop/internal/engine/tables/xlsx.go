@@ -99,7 +99,7 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 	case len(fitting) == 1, len(filled) == 1:
 		return nil
 	case len(filled) > 1:
-		return fmt.Errorf("%s: the sheets %.31q have data, and only one is read: name it or, %s",
+		return fmt.Errorf("%s: the sheets %.31q have data, but only one can be read: set sheet in the mapping or, %s",
 			name, filled[:min(20, len(filled))], sheetsRemedy)
 	case o.Sheet != "":
 		return fmt.Errorf("%s: no sheet %.31q with data: choose one of %.31q", name, o.Sheet, all[:min(20, len(all))])
@@ -107,13 +107,13 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 	return fmt.Errorf("%s: %w", name, tabular.ErrEmpty)
 }
 
-const sheetsRemedy = "if the table goes on in another sheet, save each sheet as a file of its own, with the header"
+const sheetsRemedy = "if the table continues on another sheet, save each sheet as a separate file with the header"
 
 func (b *workbook) open(data *io.SectionReader) (err error) {
 	defer recoverDamage(&err)
 	archive, err := zip.NewReader(data, data.Size())
 	if err != nil {
-		return fmt.Errorf("this is a ZIP archive or an xlsx workbook, and %w", damaged(err))
+		return fmt.Errorf("cannot read the ZIP archive or xlsx workbook: %w", damaged(err))
 	}
 	for _, f := range archive.File {
 		b.parts[partName(f.Name)] = f
@@ -128,7 +128,7 @@ func (b *workbook) open(data *io.SectionReader) (err error) {
 	case b.parts["word/document.xml"] != nil:
 		return errors.New("this is a Word document (docx): export the table as CSV")
 	case b.parts[main] == nil:
-		return errors.New("this is a ZIP archive: unpack it, and give the tables in it")
+		return errors.New("this is a ZIP archive: unpack it and use the tables inside")
 	}
 	return b.readMetadata(main)
 }

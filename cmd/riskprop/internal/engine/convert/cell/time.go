@@ -92,7 +92,7 @@ func (c *Clock) parse(text string) (Day, error) {
 	if c.Layout == "unix" {
 		s, ok := dates.ParseUnix(text)
 		if !ok {
-			return 0, errors.New("a time is the seconds since 1970 here, such as 1790812800, or the milliseconds")
+			return 0, errors.New("expected Unix time in seconds or milliseconds, such as 1790812800")
 		}
 		return c.inZone(s)
 	}
@@ -102,11 +102,11 @@ func (c *Clock) parse(text string) (Day, error) {
 	n, err := strconv.ParseUint(strings.TrimSuffix(text, ".0"), 10, 31)
 	switch {
 	case errors.Is(err, strconv.ErrRange):
-		return 0, errors.New("the number is too large to count days, hours or periods")
+		return 0, errors.New("too large for a number of days, hours or periods")
 	case err != nil:
-		return 0, errors.New("a time is a whole number here")
+		return 0, errors.New("the time must be a whole number")
 	case c.Unit == 0 && n > ledger.MaxPeriod:
-		return 0, fmt.Errorf("a period is at most %d", ledger.MaxPeriod)
+		return 0, fmt.Errorf("the period must be at most %d", ledger.MaxPeriod)
 	case c.Unit > 0:
 		n /= uint64(24 * time.Hour / c.Unit)
 	}
@@ -119,7 +119,7 @@ var exampleDate = strings.NewReplacer("YYYY", "2026", "YY", "26", "MMMM", "Decem
 func (c *Clock) parseDate(text string) (Day, error) {
 	s, ok := c.dates.Parse(text)
 	if !ok {
-		return 0, fmt.Errorf("a time looks like %s here (see time.layout)", exampleDate.Replace(c.Layout))
+		return 0, fmt.Errorf("expected a date like %s (see time.layout)", exampleDate.Replace(c.Layout))
 	}
 	return c.inZone(s)
 }
@@ -136,7 +136,7 @@ func (c *Clock) ReadAt(date, at string) (Day, error) {
 	s, _ := c.dates.Parse(date)
 	s, ok := c.dates.WithTime(DayOf(s.Wall).Date(), at)
 	if !ok || !IsTimeOfDay(at) {
-		return 0, errors.New("a time of day looks like 23:30, 23:30:00 or 233000")
+		return 0, errors.New("expected a time of day like 23:30, 23:30:00 or 233000")
 	}
 	return c.inZone(s)
 }
@@ -144,7 +144,7 @@ func (c *Clock) ReadAt(date, at string) (Day, error) {
 // inZone returns the day in the consortium's zone. A date without a time of day is not converted.
 func (c *Clock) inZone(s dates.Stamp) (Day, error) {
 	if s.Unread && c.Zone != nil {
-		return 0, errors.New("the time zone is unknown or ambiguous: export an offset such as +01:00")
+		return 0, errors.New("the time zone is unknown or ambiguous (export an offset such as +01:00)")
 	}
 	at := s.Wall
 	if c.Zone == nil && at.Hour() == 0 && at.Minute() == 0 { // databases export a date as local midnight

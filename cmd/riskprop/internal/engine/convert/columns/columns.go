@@ -152,7 +152,7 @@ func Bind(s *config.Source, header []string) (Binding, error) {
 		return Binding{}, err
 	}
 	if listErr != nil {
-		return Binding{}, fmt.Errorf("for a table of transactions %w; for one of accounts %w", err, listErr)
+		return Binding{}, fmt.Errorf("as a transactions table, %w; as an accounts table, %w", err, listErr)
 	}
 	return list, nil
 }
@@ -199,7 +199,8 @@ func Locate(header, columns []string) ([]int, error) {
 		case at >= 0 && at < len(header) && (found == nil || !strings.EqualFold(header[found[0]], column)):
 			field[i] = at
 		case len(found) > 1:
-			return nil, fmt.Errorf("column %s is there twice: write column %d, for example, for the first one", column,
+			return nil, fmt.Errorf("duplicate column %s: map it by position, such as column %d for the first one",
+				column,
 				found[0]+1)
 		case found == nil:
 			if !slices.Contains(columns[:i], column) {

@@ -33,7 +33,7 @@ func Names() []string {
 // Load returns the mapping of a data set.
 func Load(name string) (*config.Map, error) {
 	if !slices.Contains(Names(), name) {
-		return nil, fmt.Errorf("there is no preset %s: choose one of %s, or describe your tables in a file for --map",
+		return nil, fmt.Errorf("unknown preset %s: choose one of %s, or use --map with your own mapping",
 			human.Printable(name), strings.Join(Names(), ", "))
 	}
 	text, err := presets.ReadFile("presets/" + name + ".yaml")
@@ -70,7 +70,7 @@ var dataSets = map[string]dataSet{
 }
 
 // OtherDataSet is the remedy for a file of another data set.
-const OtherDataSet = "this is another data set, for which riskprop prepare --suggest FILE prints a mapping"
+const OtherDataSet = "for a different data set, draft a mapping with riskprop prepare --suggest FILE"
 
 // CheckHeader returns the columns of a table of transactions that a preset does not know, or an
 // error if they show that the table is of another data set.
@@ -82,7 +82,7 @@ func CheckHeader(preset string, header, names []string, fields []int) (unknown [
 		case tabular.Column(set.foreign, name) >= 0,
 			column >= 0 && columns.Position(names[column]) >= 0 &&
 				!strings.Contains(tabular.Fold(name), set.positional):
-			return nil, fmt.Errorf("--from %s has no %s as column %d: %s",
+			return nil, fmt.Errorf("--from %s does not expect %s as column %d: %s",
 				preset, ledger.Quote(name), field+1, OtherDataSet)
 		case column < 0 && name != "" && tabular.Column(set.unused, name) < 0:
 			unknown = append(unknown, name)

@@ -22,15 +22,15 @@ func (d *draft) signs(amount *profile, statement bool) {
 	use := d.purpose()
 	switch {
 	case d.oneSided && (use == forSpending || use == forWithdrawals) && 2*negative < amount.filled:
-		d.add("negative: credit", "positive amounts are taken for money that leaves the account")
+		d.add("negative: credit", "positive amounts are treated as money leaving the account")
 	case d.own != nil && negative > 0:
 		d.add("negative: debit",
 			"or credit, if a minus marks money that comes in; or reversal, if debits have no minus")
 	case !statement && negative > 0:
 		d.add("# negative: debit", "negative amounts are netted as reversals; set this if they are outgoing payments")
 	case statement && d.own == nil:
-		d.add("# negative: credit", fmt.Sprintf("a minus, as in %d of %d rows, is taken for money that leaves the "+
-			"account; set this if positive amounts leave it", negative, amount.filled))
+		d.add("# negative: credit", fmt.Sprintf("negative amounts (in %d of %d rows) are treated as outgoing; "+
+			"set this if positive amounts are outgoing", negative, amount.filled))
 	}
 }
 
@@ -134,17 +134,17 @@ func (d *draft) ignored(id *profile) {
 		var advice string
 		switch {
 		case !c.taken && cell.IsStatusHeader(c.name):
-			advice = "skip what was not booked"
+			advice = "list the statuses of unbooked payments"
 		case !c.taken && strings.Contains(c.folded, "statu"):
-			advice = "only if this is the status of the payment itself, skip what was not booked"
+			advice = "if this is the payment's own status, list the statuses of unbooked payments"
 		case !c.isCode(), moneyRole.fits(c.folded) && !c.mostly(isFlag):
 		case id != nil && c.differsWithin(id):
 			advice = "rows with the same id differ here: list any value that marks a replaced row"
 		case varies && (c.mostly(isFlag) || strings.HasSuffix(c.folded, "stat")), len(c.some(isStatus)) > 0:
-			advice = "this column is ignored: list any value whose rows must not count"
+			advice = "this column is ignored: list any value whose rows should be skipped"
 		}
 		if advice != "" {
-			d.add("# skip: {"+scalar(c.name)+": []}", advice+", of "+ledger.QuoteAll(c.some(anyText)))
+			d.add("# skip: {"+scalar(c.name)+": []}", advice+"; found "+ledger.QuoteAll(c.some(anyText)))
 		}
 	}
 	if strings.Count(d.text.String(), "skip: {") > 1 {

@@ -106,7 +106,7 @@ func (d *draft) accounts(lists []*sample, own string) {
 		if date, _, _ := s.bookings(); date != nil {
 			d.addf("# UNSURE: %s has dates and amounts: if these are payments, describe it under sources.", name)
 		} else if !slices.Equal(s.header, d.header) {
-			d.addf("# UNSURE: %s is taken for a customer list too, and needs these columns.", name)
+			d.addf("# UNSURE: %s is also treated as a customer list, and needs these columns.", name)
 		}
 	}
 }

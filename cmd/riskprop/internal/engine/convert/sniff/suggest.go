@@ -26,11 +26,11 @@ func SuggestMapping(paths []string, own string) (string, error) {
 	}
 	payments, lists := sortSamples(samples)
 	if payments[0].rows == 0 {
-		return "", fmt.Errorf("%s: the table has no rows: export some to get a mapping", payments[0].paths[0])
+		return "", fmt.Errorf("%s: the table has no rows to draft a mapping from", payments[0].paths[0])
 	}
 	for _, s := range lists {
 		if len(lists) > 1 && s.find(holderRole).profile == nil {
-			return "", fmt.Errorf("%s: neither payments nor accounts were recognised: leave this table out", s.paths[0])
+			return "", fmt.Errorf("%s: neither payments nor accounts were recognised: omit this table", s.paths[0])
 		}
 	}
 	d := &draft{sample: payments[0]}
@@ -120,7 +120,7 @@ func (d *draft) transactions(own string) {
 
 	d.decimal(amount.profile, debit.profile, credit.profile)
 	if words := direction.some(func(text string) bool { return !isDirection(text) }); len(words) > 0 {
-		d.add("# direction: {debit: [], credit: []}", "sort these values: "+ledger.QuoteAll(words))
+		d.add("# direction: {debit: [], credit: []}", "classify these values: "+ledger.QuoteAll(words))
 	}
 	d.filters(kinds)
 	d.ignored(id)
@@ -261,12 +261,12 @@ func (d *draft) filters(kinds *profile) {
 	for _, flag := range cell.StatusFlags(d.header) {
 		if c := d.columns[flag.Field]; !c.taken && c.mostly(isFlag) {
 			skip = append(skip, condition(c, flagValues(c, flag.Unbooked)))
-			warnings = append(warnings, ledger.Quote(c.name)+" is taken to tell which rows were not booked")
+			warnings = append(warnings, ledger.Quote(c.name)+" is assumed to mark unbooked rows")
 		}
 	}
 	if c := d.status(); c != nil {
 		skip = append(skip, condition(c, c.some(cell.IsUnbooked)))
-		warnings = append(warnings, "skip what was not booked, of "+ledger.QuoteAll(c.some(anyText)))
+		warnings = append(warnings, "list the statuses of unbooked payments; found "+ledger.QuoteAll(c.some(anyText)))
 	}
 	marks := d.byName(reversalRole).profile
 	values := marks.some(isSet)
@@ -277,7 +277,7 @@ func (d *draft) filters(kinds *profile) {
 	}
 	if undone != nil {
 		skip = append(skip, condition(undone, flagValues(undone, true)))
-		warnings = append(warnings, "were the flagged payments taken back?")
+		warnings = append(warnings, "were the flagged payments reversed?")
 		if len(values) > 0 {
 			skip = append(skip, condition(marks, values))
 		}
@@ -286,7 +286,7 @@ func (d *draft) filters(kinds *profile) {
 		d.add("skip: {"+strings.Join(skip, ", ")+"}", strings.Join(warnings, "; "))
 	}
 	if undone == nil && len(values) > 0 {
-		d.add("reversals: {"+condition(marks, values)+"}", "do these rows take back a payment?")
+		d.add("reversals: {"+condition(marks, values)+"}", "do these rows reverse a payment?")
 	}
 }
 

@@ -99,9 +99,9 @@ func (d *draft) cashOrCards(kinds *profile) {
 	case len(in)+len(out) > 0 && use != forIncome:
 		d.add(cashLine(in, out), "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
 	case use == forSpending || use == forIncome || general:
-		d.add("# cash: all", "the rows name no other party, and are not taken for cash")
+		d.add("# cash: all", "the rows have no counterparty, and are not treated as cash")
 	default:
-		d.add("cash: all", "credits are taken for cash deposits; for withdrawals or cards, see docs/data.md")
+		d.add("cash: all", "credits are treated as cash deposits; for withdrawals or cards, see docs/data.md")
 	}
 }
 

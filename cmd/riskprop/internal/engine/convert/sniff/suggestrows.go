@@ -148,7 +148,7 @@ func (d *draft) holder(payer, payee *profile, directed bool) *profile {
 			strangers++
 		}
 	}
-	const question = "is this the account of a statement, which stands for an empty payer or payee?"
+	const question = "is this the statement's account, to be used where the payer or payee is empty?"
 	switch {
 	case lacking == 0:
 		return nil
