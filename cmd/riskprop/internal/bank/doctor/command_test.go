@@ -35,7 +35,7 @@ func TestDoctorCommand(t *testing.T) {
 	if d.Name != "alice" || d.Role != config.Member || d.Failed != 1 || d.Warnings != 0 || len(d.Findings) < 9 {
 		t.Errorf("%+v", d)
 	}
-	if !strings.HasSuffix(got.Stderr, fmt.Sprintf("riskprop: error: 1 of %d checks failed: correct the first one first\n", len(d.Findings))) {
+	if !strings.HasSuffix(got.Stderr, fmt.Sprintf("riskprop: error: 1 of %d checks failed: start with the first failure\n", len(d.Findings))) {
 		t.Error(got.Stderr)
 	}
 }

@@ -11,7 +11,7 @@ func (c *checker) checkConsortium() {
 	path := c.party.Consortium
 	consortium, err := config.Load(path, config.ParseConsortium)
 	if err != nil {
-		c.report("consortium", "get the file from another party: it is the same for all", err)
+		c.report("consortium", "get a copy from another party: all parties use the same file", err)
 		return
 	}
 	c.consortium, c.roster = consortium, consortium.Roster()
@@ -22,10 +22,11 @@ func (c *checker) checkConsortium() {
 	}
 	c.Fingerprint, c.Digest = v.Fingerprint(), v.Digest()
 	c.Thresholds = v.Thresholds()
-	c.ok("consortium", "%s: the fingerprint %s, or better the full digest %s, must be the same at all parties",
+	c.ok("consortium",
+		"%s: all parties must have the invitation fingerprint %s (preferably compare the full fingerprint %s)",
 		path, c.Fingerprint, c.Digest)
 	for _, t := range c.Thresholds {
-		c.ok("threshold", "%s, any %d of the members %s can open scores",
+		c.ok("threshold", "%s, any %d of the members %s can decrypt scores together",
 			t.Phrase(), t.Threshold+1, human.List(t.Members))
 	}
 	for _, a := range v.Absences() {
@@ -37,10 +38,10 @@ func (c *checker) checkConsortium() {
 func (c *checker) describeConsortium() {
 	threshold, caveat := c.sessionThreshold(), ""
 	if threshold == 0 {
-		threshold, caveat = c.consortium.Threshold, "; the session that generates a key can set another threshold"
+		threshold, caveat = c.consortium.Threshold, "; the session that generates a key can set a different threshold"
 	}
-	c.ok("consortium", "%s: any %d of the members %s can open scores; "+
-		"the fingerprint %s must be the same at all parties%s",
+	c.ok("consortium", "%s: any %d of the members %s can decrypt scores together; "+
+		"all parties must have the consortium fingerprint %s%s",
 		c.party.Consortium, threshold+1, human.List(c.roster.Names()), c.consortium.Fingerprint(), caveat)
 }
 
@@ -59,7 +60,7 @@ func (c *checker) checkOtherKeys() {
 	if c.party.Invitation == nil {
 		return
 	}
-	const text = "%s, the invitation lists %s with other keys: unless they are those of a former identity, " +
+	const text = "%s, the invitation lists %s with different keys: unless they belong to a former identity, " +
 		"tell the other members"
 	spans, unused := c.party.Invitation.OtherKeys(c.id.Public())
 	if unused {
@@ -69,7 +70,8 @@ func (c *checker) checkOtherKeys() {
 		if months.Over(c.now()) {
 			c.unknown("own keys", text, months.Phrase(), c.Name)
 		} else {
-			c.warn("own keys", "ask the operator to invite for these months with the present public file",
+			c.warn("own keys",
+				"ask the operator to reissue the invitation for these months with the current public file",
 				text, months.Phrase(), c.Name)
 		}
 	}

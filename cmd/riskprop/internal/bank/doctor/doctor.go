@@ -41,8 +41,8 @@ const timeout = 5 * time.Second
 
 // Options name the party to check.
 type Options struct {
-	Config  string `required:"" placeholder:"FILE" help:"Configuration of a member, of the auditor or of the operator."`
-	Session string `placeholder:"FILE" help:"Propagation whose data to check, if data has MONTH (default: the latest month)."`
+	Config  string `required:"" placeholder:"FILE" help:"Configuration of a member, the auditor or the operator."`
+	Session string `placeholder:"FILE" help:"Session file that selects the data to check, if the data path contains MONTH (default: the latest month)."`
 	ui.Format
 }
 
@@ -113,7 +113,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		return err
 	}
 	if c.Failed > 0 {
-		return fmt.Errorf("%d of %d checks failed: correct the first one first", c.Failed, len(c.Findings))
+		return fmt.Errorf("%d of %d checks failed: start with the first failure", c.Failed, len(c.Findings))
 	}
 	return context.Cause(ctx)
 }
@@ -205,9 +205,9 @@ func (c *checker) checkClock() {
 	now := c.now().UTC()
 	released := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // nothing runs before the first release
 	if now.Before(released) || now.Year() > 2200 {
-		c.fail("clock", "set the clock of this machine, preferably by NTP: certificates and deadlines depend on it",
-			"the clock of this machine shows %s", now.Format(human.Time))
+		c.fail("clock", "set the system clock, preferably with NTP: certificates and deadlines depend on it",
+			"the system time is %s", now.Format(human.Time))
 		return
 	}
-	c.ok("clock", "the clock of this machine shows %s", now.Format(human.Time))
+	c.ok("clock", "the system time is %s", now.Format(human.Time))
 }

@@ -97,12 +97,12 @@ func TestHealthy(t *testing.T) {
 		s.Configure(name)
 	}
 	s.expect("oscar", "identity ok operator oscar", "account ok",
-		"log ok RISK has the right settings (records: 0", "log ok RISK-HEADS-alice has the right settings (records: 0",
+		"log ok RISK is configured correctly (records: 0", "log ok RISK-HEADS-alice is configured correctly (records: 0",
 		"log ok the common stream has the heads of all members")
 	s.expect("audrey", "identity ok auditor audrey", "rights ok", "log ok",
 		"peers warning no other member")
 	s.expect("alice", "config ok", "consortium ok "+s.Consortium.Fingerprint(), "identity ok member alice",
-		"data ok can be used (accounts: 1, transactions: 1)", "scores ok does not exist yet", "keys ok does not exist yet",
+		"data ok is valid (accounts: 1, transactions: 1)", "scores ok does not exist yet", "keys ok does not exist yet",
 		"clock ok", "name ok 127.0.0.1", "tcp ok", "tls ok TLS 1.3", "account ok", "log ok",
 		"rights ok", "publish ok risk.note-", "read ok", "skew ok",
 		"peers warning no other member", "sync unknown no monitor")
@@ -146,9 +146,9 @@ func TestOtherConsortium(t *testing.T) {
 	s.Configure("bob")
 	s.Configure("charlie", "consortium: other.yaml")
 	s.expect("alice", "peers warning no other member")
-	s.expect("charlie", "peers warning alice has a file with the fingerprint "+s.Consortium.Fingerprint())
-	s.expect("bob", "peers warning charlie has a file with the fingerprint "+other.Fingerprint())
-	s.expect("charlie", "peers warning alice has a file", "peers warning bob has written for a consortium with other members or keys than other.yaml lists")
+	s.expect("charlie", "peers warning alice has a different consortium fingerprint: "+s.Consortium.Fingerprint())
+	s.expect("bob", "peers warning charlie has a different consortium fingerprint: "+other.Fingerprint())
+	s.expect("charlie", "peers warning alice has a different consortium fingerprint", "peers warning bob wrote to the log with consortium members or keys that differ from other.yaml")
 }
 
 // TestLogWithoutReader: an auditor who has joined since the log was created cannot read it yet.
@@ -246,7 +246,7 @@ func TestFiles(t *testing.T) {
 		"keys: open":                       {"keys warning mode 0755", peers},
 		"keys: junk":                       {"keys ok (files: 1)", "keys FAILED not an encrypted file", peers},
 		"keys: locked":                     {"keys ok (files: 1)", "keys warning the party asks for the passphrase", peers},
-		"identity: writable/identity.yaml": {"identity warning can write into writable, and so replace", peers},
+		"identity: writable/identity.yaml": {"identity warning can write to writable and could replace", peers},
 		"metrics: " + busy.Addr().String(): {"metrics warning in use", peers},
 		"metrics: 127.0.0.1:0":             {"metrics ok", peers},
 		"ca: missing.pem":                  {"ca FAILED missing.pem"},
@@ -294,10 +294,10 @@ func TestServer(t *testing.T) {
 			}
 			s.start(true).Write("other.pem", string(ca))
 			s.Configure("alice", "ca: other.pem")
-		}, []string{"tls FAILED does not lead to the configured authority"}},
+		}, []string{"tls FAILED cannot be verified against a trusted CA"}},
 		"the system's roots": {func(s *site) {
 			s.start(true).Configure("alice", "ca:")
-		}, []string{"tls FAILED does not lead to the configured authority"}},
+		}, []string{"tls FAILED cannot be verified against a trusted CA"}},
 		"an expired certificate":      {valid(-2*year, false), []string{"tls FAILED expired at"}},
 		"a certificate that expires":  {valid(20*day-year, true), []string{"tls warning expires at", "peers warning"}},
 		"a certificate from tomorrow": {valid(day, false), []string{"tls FAILED is not valid before"}},
@@ -308,11 +308,11 @@ func TestServer(t *testing.T) {
 		"an unknown key": {func(s *site) {
 			s.Hub.Members = s.Hub.Members[1:]
 			s.start(true).Configure("alice")
-		}, []string{"account FAILED does not admit the key of alice"}},
+		}, []string{"account FAILED rejected the key of alice"}},
 		"no log": {func(s *site) {
 			s.timeout = 500 * time.Millisecond
 			s.start(false).Configure("alice")
-		}, []string{"log FAILED does not answer"}},
+		}, []string{"log FAILED does not respond"}},
 		"two servers, one of which is down": {func(s *site) {
 			s.start(true).Configure("alice", "servers: [tls://127.0.0.1:1, "+s.URL+"]")
 		}, []string{"tcp FAILED", "account ok", "publish ok", "peers warning"}},
@@ -459,12 +459,12 @@ func (s *site) monitored() *site {
 // TestMonitors checks the findings about the monitoring of a real server, and about other answers.
 func TestMonitors(t *testing.T) {
 	s := newSite(t).monitored()
-	s.expect("oscar", "sync ok acknowledges a write when it is on the disk", "room ok 0 B of")
+	s.expect("oscar", "sync ok acknowledges writes only after syncing them to disk", "room ok 0 B of")
 	for page, want := range map[string]string{
 		`{"config":{"sync_always":false}}`:                                        "sync FAILED does not sync",
 		`{"storage":799000,"config":{"sync_always":true,"max_storage":1000000}}`:  "room ok of",
 		`{"storage":800000,"config":{"sync_always":true,"max_storage":1000000}}`:  "room warning are used",
-		`{"config":{"sync_always":true}}`:                                         "room unknown how much",
+		`{"config":{"sync_always":true}}`:                                         "room unknown storage limit",
 		`{"disabled":true,"config":{}}`:                                           "writes FAILED JetStream",
 		`{"storage":1000001,"config":{"sync_always":true,"max_storage":1000000}}`: "writes FAILED limit",
 		`{}`:     "sync warning not the monitoring",
@@ -496,8 +496,8 @@ func TestRoom(t *testing.T) {
 		return jet.Prepare(t.Context(), nc, log)
 	})
 	s.free = 100_000
-	s.expect("alice", "room warning the results of a run take", "peers warning")
-	s.expect("oscar", "room warning the quotas of the log are 3.")
+	s.expect("alice", "room warning the results of a run need", "peers warning")
+	s.expect("oscar", "room warning the log's quotas total 3.")
 	s.free = 4e9
 	s.expect("alice", "peers warning")
 	s.expect("oscar", "room ok are used")

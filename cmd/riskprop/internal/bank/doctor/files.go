@@ -26,7 +26,7 @@ import (
 func (c *checker) checkConfiguration() bool {
 	var err error
 	if c.party, err = config.Load(c.config, config.ParseParty); err != nil {
-		c.report("config", "correct the file, or name another one with --config", err)
+		c.report("config", "fix the file, or select another with --config", err)
 		return false
 	}
 	c.Name = c.party.Name
@@ -41,18 +41,17 @@ func (c *checker) checkIdentity(ctx context.Context) {
 		passphrase, err := c.party.Passphrase.Read(ctx)
 		clear(passphrase)
 		if err != nil {
-			c.report("passphrase", "the passphrase must be in the first line of a file with mode 600, "+
-				"or of what a command prints", err)
+			c.report("passphrase",
+				"the passphrase must be the first line of a file with mode 600, or of a command's output", err)
 			return
 		}
-		c.ok("passphrase", "it comes from %s", c.party.Passphrase)
+		c.ok("passphrase", "read from %s", c.party.Passphrase)
 	}
 	id, err := c.ui.Hooks(zerolog.Nop()).ReadIdentity(ctx, c.party)
 	if err != nil {
-		c.report("identity", "name the right file in the configuration, "+
-			"and where its passphrase is (passphrase_file) if it has one; "+
-			"the file must belong to this user, and be readable by nobody else; if the identity is lost, "+
-			"make a new one and a new consortium file", err)
+		c.report("identity", "check identity in the configuration, and passphrase_file if it is encrypted; "+
+			"the file must be owned by this user and unreadable to others; if the identity is lost, "+
+			"create a new one and a new consortium file", err)
 		return
 	}
 	c.Role = id.Role
@@ -67,7 +66,7 @@ func (c *checker) checkIdentity(ctx context.Context) {
 	}
 	if folder := filepath.Dir(c.party.Identity); writableByOthers(folder) {
 		c.warn("identity", "chmod 700 "+folder,
-			"other users of this machine can write into %s, and so replace %s", folder, c.party.Identity)
+			"other users of this machine can write to %s and could replace %s", folder, c.party.Identity)
 		return
 	}
 	c.ok("identity", "only its owner can read %s; the consortium lists its keys for the %s %s",
@@ -77,8 +76,8 @@ func (c *checker) checkIdentity(ctx context.Context) {
 // checkKnown reports whether an identity is the party's, with the keys that the consortium lists.
 func (c *checker) checkKnown(id *config.Identity) bool {
 	if id.Name != c.party.Name {
-		c.fail("identity", "name the right file in the configuration",
-			"%s is the identity of %s, but the configuration is that of %s", c.party.Identity, id.Name, c.party.Name)
+		c.fail("identity", "set identity in the configuration to this party's file",
+			"%s is the identity of %s, but the configuration is for %s", c.party.Identity, id.Name, c.party.Name)
 		return false
 	}
 	if c.consortium == nil {
@@ -89,8 +88,8 @@ func (c *checker) checkKnown(id *config.Identity) bool {
 	listing := c.consortiumWith(id.Name)
 	c.roster = listing.Roster()
 	if public, found := listing.Find(id.Name); !found || public != id.Public() {
-		c.fail("identity", "use the identity from which the consortium file was made, "+
-			"or make that file again from the current public files",
+		c.fail("identity", "use the identity from which the consortium file was created, "+
+			"or recreate that file from the current public files",
 			"the consortium does not list the %s %s with the keys of %s", id.Role, id.Name, c.party.Identity)
 		return false
 	}
@@ -107,7 +106,7 @@ func (c *checker) checkData() {
 	}
 	if m := c.party.Monthly; m != nil {
 		if _, err := config.LoadMap(m.Mapping); err != nil {
-			c.warn("mapping", "correct the mapping; riskprop join drafts a missing one once an export is there",
+			c.warn("mapping", "fix the mapping; if it is missing, riskprop join drafts one from an export",
 				"%v", err)
 		}
 		for _, warning := range (config.LabelSource{Path: m.Labels}).Ignored(filepath.Dir(m.Labels)) {
@@ -116,11 +115,11 @@ func (c *checker) checkData() {
 	}
 	dir, covers, err := c.dataDir()
 	if _, missing := os.Stat(dir); missing != nil && c.party.Monthly != nil {
-		c.ok("data", "none are prepared yet: riskprop monthly --dry-run checks the export")
+		c.ok("data", "not prepared yet: riskprop monthly --dry-run checks the export")
 		return
 	}
 	if err != nil {
-		c.report("data", "make the month's folder, or correct data in the configuration or --session", err)
+		c.report("data", "create the month's folder, or check --session and the data setting", err)
 		return
 	}
 	input, err := config.ReadBank(dir)
@@ -137,17 +136,17 @@ func (c *checker) checkData() {
 	case refused == nil && err == nil:
 		l = current
 	case refused == nil:
-		current.Warnings = []string{"sessions with version: 1 refuse these data: " + err.Error()}
+		current.Warnings = []string{"sessions with version: 1 reject this data: " + err.Error()}
 		l, err = current, nil
 	case err == nil:
-		l.Warnings = []string{"sessions with version: 2 refuse these data: " + refused.Error()}
+		l.Warnings = []string{"sessions with version: 2 reject this data: " + refused.Error()}
 	}
 	if err != nil {
 		flags := "--config " + c.config
 		if c.session != "" {
 			flags += " --session " + c.session
 		}
-		c.report("data", "correct the file: riskprop check "+flags+" lists its problems", err)
+		c.report("data", "fix the file: riskprop check "+flags+" lists its problems", err)
 		return
 	}
 	c.results = analysis.Size(len(l.Accounts))
@@ -157,16 +156,16 @@ func (c *checker) checkData() {
 		if c.session == "" { // the folder's month need not be what its session covers
 			report = c.warn
 		}
-		report("data", "replace the files, or name the session with --session", "%v", err)
+		report("data", "replace the files, or specify the session file with --session", "%v", err)
 		return
 	}
 	if warnings := slices.Concat(config.FolderWarnings(dir), l.SessionWarnings(covers), l.Warnings); len(warnings) > 0 {
 		c.warn("data", "check whether this is intended", "%s: %s", dir, warnings[0])
 		return
 	}
-	text := fmt.Sprintf("%s can be used (accounts: %d, transactions: %d", dir, len(l.Accounts), l.Len())
+	text := fmt.Sprintf("%s is valid (accounts: %d, transactions: %d", dir, len(l.Accounts), l.Len())
 	if n := l.Counts.FromOutside + l.Counts.ToOutside; n > 0 {
-		text += fmt.Sprintf(", with banks that do not take part: %d", n)
+		text += fmt.Sprintf(", with non-member banks: %d", n)
 	}
 	c.ok("data", "%s)", text)
 }
@@ -226,11 +225,11 @@ func (c *checker) checkScores() {
 	}
 	folder := disk.Output{Dir: filepath.Dir(c.party.Scores), Private: true, Shared: true}
 	if err := folder.Check(filepath.Join(filepath.Base(c.party.Scores), "doctor")); err != nil {
-		c.report("scores", "make the folder writable for this user, or name another one", err)
+		c.report("scores", "make the folder writable by this user, or configure another", err)
 		return
 	}
 	if disk.GroupReadable(c.party.Scores) {
-		c.ok("scores", "its owner has opened %s to its group, for reading", c.party.Scores)
+		c.ok("scores", "the owner has made %s group-readable", c.party.Scores)
 	} else {
 		c.checkPrivate("scores", c.party.Scores)
 	}
@@ -241,8 +240,8 @@ func (c *checker) checkScores() {
 		free, err = c.free(at)
 	}
 	if err == nil && free < c.results {
-		c.warn("room", "free space there, or name a folder on another disk under scores",
-			"the results of a run take %s, and the disk with %s has room for %s",
+		c.warn("room", "free up disk space, or set scores to a folder on another disk",
+			"the results of a run need %s, but the disk that holds %s has only %s free",
 			human.Size(c.results), c.party.Scores, human.Size(free))
 	}
 }
@@ -251,7 +250,7 @@ func (c *checker) checkScores() {
 func (c *checker) checkState() {
 	err := disk.Output{Dir: c.party.State, Private: true, Shared: true}.Check(c.party.Name + "-doctor.watermark")
 	if err != nil {
-		c.report("state", "name a folder that this user can write to in the configuration, under state", err)
+		c.report("state", "set state in the configuration to a folder that this user can write to", err)
 	}
 }
 
@@ -273,14 +272,13 @@ func (c *checker) checkKeys(ctx context.Context) {
 
 // checkShare checks a key share, as far as that is possible without asking for a passphrase.
 func (c *checker) checkShare(ctx context.Context, path string) {
-	const remedy = "move the file away: the share then comes from the log, " +
-		"or import a backup again (riskprop key import)"
+	const remedy = "move the file aside to recover the share from the log, or restore a backup with riskprop key import"
 	if err := config.CheckEncryptedShare(path); err != nil {
 		c.report("keys", remedy, err)
 		return
 	}
 	if c.party.Passphrase.Asked() {
-		c.warn("keys", "add passphrase_file or passphrase_command to the configuration, unless somebody types it",
+		c.warn("keys", "add passphrase_file or passphrase_command to the configuration to run unattended",
 			"the party asks for the passphrase of %s at every start", path)
 		return
 	}
@@ -307,7 +305,7 @@ func (c *checker) checkMetrics() {
 	}
 	listener, err := net.Listen("tcp", c.party.Metrics)
 	if err != nil {
-		c.warn("metrics", "choose another address, unless it is this party itself that is running and uses it",
+		c.warn("metrics", "choose another address, unless this party is already running and using it",
 			"%v", err)
 		return
 	}
@@ -323,13 +321,13 @@ func (c *checker) checkPrivate(check, folder string) {
 	info, err := os.Stat(folder)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		c.ok(check, "%s does not exist yet: it will be made for its owner only", folder)
+		c.ok(check, "%s does not exist yet: it will be created with owner-only access", folder)
 		return
 	case err != nil:
-		c.report(check, "make it readable for this user", err)
+		c.report(check, "make it readable by this user", err)
 		return
 	case !info.IsDir():
-		c.fail(check, "name a folder in the configuration", "%s is not a folder", folder)
+		c.fail(check, "specify a folder in the configuration", "%s is not a folder", folder)
 		return
 	case !hasModes:
 		c.ok(check, "%s is a folder; its access list is not checked", folder)
@@ -341,7 +339,7 @@ func (c *checker) checkPrivate(check, folder string) {
 	}
 	entries, err := os.ReadDir(folder)
 	if err != nil {
-		c.report(check, "make it readable for this user", err)
+		c.report(check, "make it readable by this user", err)
 		return
 	}
 	c.ok(check, "only its owner can open %s (files: %d)", folder, len(entries))

@@ -21,7 +21,7 @@ const (
 	minProgress = 8 << 10 // bytes; heartbeats and retries stay below that
 	slowLine    = 0.5     // Mbit/s
 
-	findDamage = "ask the operator to run riskprop log check, which names the damaged server and the repair"
+	findDamage = "ask the operator to run riskprop log check, which identifies the damaged server and how to repair it"
 )
 
 // checkServer checks a server's version and max_payload, and reports whether the party can use it.
@@ -81,7 +81,9 @@ func (l *line) Tail(ctx context.Context, after uint64, filter string,
 	defer cancel(nil)
 	running.Go(func() { cancel(l.stalled(ctx)) })
 	limit := 8 * l.idle // data can also keep arriving without a new head among them
-	circling := time.AfterFunc(limit, func() { cancel(fmt.Errorf("the server has only repeated heads for %v", limit)) })
+	circling := time.AfterFunc(limit, func() {
+		cancel(fmt.Errorf("the server has sent only duplicate heads for %v", limit))
+	})
 	defer circling.Stop()
 	err := l.reader.Tail(ctx, after, filter, func(r bus.Record) error {
 		circling.Reset(limit)
@@ -110,7 +112,7 @@ func (l *line) stalled(ctx context.Context) error {
 		case errors.Is(outage.Err, jet.ErrDamaged), idle && out:
 			return outage.Err
 		case idle:
-			return fmt.Errorf("the next head has not arrived for %v", l.idle)
+			return fmt.Errorf("timed out after %v waiting for the next head", l.idle)
 		}
 	}
 }
@@ -122,11 +124,11 @@ func (c *checker) checkLine(ctx context.Context, l *line) {
 	defer cancel()
 	sent, took, err := l.TimeUpload(ctx, c.roster.Names()[0], schema.MaxRecord)
 	rate := 8 * float64(sent) / float64(max(1, took.Microseconds()))
-	detail := fmt.Sprintf("%.1f Mbit/s: sending a part of %s takes %v, including one round trip",
+	detail := fmt.Sprintf("%.1f Mbit/s: sending a part of %s took %v, including one round trip",
 		rate, human.Size(int64(sent)), took.Round(time.Millisecond))
 	switch {
 	case err != nil:
-		c.warn("line", remedy, "a part of %s has not arrived after %v: %v",
+		c.warn("line", remedy, "sending a part of %s failed after %v: %v",
 			human.Size(int64(sent)), took.Round(time.Second), err)
 	case rate < slowLine:
 		c.warn("line", remedy, "%s", detail)

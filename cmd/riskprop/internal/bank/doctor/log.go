@@ -51,7 +51,7 @@ type rights interface {
 func (c *checker) checkLog(ctx context.Context, servers []string) {
 	credentials, err := client.Credentials(c.party, c.id)
 	if err != nil {
-		c.fail("log", "correct the configuration", "%v", err)
+		c.fail("log", "fix the configuration", "%v", err)
 		return
 	}
 	connection, err := jet.Dial(ctx, servers, credentials, c.logError)
@@ -92,8 +92,8 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 		c.checkForgotten(ctx, log.reader)
 	}
 	if log.reader.Unreplicated() {
-		c.warn("log", "ask the operator to run riskprop log create, which makes copies on the other servers",
-			"the log is on a single server of the cluster: if that loses its disk, the log is lost")
+		c.warn("log", "ask the operator to run riskprop log create, which replicates the log to the other servers",
+			"the log is on a single server of the cluster: if its disk fails, the log is lost")
 	}
 }
 
@@ -145,9 +145,8 @@ func (l *logCheck) checkAll(ctx context.Context) {
 
 // checkAnswers asks the streams of all members for records that do not exist.
 func (l *logCheck) checkAnswers(ctx context.Context) bool {
-	const remedy = "check the name of the log in the configuration, " +
-		"and ask the operator whether the servers are running, " +
-		"and the log was created (riskprop log create)"
+	const remedy = "check the log name in the configuration, " +
+		"and ask the operator whether the servers are running and the log exists (riskprop log create)"
 	for _, name := range l.members {
 		head := client.NoteSlot(l.slot.Session, name)
 		part := head
@@ -158,12 +157,12 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 		streams := []string{jet.HeadsStream(l.party.Log, name), jet.PartsStream(l.party.Log, name)}
 		for i, slot := range []schema.Slot{head, part} {
 			if _, err := l.log.Get(ctx, slot.Subject()); !errors.Is(err, bus.ErrNone) {
-				l.fail("log", remedy, "the log %s does not answer for its stream %s: %v", l.party.Log, streams[i], err)
+				l.fail("log", remedy, "the log %s does not respond (stream %s): %v", l.party.Log, streams[i], err)
 				return false
 			}
 		}
 	}
-	l.ok("log", "the log %s answers; only the operator's doctor can check its settings", l.party.Log)
+	l.ok("log", "the log %s responds; only the operator can check its settings", l.party.Log)
 	return true
 }
 
@@ -189,11 +188,11 @@ func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
 	})
 	if errors.Is(err, errCaughtUp) {
 		if err := order.Check(); err != nil {
-			l.fail("order", "ask the operator to run riskprop log check, which names the repair", "%v", err)
+			l.fail("order", "ask the operator to run riskprop log check, which explains how to repair it", "%v", err)
 		}
 		return true
 	}
-	remedy := "ask the operator whether the servers are running, and to run riskprop log create"
+	remedy := "ask the operator to check that the servers are up, and to run riskprop log create"
 	switch {
 	case errors.Is(err, jet.ErrDenied):
 		remedy = reconfigure
@@ -202,7 +201,7 @@ func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
 	case own:
 		remedy = "ask the operator to run riskprop doctor, and to keep riskprop log watch running"
 	}
-	l.fail("read", remedy, "the heads on the log cannot be read: %v", err)
+	l.fail("read", remedy, "cannot read the heads on the log: %v", err)
 	return false
 }
 
@@ -222,7 +221,7 @@ func (l *logCheck) keep(record bus.Record) {
 	case slot.From == l.id.Name:
 	case err != nil:
 		l.peers[slot.From] = peer{record.Time, human.Unknown,
-			"has written for a consortium with other members or keys than " + l.party.Consortium + " lists"}
+			"wrote to the log with consortium members or keys that differ from " + l.party.Consortium}
 	default:
 		l.peers[slot.From] = peer{record.Time, event.Head.Software, l.differs(event.Head)}
 	}
@@ -234,7 +233,7 @@ func (l *logCheck) differs(head *schema.Head) string {
 	if head.Note == nil || head.Note.Topic != schema.NoteProbe || head.Note.Digest == l.consortium.Fingerprint() {
 		return ""
 	}
-	return "has a file with the fingerprint " + head.Note.Digest
+	return "has a different consortium fingerprint: " + head.Note.Digest
 }
 
 // others returns the names of the other members.
@@ -247,7 +246,7 @@ func (l *logCheck) others() []string {
 func (l *logCheck) checkRights(ctx context.Context) {
 	rights, err := l.rights(ctx)
 	if err != nil {
-		l.warn("rights", "try again", "it is not known what the server permits %s: %v", l.id.Name, err)
+		l.warn("rights", "try again", "cannot determine the permissions of %s: %v", l.id.Name, err)
 		return
 	}
 	others := l.others()
@@ -278,7 +277,7 @@ func (l *logCheck) checkPublish(ctx context.Context) bool {
 			err)
 		return false
 	}
-	l.ok("publish", "the log has accepted the record %s", l.slot.Subject())
+	l.ok("publish", "the log accepted the record %s", l.slot.Subject())
 	return true
 }
 
@@ -286,13 +285,13 @@ func (l *logCheck) checkPublish(ctx context.Context) bool {
 func (l *logCheck) checkRead(ctx context.Context) {
 	data, err := l.log.Get(ctx, l.slot.Subject())
 	if err == nil && (string(data) != string(l.data) || string(l.own.Data) != string(l.data)) {
-		err = errors.New("the log returns other bytes than were written")
+		err = errors.New("the record read from the log differs from the one written")
 	}
 	if err != nil {
 		l.fail("read", "ask the operator to check the disks and logs of the servers", "%v", err)
 		return
 	}
-	l.ok("read", "the log returns the record by its subject, and among the heads of all sessions")
+	l.ok("read", "read the record back, both by subject and among the heads of all sessions")
 }
 
 // checkSkew compares the local clock with the log's, by the time at which the log stored the
@@ -305,15 +304,15 @@ func (l *logCheck) checkSkew() {
 	}
 	skew, detail := client.CompareClocks(l.before, at, l.after)
 	skew = skew.Abs()
-	const remedy = "set the clock of this machine, preferably by NTP; if it is right, tell the operator: " +
-		"both clocks count for deadlines"
+	const remedy = "set the system clock, preferably with NTP; if it is correct, tell the operator: " +
+		"deadlines depend on both clocks"
 	switch {
 	case skew > client.MaxSkew:
 		l.fail("skew", remedy, "%s", detail)
 	case skew > skewWarning:
 		l.warn("skew", remedy, "%s", detail)
 	default:
-		l.ok("skew", "the clocks of this machine and of the log agree to %s",
+		l.ok("skew", "the system clock and the log's clock agree to within %s",
 			human.Duration((skew + l.after.Sub(l.before)).Seconds()))
 	}
 }
@@ -325,8 +324,8 @@ func (l *logCheck) checkPeers() {
 		return
 	}
 	if len(l.peers) == 0 {
-		l.warn("peers", "run this again after another member has run its doctor; if one has, compare with it "+
-			"the fingerprint of the consortium, the servers and the name of the log",
+		l.warn("peers", "run this again after another member has run riskprop doctor; if one already has, "+
+			"check that you both use the same consortium fingerprint, servers and log name",
 			"no other member has written to this log")
 		return
 	}
@@ -343,15 +342,15 @@ func (l *logCheck) checkPeers() {
 		}
 		seen = append(seen, fmt.Sprintf("%s %s (riskprop %s)", name, ago, p.software))
 		if p.differs != "" {
-			l.warn("peers", "compare the fingerprint of the consortium by telephone: "+
-				"one of the two may have an old file", "%s %s", name, p.differs)
+			l.warn("peers", "compare the consortium fingerprint by phone: one of you may have an outdated file",
+				"%s %s", name, p.differs)
 		} else if p.software != config.Build() {
 			versions = append(versions, name)
 		}
 	}
 	detail := "last seen: " + strings.Join(seen, ", ")
 	if len(versions) > 0 {
-		l.warn("peers", "agree on one version, and upgrade between two sessions", "%s; this is riskprop %s",
+		l.warn("peers", "agree on one version, and upgrade between sessions", "%s; this is riskprop %s",
 			detail, config.Build())
 		return
 	}

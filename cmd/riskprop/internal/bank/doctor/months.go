@@ -68,7 +68,7 @@ func (c *checker) isPending(ctx context.Context, handle *jet.Log, log config.Log
 		return false
 	}
 	c.warn("log", "run this again when that month has begun",
-		"%s is a member from %s on, and the log %s does not answer yet", c.id.Name, log.From, log.Name)
+		"%s is a member from %s, but the log %s does not respond yet", c.id.Name, log.From, log.Name)
 	return true
 }
 
@@ -85,9 +85,9 @@ func (c *checker) checkLastMonth(ctx context.Context, handle *jet.Log) {
 	case err != nil:
 		c.report("log", readServerLog, err)
 	case !answers:
-		c.fail("log", createLog, "the log %s, on which %s runs, does not answer", name, last)
+		c.fail("log", createLog, "the log %s for %s does not respond", name, last)
 	default:
-		c.ok("log", "the log %s, on which %s runs, answers", name, last)
+		c.ok("log", "the log %s for %s responds", name, last)
 	}
 }
 
@@ -103,10 +103,11 @@ func (c *checker) checkForgotten(ctx context.Context, handle *jet.Log) {
 			continue
 		}
 		if awaited, err := c.isAwaited(ctx, handle.Sibling(c.party.LogOf(name)), terms); err != nil {
-			c.unknown("sessions", "the repeat of %s cannot be read: %v", name, err)
+			c.unknown("sessions", "cannot read the repeat of %s: %v", name, err)
 		} else if awaited {
 			c.warn("sessions", "ask the operator to repeat the month without this bank",
-				"the repeat of %s waits for %s, which has deleted that month with riskprop forget", name, c.id.Name)
+				"the repeat of %s is waiting for %s, which has deleted that month with riskprop forget",
+				name, c.id.Name)
 		}
 	}
 }
@@ -133,18 +134,18 @@ func (c *checker) isAwaited(ctx context.Context, log *jet.Log, terms config.Term
 func (c *checker) checkSessions(ctx context.Context, handle *jet.Log) {
 	losses, err := audit.Losses(ctx, c.party, c.consortium, handle)
 	if err != nil {
-		c.unknown("sessions", "the bank's sessions cannot be compared with the logs: %v", err)
+		c.unknown("sessions", "cannot compare the bank's sessions with the logs: %v", err)
 		return
 	}
 	for i, loss := range losses {
 		remedy := ""
 		if i == len(losses)-1 {
-			remedy = "keep these files and any exports, tell the auditor, and ask the operator for a later backup. " +
-				"But if this folder was restored from before a riskprop forget, repeat that call"
+			remedy = "keep these files and any exports, tell the auditor, and ask the operator for a newer backup; " +
+				"but if this folder was restored from before a riskprop forget, run that command again"
 		}
 		c.warn("sessions", remedy, "%s", loss)
 	}
 	if len(losses) == 0 {
-		c.ok("sessions", "no session that the files of %s record is missing from its log", c.id.Name)
+		c.ok("sessions", "none of the sessions recorded by %s is missing from its log", c.id.Name)
 	}
 }

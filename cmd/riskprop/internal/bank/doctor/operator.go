@@ -39,12 +39,12 @@ func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 		case log.State == logspec.Skipped:
 			skipped = append(skipped, log.Name)
 		case log.State == logspec.Retired && log.Name == p.Log:
-			c.fail("log", "use another log", "the log %s was retired, as %s records", log.Name, p.HeadsFile(log.Name))
+			c.fail("log", "use another log", "the log %s was retired, according to %s", log.Name, p.HeadsFile(log.Name))
 		case log.Live() && log.Clash != nil:
 			c.report("log", readServerLog, log.Clash)
 		case log.Live() && !c.checkOwner(ctx, handle.Sibling(log.Name)):
 		case log.State == logspec.Due && log.Ahead && log.Stored == nil:
-			c.warn("log", createOrWatch, "the log %s will be needed, and does not exist yet", log.Name)
+			c.warn("log", createOrWatch, "the log %s will be needed but does not exist yet", log.Name)
 		case log.Live():
 			c.checkLive(ctx, connection, log)
 		}
@@ -91,7 +91,7 @@ func (c *checker) checkLive(ctx context.Context, connection *jet.Conn, planned l
 			"%s", human.OneLine(err))
 		return
 	case errors.Is(err, jet.ErrOld):
-		c.fail("log", "write the name of a new log into the configurations of all parties, under log", "%v", err)
+		c.fail("log", "set log to a new name in every party's configuration", "%v", err)
 		return
 	case err != nil:
 		c.report("log", readServerLog, err)
@@ -102,7 +102,8 @@ func (c *checker) checkLive(ctx context.Context, connection *jet.Conn, planned l
 		return
 	}
 	if planned.Shrunk() {
-		c.fail("log", createOrWatch, "the log %s has an open month again, and lacks its quota", log.Name)
+		c.fail("log", createOrWatch, "the log %s has an open month again, but its quota has not been restored",
+			log.Name)
 	}
 	for _, s := range states {
 		c.checkQuota(s)
@@ -114,9 +115,9 @@ func (c *checker) checkLive(ctx context.Context, connection *jet.Conn, planned l
 
 func (c *checker) checkFinished(log logspec.Log, states []jet.StreamState) {
 	if slices.ContainsFunc(states, jet.StreamState.Reserves) {
-		c.warn("log", createOrWatch, "the log %s is finished, and still reserves its whole quota", log.Name)
+		c.warn("log", createOrWatch, "the log %s is finished but still reserves its whole quota", log.Name)
 	} else {
-		c.ok("log", "the log %s is finished, and has the right settings (%s)", log.Name, human.Size(log.Stored.Bytes))
+		c.ok("log", "the log %s is finished and configured correctly (%s)", log.Name, human.Size(log.Stored.Bytes))
 	}
 	c.checkReplicas(states)
 }
@@ -137,7 +138,7 @@ func (c *checker) checkStores(ctx context.Context, connection *jet.Conn, log jet
 	case errors.Is(err, jet.ErrDamaged):
 		c.report("store", readServerLog, err)
 	case ctx.Err() != nil:
-		c.unknown("store", "no damage was found in %v, newest records first; riskprop log check verifies all",
+		c.unknown("store", "no damage was found in %v, newest records first; riskprop log check verifies all records",
 			3*c.timeout)
 	default:
 		c.unknown("store", "not every replica was verified: %v", err)
@@ -147,17 +148,17 @@ func (c *checker) checkStores(ctx context.Context, connection *jet.Conn, log jet
 // checkQuota says how full a stream is.
 func (c *checker) checkQuota(s jet.StreamState) {
 	if s.AlmostFull() && s.Member == "" {
-		c.warn("log", logspec.EnlargeCommon, "%s has used %s of %s: when it is full, all members wait",
+		c.warn("log", logspec.EnlargeCommon, "%s has used %s of %s: when it is full, all members are blocked",
 			s.Name, human.Size(int64(s.Bytes)), human.Size(s.Quota))
 		return
 	}
 	if s.AlmostFull() {
-		c.warn("log", "give each member more room with riskprop log create --quota, or begin a new log",
+		c.warn("log", "raise the quota with riskprop log create --quota, or start a new log",
 			"%s has used %.0f %% of its quota of %s: when it is full, %s cannot write",
 			s.Name, 100*float64(s.Bytes)/float64(s.Quota), human.Size(s.Quota), s.Member)
 		return
 	}
-	c.ok("log", "%s has the right settings (records: %d, %s, replicas: %d)",
+	c.ok("log", "%s is configured correctly (records: %d, %s, replicas: %d)",
 		s.Name, s.Messages, human.Size(int64(s.Bytes)), s.Replicas)
 }
 
@@ -171,9 +172,9 @@ func (c *checker) checkReplicas(states []jet.StreamState) {
 	}
 	if behind > 0 {
 		c.warn("log",
-			"start the server that is missing, see that no firewall is between the servers, "+
-				"or wait until it has caught up",
-			"%d of %d streams are not on all servers: until they are, no other server may fail", behind, len(states))
+			"start the missing server, check for firewalls between the servers, or wait for it to catch up",
+			"%d of %d streams are not fully replicated: keep all other servers running until they are",
+			behind, len(states))
 	}
 }
 
@@ -183,10 +184,10 @@ func (c *checker) checkOrder(ctx context.Context, connection *jet.Conn, log jet.
 	defer cancel()
 	switch err := jet.Settle(ctx, connection, log); {
 	case errors.Is(err, jet.ErrIncomplete):
-		c.fail("log", "run riskprop log check, which says what is lost", "%v", err)
+		c.fail("log", "run riskprop log check, which reports what was lost", "%v", err)
 	case err != nil:
 		c.fail("log", "run riskprop log watch, which fixes that within half a minute; with a single server, restart it",
-			"the common stream does not take the heads of all members: %v", err)
+			"the common stream is not receiving the heads of all members: %v", err)
 	default:
 		c.ok("log", "the common stream has the heads of all members")
 	}

@@ -25,8 +25,8 @@ const (
 // What to do about several findings.
 const (
 	reconfigure    = "ask the operator to regenerate the server's configuration (riskprop server-config)"
-	readServerLog  = "read the server's log, or ask the operator"
-	newCertificate = "ask the operator for a new certificate of the server"
+	readServerLog  = "check the server's log, or ask the operator"
+	newCertificate = "ask the operator for a new server certificate"
 )
 
 // checkServers checks the way to every server. It returns the servers that admit the party.
@@ -36,14 +36,14 @@ func (c *checker) checkServers(ctx context.Context) []string {
 	}
 	roots, err := c.readRoots()
 	if err != nil {
-		c.fail("ca", "get the certificate of the servers' authority from the operator", "%v", err)
+		c.fail("ca", "get the servers' CA certificate from the operator", "%v", err)
 		return nil
 	}
 	var admitted []string
 	for _, server := range c.party.Servers {
 		address, err := url.Parse(server)
 		if err != nil {
-			c.fail("name", "write a server as tls://host:port", "%v", err)
+			c.fail("name", "specify each server as tls://host:port", "%v", err)
 			continue
 		}
 		if c.checkAddress(ctx, address, roots) && c.checkAccount(ctx, server) {
@@ -65,7 +65,7 @@ func (c *checker) readRoots() (*x509.CertPool, error) {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(pem)
-	c.ok("ca", "%s contains the certificate of the servers' authority", c.party.CA)
+	c.ok("ca", "%s contains the servers' CA certificate", c.party.CA)
 	return roots, nil
 }
 
@@ -82,15 +82,14 @@ func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509
 		c.report("server", readServerLog, err)
 	case err != nil:
 		c.fail("tls", "check that this is the server's port for "+server.Scheme+":// clients, "+
-			"that the server has TLS, "+
-			"and that nothing on the way changes the traffic", "%v", err)
+			"that the server has TLS enabled, and that nothing in between alters the traffic", "%v", err)
 	case route.TLS == nil:
-		c.warn("tls", "write tls://, except on one machine or a private network", "%s does not use TLS", server)
+		c.warn("tls", "use tls://, except on a single machine or a private network", "%s does not use TLS", server)
 		return true
 	case route.TLSOptional:
 		c.fail("tls", reconfigure, "the server does not require TLS")
 	case route.TLS.Version < tls.VersionTLS13:
-		c.fail("tls", "enable TLS 1.3 on any reverse proxy on the way, or "+reconfigure,
+		c.fail("tls", "enable TLS 1.3 on any reverse proxy in front of the server, or "+reconfigure,
 			"the server uses %s, not TLS 1.3", tls.VersionName(route.TLS.Version))
 	default:
 		name := "the server"
@@ -106,31 +105,31 @@ func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509
 // connection.
 func (c *checker) checkRoute(ctx context.Context, server *url.URL, route jet.Route, err error) bool {
 	if errors.Is(route.Bypassed, jet.ErrProxy) {
-		c.warn("proxy", "correct HTTPS_PROXY or set proxy: none, since failed logins can lock the account at the proxy",
+		c.warn("proxy", "fix HTTPS_PROXY or set proxy: none, since failed logins can lock the account at the proxy",
 			"connected directly instead: %v", route.Bypassed)
 	}
 	if route.Proxy != "" || errors.Is(err, jet.ErrProxy) {
 		if !route.Connected {
-			c.fail("proxy", "correct proxy in the configuration or HTTPS_PROXY, or ask the proxy's administrator",
+			c.fail("proxy", "check the proxy setting or HTTPS_PROXY, or ask the proxy's administrator",
 				"%v", err)
 			return false
 		}
-		c.ok("proxy", "%s opens a tunnel to %s", route.Proxy, server.Host)
+		c.ok("proxy", "%s opened a tunnel to %s", route.Proxy, server.Host)
 		return true
 	}
 	if _, unresolved := errors.AsType[*net.DNSError](err); unresolved {
-		c.fail("name", "correct the server's name in the configuration, or check the DNS", "%v", err)
+		c.fail("name", "check the host name in the configuration, and DNS", "%v", err)
 		return false
 	}
 	if addresses, err := net.DefaultResolver.LookupHost(ctx, server.Hostname()); err == nil {
-		c.ok("name", "%s has the address %s", server.Hostname(), strings.Join(addresses, ", "))
+		c.ok("name", "%s resolves to %s", server.Hostname(), strings.Join(addresses, ", "))
 	}
 	if !route.Connected {
-		c.fail("tcp", "check that the server is running, that the port is right, and that no firewall is in the way",
+		c.fail("tcp", "check that the server is running, that the port is correct, and that no firewall blocks it",
 			"%v", err)
 		return false
 	}
-	c.ok("tcp", "%s answers", server.Host)
+	c.ok("tcp", "%s accepts connections", server.Host)
 	return true
 }
 
@@ -147,14 +146,13 @@ func (c *checker) checkCertificate(chain []*x509.Certificate, host string, roots
 	case now.After(leaf.NotAfter):
 		c.fail("tls", newCertificate, "the certificate of %s expired at %s", host, end)
 	case now.Before(leaf.NotBefore):
-		c.fail("tls", "set the clock of this machine, or wait",
+		c.fail("tls", "check the system clock, or wait",
 			"the certificate of %s is not valid before %s", host, begin)
 	case err != nil:
-		c.fail("tls", "get the certificate of the servers' authority (ca) from the operator, "+
-			"who may have made a new one",
-			"the certificate of %s does not lead to the configured authority: %v", host, err)
+		c.fail("tls", "get the current CA certificate (ca) from the operator, who may have replaced it",
+			"the certificate of %s cannot be verified against a trusted CA: %v", host, err)
 	case leaf.VerifyHostname(host) != nil:
-		c.fail("tls", "write a name under servers that the certificate contains, or "+newCertificate,
+		c.fail("tls", "set servers to a host name that the certificate covers, or "+newCertificate,
 			"%v", leaf.VerifyHostname(host))
 	case leaf.NotAfter.Sub(now) < expiresSoon:
 		c.warn("tls", newCertificate, "the certificate of %s expires at %s", host, end)
@@ -173,7 +171,7 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 	}
 	credentials, err := client.Credentials(c.party, c.id)
 	if err != nil {
-		c.fail("account", "correct the configuration", "%v", err)
+		c.fail("account", "fix the configuration", "%v", err)
 		return false
 	}
 	connection, err := jet.Dial(ctx, []string{server}, credentials, c.logError)
@@ -184,14 +182,14 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 			remedy += " (wss:// needs accounts with the connection type WEBSOCKET)"
 		}
 		c.fail("account", remedy+"; for servers in operator mode, set jwt or creds",
-			"%s does not admit the key of %s", server, c.id.Name)
+			"%s rejected the key of %s", server, c.id.Name)
 		return false
 	case err != nil:
 		c.report("account", readServerLog, err)
 		return false
 	}
 	defer connection.Close()
-	c.ok("account", "%s admits %s", server, c.id.Name)
+	c.ok("account", "logged in to %s as %s", server, c.id.Name)
 	return c.checkServer(server, connection)
 }
 
@@ -202,15 +200,15 @@ func (c *checker) logError(err error) { c.logger.Debug().Err(err).Msg("nats") }
 // storage is left.
 func (c *checker) checkMonitors(ctx context.Context) {
 	if len(c.party.Monitor) == 0 {
-		c.unknown("sync", "the configuration names no monitor, which would show whether writes are stored and synced")
+		c.unknown("sync", "no monitor is configured: cannot check whether writes are stored and synced")
 	}
 	for _, address := range c.party.Monitor {
 		limited, cancel := context.WithTimeout(ctx, c.timeout)
 		storage, err := monitor.Read(limited, address)
 		cancel()
 		if err != nil {
-			c.warn("sync", "correct monitor in the configuration, or remove it: often only the server's own machine "+
-				"can reach it", "%v", err)
+			c.warn("sync", "fix or remove the monitor setting: "+
+				"the address is often reachable only from the server's own machine", "%v", err)
 			continue
 		}
 		if storage.Refusal != "" {
@@ -224,7 +222,7 @@ func (c *checker) checkMonitors(ctx context.Context) {
 				"that it has acknowledged", "%s: the server does not sync every write", address)
 			continue
 		}
-		c.ok("sync", "%s: the server acknowledges a write when it is on the disk", address)
+		c.ok("sync", "%s: the server acknowledges writes only after syncing them to disk", address)
 	}
 }
 
@@ -239,14 +237,14 @@ func (c *checker) checkRoom(address string, s monitor.Storage) {
 	}
 	switch {
 	case s.Config.Limit == 0:
-		c.unknown("room", "%s does not report how much the server may store", address)
+		c.unknown("room", "%s does not report the server's storage limit", address)
 	case s.Used/100*100 >= s.Config.Limit/100*almostFull:
-		c.warn("room", "free space on the server's disk, or move the store; then restart the server, "+
+		c.warn("room", "free up space on the server's disk, or move the store; then restart the server, "+
 			"since it derives its limit from the disk when it starts",
 			"%s: %s of %s are used; when the storage is full, the log accepts no more records", address, used, limit)
 	case s.Quotas > room:
-		c.warn("room", "free space on the server's disk, or move the store to a larger one; then restart the server",
-			"%s: the quotas of the log are %s together, and the server has room for %s",
+		c.warn("room", "free up space on the server's disk, or move the store to a larger one; then restart the server",
+			"%s: the log's quotas total %s, but the server can store only %s",
 			address, human.Size(int64(s.Quotas)), human.Size(int64(room)))
 	default:
 		c.ok("room", "%s: %s of %s are used", address, used, limit)

@@ -15,12 +15,12 @@ func (c *checker) checkWorkers(ctx context.Context) {
 	names, err := riskprop.FindWorkers(ctx, *c.party.Workers, riskprop.Hooks{Logger: c.logger})
 	switch {
 	case err != nil:
-		c.fail("workers", "correct the section workers or its server: until then the party computes everything itself",
+		c.fail("workers", "check the workers setting and its server; until then the party computes locally",
 			"%v", err)
 	case len(names) == 0:
-		c.warn("workers", "start riskprop worker: until one joins, the party computes everything itself",
-			"the workers' server admits the party, and no worker is running")
+		c.warn("workers", "start riskprop worker; until then the party computes locally",
+			"connected to the workers' server, but no worker is running")
 	default:
-		c.ok("workers", "%d running, and a test job was right: %s", len(names), strings.Join(names, ", "))
+		c.ok("workers", "%d running, test job passed: %s", len(names), strings.Join(names, ", "))
 	}
 }
