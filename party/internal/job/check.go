@@ -23,7 +23,7 @@ func (c *Computer) Check(data, answer []byte, pick func(n int) int) (*modular.Ve
 		panic("job: " + err.Error())
 	}
 	if want := len(j.items) * j.codec.Width(); len(answer) != want {
-		return nil, fmt.Errorf("it has %d bytes, and %d are due", len(answer), want)
+		return nil, fmt.Errorf("got %d bytes, expected %d", len(answer), want)
 	}
 	v, err := j.codec.Decode(answer)
 	if err != nil {

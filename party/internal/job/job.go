@@ -96,12 +96,12 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 	size := int(binary.BigEndian.Uint16(data[1:]))
 	data = data[3:]
 	if size == 0 || size > min(len(data), modular.MaxBits/16) || data[0] == 0 {
-		return parsed{}, fmt.Errorf("%w: a modulus of %d bytes", ErrMalformed, size)
+		return parsed{}, fmt.Errorf("%w: invalid modulus of %d bytes", ErrMalformed, size)
 	}
 	n := new(big.Int).SetBytes(data[:size])
 	end := size + 2 + 2*size
 	if n.Bit(0) == 0 || n.BitLen() < 2 || len(data) < end {
-		return parsed{}, fmt.Errorf("%w: no public key", ErrMalformed)
+		return parsed{}, fmt.Errorf("%w: invalid public key", ErrMalformed)
 	}
 	j.key = c.key(n, data[:end], size)
 	data, ok := j.parameters(data[end:])
@@ -120,7 +120,8 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 			length = min(j.group, len(data)/j.codec.Width()) * j.codec.Width()
 		}
 		if length == 0 || length > len(data) || len(j.items) == maxItems {
-			return parsed{}, fmt.Errorf("%w: item %d is empty, incomplete or one too many", ErrMalformed, len(j.items))
+			return parsed{}, fmt.Errorf("%w: item %d is empty, incomplete or over the item limit",
+				ErrMalformed, len(j.items))
 		}
 		j.items, data = append(j.items, data[:length]), data[length:]
 	}

@@ -39,17 +39,17 @@ const (
 )
 
 // ErrRefused is wrapped if a server is not one for workers.
-var ErrRefused = errors.New("jobs reveal the bank's data, so they go only through a server that the bank runs " +
-	"for its workers, never through the consortium's: see riskprop worker-config")
+var ErrRefused = errors.New("jobs reveal the bank's data, so they must use the bank's own server for workers, " +
+	"never the consortium's: see riskprop worker-config")
 
 var (
-	errLost     = errors.New("the connection to the workers' server is lost")
-	errNoAnswer = errors.New("it cannot be reached: check that it is running and that the address is right")
+	errLost     = errors.New("lost the connection to the workers' server")
+	errNoAnswer = errors.New("cannot be reached: check the address and that the server is running")
 
 	errExpired = errors.New("renew the certificate with riskprop worker-config, or correct this machine's clock")
 
 	// A service keeps the files with which it was started.
-	errUnverified = errors.New("name the ca.pem of this server, and the host that its certificate has; " +
+	errUnverified = errors.New("use this server's ca.pem and a host name that its certificate covers; " +
 		"after a renewal, restart the party and the workers with the new files")
 )
 
@@ -66,11 +66,11 @@ func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
 		return nil, err
 	}
 	if err := config.CheckPrivate(w.Credentials); err != nil {
-		return nil, fmt.Errorf("the credentials for the workers' server: %w", err)
+		return nil, fmt.Errorf("credentials for the workers' server: %w", err)
 	}
 	login, err := nats.NkeyOptionFromSeed(w.Credentials)
 	if err != nil {
-		return nil, fmt.Errorf("%s has no seed of a NATS user (SU…): name a file from riskprop worker-config",
+		return nil, fmt.Errorf("%s contains no NATS user seed (SU…): use a .nk file from riskprop worker-config",
 			w.Credentials)
 	}
 	secure := &tls.Config{MinVersion: tls.VersionTLS13}
@@ -114,7 +114,7 @@ func (c *conn) check() error {
 	case !c.IsConnected():
 		return nats.ErrConnectionClosed
 	case jetStream:
-		return fmt.Errorf("it has JetStream, like a server of the log; %w", ErrRefused)
+		return fmt.Errorf("it has JetStream enabled, like a log server; %w", ErrRefused)
 	case !strings.HasPrefix(name, serverName):
 		return fmt.Errorf("its server_name %.40q does not begin with %s; %w", name, serverName, ErrRefused)
 	case limit < job.MinLimit:
@@ -126,7 +126,7 @@ func (c *conn) check() error {
 // denied returns an error if the server has denied something to a party.
 func (c *conn) denied() error {
 	if err := c.LastError(); errors.Is(err, nats.ErrPermissionViolation) {
-		return fmt.Errorf("%w: use the party's credentials, not those of a worker", err)
+		return fmt.Errorf("%w: use the party's credentials, not a worker's", err)
 	}
 	return nil
 }
@@ -144,8 +144,8 @@ func explain(err error) error {
 	case unverified:
 		return fmt.Errorf("%w: %w", err, errUnverified)
 	case errors.Is(err, nats.ErrAuthorization):
-		return fmt.Errorf("it does not admit these credentials: use files from the same run of worker-config "+
-			"as its own. If it is another server: %w", ErrRefused)
+		return fmt.Errorf("credentials rejected: they must come from the same worker-config run as the server's "+
+			"files; if this is not a workers' server: %w", ErrRefused)
 	case errors.Is(err, nats.ErrNoServers):
 		return errNoAnswer
 	}

@@ -31,7 +31,7 @@ func Find(ctx context.Context, c config.Workers, name string, hooks client.Hooks
 		return nil, err
 	}
 	if err != nil {
-		return nil, fmt.Errorf("a test job for the workers has failed: %w", err)
+		return nil, fmt.Errorf("a test job for the workers failed: %w", err)
 	}
 	return names, nil
 }

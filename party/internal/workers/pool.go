@@ -76,7 +76,7 @@ func (p *Pool) connect(c config.Workers, name string) {
 				said, err = "", errLost
 			}
 			if kind := trouble(err); p.ctx.Err() == nil && kind != said {
-				p.Notify(client.Warning, "%v; meanwhile the party computes everything itself", err)
+				p.Notify(client.Warning, "%v; computing locally for now", err)
 				said = kind
 			}
 			if !sleep(p.ctx, heartbeat) {
@@ -211,7 +211,7 @@ func (p *Pool) available() (nc *conn) {
 
 // failed counts a job's failure, and does without the workers if none of them seems to be of use.
 func (p *Pool) failed(err error, failures int) {
-	p.Logger.Debug().Err(err).Int("failures", failures).Msg("a job is repeated")
+	p.Logger.Debug().Err(err).Int("failures", failures).Msg("retrying job")
 	warn := false
 	p.locked(func() {
 		if !errors.Is(err, nats.ErrNoResponders) {
@@ -224,7 +224,7 @@ func (p *Pool) failed(err error, failures int) {
 		p.alone = true
 	})
 	if warn {
-		p.Notify(client.Warning, "no worker takes jobs (%v); meanwhile the party computes everything itself", err)
+		p.Notify(client.Warning, "no worker is accepting jobs (%v); computing locally for now", err)
 	}
 }
 
@@ -275,9 +275,9 @@ func (p *Pool) heardFrom(name string, age time.Duration) (err error) {
 		}
 		switch {
 		case p.wrong[name]:
-			err = fmt.Errorf("worker %s has been wrong", name)
+			err = fmt.Errorf("worker %s returned a wrong result earlier", name)
 		case time.Now().Before(p.slow[name]):
-			err = fmt.Errorf("worker %s has taken more than %v for a job", name, p.longest)
+			err = fmt.Errorf("worker %s took more than %v for a job", name, p.longest)
 		default:
 			back = p.alone
 			p.alone = false
@@ -285,7 +285,7 @@ func (p *Pool) heardFrom(name string, age time.Duration) (err error) {
 		}
 	})
 	if back {
-		p.Notify(client.Info, "  workers take jobs again")
+		p.Notify(client.Info, "  workers are accepting jobs again")
 	}
 	return err
 }
@@ -299,8 +299,9 @@ func (p *Pool) distrust(name string, err error) {
 		p.wrong[name] = true
 	})
 	if !known {
-		p.Notify(client.Warning, "worker %s has given a wrong answer: %v. Stop it and examine its machine. "+
-			"The party takes no more answers from it; %d earlier ones passed the checks and were used", name, err, used)
+		p.Notify(client.Warning, "worker %s returned a wrong result: %v; stop it and inspect its machine. "+
+			"Its results are now ignored, but the party has used %s that passed the checks",
+			name, err, human.Count(used, "earlier result"))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"riskprop/crypto/modular"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/internal/job"
 	"riskprop/party/parallel"
 )
@@ -56,11 +57,11 @@ func (w *worker) run(ctx context.Context, c config.Workers) error {
 			return err
 		}
 		if kind := trouble(err); ctx.Err() == nil && kind != said {
-			w.Notify(client.Warning, "%v; this worker keeps trying", err)
+			w.Notify(client.Warning, "%v; retrying", err)
 			said = kind
 		}
 		if !sleep(ctx, heartbeat) {
-			w.Notify(client.Info, "Stopped after %d jobs.", w.done.Load())
+			w.Notify(client.Info, "Stopped after %s.", human.Count(int(w.done.Load()), "job"))
 			return nil
 		}
 	}
@@ -94,9 +95,9 @@ func (w *worker) serve(ctx context.Context, nc *conn) error {
 	}
 	defer s.Stop() // fails only with the connection
 	if err := errors.Join(nc.FlushTimeout(silence), nc.LastError()); err != nil {
-		return fmt.Errorf("cannot take jobs: %w: use the credentials of a worker", err)
+		return fmt.Errorf("cannot accept jobs: %w: use a worker's credentials", err)
 	}
-	w.Notify(client.Info, "Worker %s takes jobs from %s. Arithmetic: %s.",
+	w.Notify(client.Info, "Worker %s is accepting jobs from %s. Arithmetic: %s.",
 		w.name, nc.ConnectedUrlRedacted(), modular.Path())
 	select {
 	case <-ctx.Done():
@@ -125,7 +126,7 @@ func (w *worker) answer(ctx context.Context, r reply, data []byte) {
 		}
 		answer, err := w.compute(data)
 		if err != nil {
-			w.Notify(client.Warning, "%v: are party and worker of the same version?", err)
+			w.Notify(client.Warning, "%v: check that the party and the worker run the same version", err)
 			r.fail("400", err.Error())
 			return
 		}

@@ -213,7 +213,7 @@ func TestWrongWorker(t *testing.T) {
 	b.until(func() bool { return b.run(p, 1).Remote > 0 })
 	s := b.run(p, 100)
 	if s.Remote == 0 || s.Remote != int64(p.used["honest"]) || len(s.Wrong) != 1 || !strings.Contains(s.Wrong[0], "faulty") ||
-		strings.Contains(s.Wrong[0], "\x1b") || b.warned("wrong answer") != 1 || b.warned("honest") != 0 {
+		strings.Contains(s.Wrong[0], "\x1b") || b.warned("wrong result:") != 1 || b.warned("honest") != 0 {
 		t.Errorf("%+v after %q", s, b.warnings)
 	}
 }

@@ -25,10 +25,10 @@ var serverTemplate string
 
 // ConfigOptions are those of the command worker-config.
 type ConfigOptions struct {
-	Out  flags.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing."`
-	Host string       `default:"127.0.0.1" placeholder:"HOST" help:"Name or address under which the party and the workers reach the server (default: ${default})."`
+	Out  flags.Folder `required:"" placeholder:"DIR" help:"Output folder; created if missing."`
+	Host string       `default:"127.0.0.1" placeholder:"HOST" help:"Host name or IP address at which the party and the workers reach the server (default: ${default})."`
 	Port uint16       `default:"4333" help:"Port of the server."`
-	Home string       `placeholder:"DIR" help:"Where the server finds the .pem files (default: the folder of --out)."`
+	Home string       `placeholder:"DIR" help:"Folder of the .pem files on the server (default: --out)."`
 	ui.Format
 }
 
@@ -37,8 +37,8 @@ func (o ConfigOptions) Run(u *ui.UI) error {
 	address := net.JoinHostPort(o.Host, strconv.Itoa(int(o.Port)))
 	workers := config.Workers{Servers: []string{"tls://" + address}, Credentials: "worker.nk"}
 	if workers.Validate() != nil || o.Port == 0 {
-		return fmt.Errorf("%q is not a host and a port: give a name or an address as --host, and the port as --port",
-			address)
+		return fmt.Errorf("invalid address %q: --host must be a host name or IP address, "+
+			"and --port between 1 and 65535", address)
 	}
 	files, err := o.files(address)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 // Options are those of the command worker.
 type Options struct {
 	Server      []string `required:"" placeholder:"tls://HOST:PORT" help:"The workers' server inside the bank; repeat it for a cluster."`
-	CA          string   `name:"ca" placeholder:"FILE" help:"The CA of the server's certificate (default: the system's roots)."`
+	CA          string   `name:"ca" placeholder:"FILE" help:"CA certificate for the server (default: the system roots)."`
 	Credentials string   `required:"" placeholder:"FILE" help:"The workers' key for that server: worker.nk from worker-config."`
 	ui.LogOptions
 }
