@@ -203,15 +203,15 @@ func keySizes() []uint32 { return []uint32{256, 512, 1024, 2048, 3072, 4096} }
 func (m KeygenManifest) Validate(members int) error {
 	switch {
 	case m.Protocol() == 0:
-		return fmt.Errorf("version %d, want %d or %d", m.Version, ManifestVersion, ManifestVersion2)
+		return fmt.Errorf("unsupported version %d: expected %d or %d", m.Version, ManifestVersion, ManifestVersion2)
 	case !slices.Contains(keySizes(), m.KeyBits):
-		return fmt.Errorf("key_bits is %d: choose one of %v", m.KeyBits, keySizes())
+		return fmt.Errorf("key_bits must be one of %v, got %d", keySizes(), m.KeyBits)
 	case m.Kappa < 40 || m.Kappa > 256:
-		return fmt.Errorf("kappa %d is not between 40 and 256", m.Kappa)
+		return fmt.Errorf("kappa must be between 40 and 256, got %d", m.Kappa)
 	case m.Batch < 1 || m.Batch > 4096:
-		return fmt.Errorf("batch %d is not between 1 and 4096", m.Batch)
+		return fmt.Errorf("batch must be between 1 and 4096, got %d", m.Batch)
 	case m.TrialTo < 1 || m.TrialTo > 1<<24:
-		return fmt.Errorf("trial_to %d is not between 1 and 2^24", m.TrialTo)
+		return fmt.Errorf("trial_to must be between 1 and 2^24, got %d", m.TrialTo)
 	case m.Deadline > MaxDeadline:
 		return fmt.Errorf("deadline %d is after the year 9999", m.Deadline)
 	}
@@ -226,23 +226,23 @@ func (m KeygenManifest) Validate(members int) error {
 func (m PropagateManifest) Validate() error {
 	switch {
 	case m.Protocol() == 0:
-		return fmt.Errorf("version %d, want %d to %d", m.Version, ManifestVersion, ManifestVersion3)
+		return fmt.Errorf("unsupported version %d: expected %d to %d", m.Version, ManifestVersion, ManifestVersion3)
 	case m.Periods < 1 || m.Periods > 10000:
-		return fmt.Errorf("periods %d is not between 1 and 10000", m.Periods)
+		return fmt.Errorf("periods must be between 1 and 10000, got %d", m.Periods)
 	case m.Iterations() < 1 || m.Iterations() > MaxIterations:
-		return fmt.Errorf("number of iterations %d is not between 1 and %d", len(m.Delta), MaxIterations)
+		return fmt.Errorf("iterations must be between 1 and %d, got %d", MaxIterations, len(m.Delta))
 	case m.ScoreBits < 8 || m.ScoreBits > 52:
-		return fmt.Errorf("score_bits %d is not between 8 and 52", m.ScoreBits)
+		return fmt.Errorf("score_bits must be between 8 and 52, got %d", m.ScoreBits)
 	case m.MaxAccounts > MaxAccounts:
-		return fmt.Errorf("max_accounts %d is above 2^24", m.MaxAccounts)
+		return fmt.Errorf("max_accounts must be at most 2^24, got %d", m.MaxAccounts)
 	case m.Grace > maxGrace:
-		return fmt.Errorf("grace is %d s: at most %d s are allowed", m.Grace, maxGrace)
+		return fmt.Errorf("grace must be at most %d s, got %d s", maxGrace, m.Grace)
 	case m.MaxEdges < 1 || m.MaxEdges > MaxEdges2:
-		return fmt.Errorf("max_edges %d is not between 1 and 2^28", m.MaxEdges)
+		return fmt.Errorf("max_edges must be between 1 and 2^28, got %d", m.MaxEdges)
 	case m.MaxEdges > MaxEdges && !m.extended():
 		return fmt.Errorf("max_edges %d is above 2^27, which needs version: 2", m.MaxEdges)
 	case m.WeightBits < 8 || m.WeightBits > 62:
-		return fmt.Errorf("weight_bits %d is not between 8 and 62", m.WeightBits)
+		return fmt.Errorf("weight_bits must be between 8 and 62, got %d", m.WeightBits)
 	case m.Deadline > MaxDeadline:
 		return fmt.Errorf("deadline %d is after the year 9999", m.Deadline)
 	case !m.LimitDisclosure && m.MaxSingleSource != 0:
@@ -250,13 +250,13 @@ func (m PropagateManifest) Validate() error {
 	case m.LimitUnmatched && !m.extended():
 		return errors.New("max_unmatched needs version: 2")
 	case m.MaxUnmatched > ShareUnit || !m.LimitUnmatched && m.MaxUnmatched != 0:
-		return errors.New("max_unmatched is a share from 0 to 1, and must be 0 if there is no limit")
+		return errors.New("max_unmatched must be between 0 and 1, and 0 if there is no limit")
 	}
 	switch {
 	case len(m.Covers) > maxKind || m.Covers != Printable(m.Covers):
-		return fmt.Errorf("covers is %.40q: it has at most %d bytes, all printable", m.Covers, maxKind)
+		return fmt.Errorf("covers must be at most %d bytes of printable text, got %.40q", maxKind, m.Covers)
 	case m.Covers == "" && m.MaxRuns > 0:
-		return errors.New("max_runs counts the sessions with the same covers: set covers as well")
+		return errors.New("max_runs needs covers to be set: it counts the sessions that share that value")
 	}
 	if err := m.validateMethod(); err != nil {
 		return err
@@ -266,7 +266,7 @@ func (m PropagateManifest) Validate() error {
 	}
 	for i, d := range m.Delta {
 		if d >= 1<<m.WeightBits {
-			return fmt.Errorf("delta of iteration %d is not below 1", i)
+			return fmt.Errorf("delta of iteration %d must be below 1", i)
 		}
 	}
 	if err := ValidateSession(m.Session); err != nil {
@@ -278,14 +278,14 @@ func (m PropagateManifest) Validate() error {
 // validateKinds checks a list of kinds of transactions.
 func validateKinds(kinds []string) error {
 	if len(kinds) > MaxKinds {
-		return fmt.Errorf("%d kinds of transactions: at most %d are possible", len(kinds), MaxKinds)
+		return fmt.Errorf("too many transaction kinds: %d, the maximum is %d", len(kinds), MaxKinds)
 	}
 	for i, kind := range kinds {
 		if err := ValidateKind(kind); err != nil {
 			return err
 		}
 		if i > 0 && kinds[i-1] >= kind {
-			return fmt.Errorf("%q is there twice, or not in ascending order", kind)
+			return fmt.Errorf("%q is listed twice or not in ascending order", kind)
 		}
 	}
 	return nil
@@ -294,7 +294,7 @@ func validateKinds(kinds []string) error {
 // ValidateKind checks the name of a kind of transactions.
 func ValidateKind(kind string) error {
 	if kind == "" || len(kind) > maxKind || kind != Printable(kind) {
-		return fmt.Errorf("the kind of a transaction %.40q has 1 to %d bytes, all printable", kind, maxKind)
+		return fmt.Errorf("transaction kind %.40q must be 1 to %d bytes of printable text", kind, maxKind)
 	}
 	return nil
 }

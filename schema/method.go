@@ -72,29 +72,29 @@ func (m PropagateManifest) validateMethod() error {
 	case m.AlertShare > 0 && !m.OwnKey():
 		return errors.New("alert_share needs version: 3")
 	case m.AlertShare > ShareUnit:
-		return errors.New("alert_share is a share from 0 to 1, such as 0.02")
+		return errors.New("alert_share must be between 0 and 1, such as 0.02")
 	case m.AlertShare > 0 && (m.Noise > 0 || m.OpenShare > 0):
-		return errors.New("alert_share takes the place of noise and open_share: leave these out")
+		return errors.New("alert_share cannot be combined with noise or open_share")
 	case m.AlertShare > 0 && min(m.ScoreBits, m.WeightBits) < minAlertBits:
-		return fmt.Errorf("alert_share needs at least %d score_bits and weight_bits", minAlertBits)
+		return fmt.Errorf("alert_share needs score_bits and weight_bits of at least %d", minAlertBits)
 	case m.Noise > ShareUnit:
-		return errors.New("noise is a standard deviation from 0 to 1, such as 0.05")
+		return errors.New("noise must be a standard deviation between 0 and 1, such as 0.05")
 	case m.OpenShare >= ShareUnit:
-		return errors.New("open_share is below 1, and must be 0 if all accounts are opened")
+		return errors.New("open_share must be below 1, or 0 to release all scores")
 	case !m.Neighbourhood && m.OpenShare > 0:
-		return errors.New("open_share needs the method neighbourhood: the best finds of flow often rank low alone")
+		return errors.New("open_share needs the neighbourhood method: flow's best alerts often rank low alone")
 	case !m.Neighbourhood:
 		return nil
 	case m.Periods != 1:
-		return fmt.Errorf("periods is %d, but the method neighbourhood takes one period", m.Periods)
+		return fmt.Errorf("the neighbourhood method needs a single period, got %d periods", m.Periods)
 	case len(m.Delta) > 0 || m.OwnFunds || m.Outside:
-		return errors.New("the method neighbourhood has no delta, and counts neither own funds nor money from outside")
+		return errors.New("the neighbourhood method does not support delta, own funds or money from outside")
 	case m.ScoreBits < minNeighbourhoodScoreBits:
-		return fmt.Errorf("score_bits is %d: the method neighbourhood needs at least %d",
-			m.ScoreBits, minNeighbourhoodScoreBits)
+		return fmt.Errorf("score_bits must be at least %d with the neighbourhood method, got %d",
+			minNeighbourhoodScoreBits, m.ScoreBits)
 	case m.WeightBits < minNeighbourhoodWeightBits:
-		return fmt.Errorf("weight_bits is %d: the method neighbourhood needs at least %d",
-			m.WeightBits, minNeighbourhoodWeightBits)
+		return fmt.Errorf("weight_bits must be at least %d with the neighbourhood method, got %d",
+			minNeighbourhoodWeightBits, m.WeightBits)
 	}
 	return nil
 }

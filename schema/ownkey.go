@@ -26,7 +26,7 @@ func (m PropagateManifest) Keygen() KeygenManifest {
 func (m PropagateManifest) validateKey() error {
 	switch {
 	case m.OwnKey() && (m.KeySession != "" || m.Key != [32]byte{}):
-		return errors.New("a session of version 3 generates its own key: leave out key_session")
+		return errors.New("a version 3 session generates its own key: remove key_session")
 	case m.OwnKey():
 		k := m.Keygen()
 		k.Threshold = max(k.Threshold, 1)

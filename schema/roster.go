@@ -37,7 +37,7 @@ type Roster struct {
 // sign for the member or read its messages.
 func NewRoster(members []Member) (*Roster, error) {
 	if len(members) < MinMembers || len(members) > MaxMembers {
-		return nil, fmt.Errorf("%d members: a consortium has %d to %d", len(members), MinMembers, MaxMembers)
+		return nil, fmt.Errorf("a consortium must have %d to %d members, got %d", MinMembers, MaxMembers, len(members))
 	}
 	sorted := slices.Clone(members)
 	slices.SortFunc(sorted, func(a, b Member) int { return strings.Compare(a.Name, b.Name) })

@@ -98,14 +98,15 @@ type Form struct {
 // usual key sizes. For other sizes NewForm searches for it, which can take several seconds.
 func NewForm(bits, n int) (*Form, error) {
 	if bits < minBits || bits > maxBits || bits%2 != 0 {
-		return nil, fmt.Errorf("key of %d bits: choose an even number from %d to %d", bits, minBits, maxBits)
+		return nil, fmt.Errorf("key size must be an even number of bits between %d and %d, got %d",
+			minBits, maxBits, bits)
 	}
 	if n < minParties || n > maxParties {
-		return nil, fmt.Errorf("%d parties: choose from %d to %d", n, minParties, maxParties)
+		return nil, fmt.Errorf("the number of parties must be between %d and %d, got %d", minParties, maxParties, n)
 	}
 	f := &Form{Bits: bits, Parties: n, M0: big.NewInt(4), M: big.NewInt(1)}
 	if !f.choosePrimes() {
-		return nil, fmt.Errorf("key of %d bits: too small for %d parties, choose a larger key", bits, n)
+		return nil, fmt.Errorf("a %d-bit key is too small for %d parties: use a larger key", bits, n)
 	}
 	f.Step = new(big.Int).Mul(f.M, f.M0)
 	f.inverse = new(big.Int).ModInverse(f.M, f.M0)

@@ -56,26 +56,26 @@ func shortUnits(s string) (units uint64) {
 func parseAmount(s string) (Amount, error) {
 	switch {
 	case s == "":
-		return Amount{}, errors.New("an amount is missing")
+		return Amount{}, errors.New("amount is missing")
 	case len(s) > maxAmountText:
-		return Amount{}, errors.New("an amount has at most 40 characters")
+		return Amount{}, errors.New("amount must have at most 40 characters")
 	case s[0] == '-':
 		return Amount{}, errors.New(
-			"an amount is not negative: swap source and destination, or take a reversal off its payment")
+			"amount must not be negative: swap source and destination, or subtract a reversal from its payment")
 	case s[0] == '+':
-		return Amount{}, errors.New("an amount has no sign: remove the '+'")
+		return Amount{}, errors.New("amount must not have a sign: remove the '+'")
 	}
 	whole, fraction, point := strings.Cut(s, ".")
 	switch {
 	case strings.Trim(whole, "0123456789") != "" || strings.Trim(fraction, "0123456789") != "":
 		return Amount{}, errors.New(
-			"an amount has only digits and at most one '.': no exponent, spaces, currency or separators")
+			"amount must have only digits and at most one '.': no exponent, spaces, currency or separators")
 	case whole == "":
-		return Amount{}, errors.New("an amount has a digit before the point: write 0.5, not .5")
+		return Amount{}, errors.New("amount needs a digit before the decimal point: write 0.5, not .5")
 	case point && fraction == "":
-		return Amount{}, errors.New("an amount has a digit after the point: write 5 or 5.0, not 5. alone")
+		return Amount{}, errors.New("amount needs a digit after the decimal point: write 5 or 5.0")
 	case len(fraction) > fractionDigits:
-		return Amount{}, errors.New("an amount has at most 4 digits after the point")
+		return Amount{}, errors.New("amount must have at most 4 decimal places")
 	}
 	return unitsOf(whole + fraction + "0000"[len(fraction):])
 }
@@ -90,9 +90,9 @@ func unitsOf(digits string) (Amount, error) {
 	limit := new(big.Int).Lsh(big.NewInt(unitsPerOne), 63)
 	switch {
 	case units.Sign() == 0:
-		return Amount{}, errors.New("an amount is greater than 0")
+		return Amount{}, errors.New("amount must be greater than 0")
 	case units.Cmp(limit) > 0:
-		return Amount{}, errors.New("an amount is at most 9223372036854775808 (2^63)")
+		return Amount{}, errors.New("amount must be at most 9223372036854775808 (2^63)")
 	}
 	return amountOf(units), nil
 }

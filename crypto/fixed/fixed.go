@@ -42,17 +42,17 @@ const MaxWeightBits = 62
 // infinities or NaN. It returns the nearest float64, and zero for negative zero.
 func ParseDecimal(s string) (float64, error) {
 	if s == "" {
-		return 0, errors.New("a number is missing: write a decimal fraction such as 0.25")
+		return 0, errors.New("number is missing: expected a decimal such as 0.25")
 	}
 	if strings.Trim(s, "0123456789.eE+-") != "" {
-		return 0, errors.New("not a decimal number: write digits with a point, such as 0.25")
+		return 0, errors.New("not a decimal number: expected a value such as 0.25")
 	}
 	x, err := strconv.ParseFloat(s, 64)
 	switch {
 	case errors.Is(err, strconv.ErrRange):
 		return 0, errors.New("number out of range")
 	case err != nil:
-		return 0, errors.New("not a decimal number: write digits with a point, such as 0.25")
+		return 0, errors.New("not a decimal number: expected a value such as 0.25")
 	case x == 0:
 		return 0, nil
 	}

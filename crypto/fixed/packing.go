@@ -24,11 +24,11 @@ type Packing struct{ ScoreBits, WeightBits, Steps int }
 func (l Packing) Validate() error {
 	switch {
 	case l.ScoreBits < 1 || l.ScoreBits > maxScoreBits:
-		return fmt.Errorf("score bits are %d: choose 1 to %d", l.ScoreBits, maxScoreBits)
+		return fmt.Errorf("score bits must be between 1 and %d, got %d", maxScoreBits, l.ScoreBits)
 	case l.WeightBits < 1 || l.WeightBits > MaxWeightBits:
-		return fmt.Errorf("weight bits are %d: choose 1 to %d", l.WeightBits, MaxWeightBits)
+		return fmt.Errorf("weight bits must be between 1 and %d, got %d", MaxWeightBits, l.WeightBits)
 	case l.Steps < 1 || l.Steps > maxSteps:
-		return fmt.Errorf("iterations times periods are %d: choose 1 to %d", l.Steps, maxSteps)
+		return fmt.Errorf("iterations times periods must be between 1 and %d, got %d", maxSteps, l.Steps)
 	}
 	return nil
 }
@@ -51,7 +51,7 @@ func (l Packing) PerCiphertext(modulusBits int) (int, error) {
 		return n, nil
 	}
 	problem := fmt.Sprintf("a score of %d bits "+
-		"(%d score bits + %d weight bits · %d iterations in all + %d guard bits) does not fit a %d-bit key",
+		"(%d score bits + %d weight bits · %d total iterations + %d guard bits) does not fit a %d-bit key",
 		l.SlotBits(), l.ScoreBits, l.WeightBits, l.Steps, guardBits, modulusBits)
 	room := modulusBits - 1 - guardBits - l.ScoreBits
 	switch weight, steps := room/l.Steps, room/l.WeightBits; {
@@ -77,9 +77,9 @@ type SlotError struct {
 // Error returns a message that names the slot.
 func (e *SlotError) Error() string {
 	if e.Index >= e.Count {
-		return fmt.Sprintf("bits beyond the last of %d packed scores: not a correct decryption", e.Count)
+		return fmt.Sprintf("invalid decryption: extra bits after packed score %d", e.Count)
 	}
-	return fmt.Sprintf("packed score %d of %d is out of range: not a correct decryption", e.Index+1, e.Count)
+	return fmt.Sprintf("invalid decryption: packed score %d of %d is out of range", e.Index+1, e.Count)
 }
 
 // Unpack returns the first count slots of m, each as a new integer in [0, 2^ScaleBits]. Use [Float]

@@ -141,7 +141,7 @@ func TestUnpackNamesTheSlot(t *testing.T) {
 	if got := (&SlotError{1, 3}).Error(); !strings.Contains(got, "score 2 of 3") {
 		t.Error(got)
 	}
-	if got := (&SlotError{3, 3}).Error(); !strings.Contains(got, "beyond the last of 3") {
+	if got := (&SlotError{3, 3}).Error(); !strings.Contains(got, "extra bits after packed score 3") {
 		t.Error(got)
 	}
 }

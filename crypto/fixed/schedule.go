@@ -31,7 +31,8 @@ func ParseSchedule(s string) (Schedule, error) {
 	}
 	parts := strings.Split(inner, ",")
 	if decay && len(parts) != 2 {
-		return Schedule{}, fmt.Errorf("delta has %d numbers between braces: write {a,b}, such as {0.5,1}", len(parts))
+		return Schedule{}, fmt.Errorf("delta needs 2 numbers between braces, got %d: write {a,b}, such as {0.5,1}",
+			len(parts))
 	}
 	values := make([]float64, len(parts))
 	for i, part := range parts {
@@ -67,7 +68,7 @@ func (s Schedule) Resolve(iterations int) ([]float64, error) {
 	deltas := make([]float64, iterations)
 	switch {
 	case len(s.values) == 0:
-		return nil, errors.New("delta is missing: write a number such as 0.5")
+		return nil, errors.New("delta is missing: expected a number such as 0.5")
 	case s.decay:
 		for i := range deltas {
 			deltas[i] = s.values[0] / math.Pow(float64(i+1), s.values[1])
@@ -77,8 +78,8 @@ func (s Schedule) Resolve(iterations int) ([]float64, error) {
 			deltas[i] = s.values[0]
 		}
 	case len(s.values) != iterations:
-		return nil, fmt.Errorf("delta lists %d values for %d iterations: "+
-			"list one value for each iteration, or a single one for all", len(s.values), iterations)
+		return nil, fmt.Errorf("delta must have a single value or one per iteration (%d), got %d values",
+			iterations, len(s.values))
 	default:
 		copy(deltas, s.values)
 	}
@@ -105,7 +106,7 @@ func (s Schedule) String() string {
 func checkDeltas(deltas []float64) error {
 	for i, x := range deltas {
 		if !(x >= 0 && x < 1) { // also rejects NaN
-			return fmt.Errorf("delta %v of iteration %d is outside [0, 1): choose at least 0 and below 1", x, i+1)
+			return fmt.Errorf("delta must be at least 0 and below 1, got %v for iteration %d", x, i+1)
 		}
 	}
 	return nil

@@ -46,16 +46,16 @@ func TestInvalidSchedules(t *testing.T) {
 		"x":             "number 1 of 1",
 		"0.5,,0.3":      "number 2 of 3",
 		"0.5,0.4,":      "number 3 of 3",
-		"1":             "delta 1 of iteration 1",
-		"-0.1":          "delta -0.1 of iteration 1",
-		"0.5,1.5,0.5":   "delta 1.5 of iteration 2",
+		"1":             "got 1 for iteration 1",
+		"-0.1":          "got -0.1 for iteration 1",
+		"0.5,1.5,0.5":   "got 1.5 for iteration 2",
 		"NaN":           "number 1 of 1",
 		"0x1p-1":        "number 1 of 1",
 		"{0.5,1":        "does not end with '}'",
 		"0.5,1}":        "number 2 of 2",
-		"{0.5}":         "1 numbers between braces",
-		"{0.5,1,2}":     "3 numbers between braces",
-		"{}":            "1 numbers between braces",
+		"{0.5}":         "between braces, got 1",
+		"{0.5,1,2}":     "between braces, got 3",
+		"{}":            "between braces, got 1",
 		"{0.5,Inf}":     "number 2 of 2",
 		"{{0.5,1}}":     "number 1 of 2",
 		"0.5;0.4":       "number 1 of 1",
@@ -73,12 +73,12 @@ func TestSchedulesThatDoNotResolve(t *testing.T) {
 		iterations int
 		says       string
 	}{
-		{"0.5,0.4,0.3", 2, "3 values for 2 iterations"},
-		{"0.5,0.4,0.3", 4, "3 values for 4 iterations"},
-		{"{1,1}", 3, "delta 1 of iteration 1"},
-		{"{0.4,-1}", 3, "of iteration 3"},
-		{"{-0.5,1}", 1, "of iteration 1"},
-		{"{0,-1e300}", 3, "NaN of iteration 2"},
+		{"0.5,0.4,0.3", 2, "per iteration (2), got 3 values"},
+		{"0.5,0.4,0.3", 4, "per iteration (4), got 3 values"},
+		{"{1,1}", 3, "got 1 for iteration 1"},
+		{"{0.4,-1}", 3, "for iteration 3"},
+		{"{-0.5,1}", 1, "for iteration 1"},
+		{"{0,-1e300}", 3, "NaN for iteration 2"},
 	} {
 		s, err := ParseSchedule(c.text)
 		if err != nil {

@@ -67,7 +67,7 @@ func choose(value string, supported []*engine) (*engine, error) {
 		return supported[i], nil
 	}
 	if value == "ifma" || value == "avx2" || value == "adx" {
-		return nil, fmt.Errorf("modular: %s=%s: this build or machine lacks the instructions; unset it",
+		return nil, fmt.Errorf("modular: %s=%s: not supported by this build or CPU; unset it",
 			choice.Variable, value)
 	}
 	return nil, fmt.Errorf("modular: %s=%q: want auto, ifma, avx2, adx or portable", choice.Variable, value)

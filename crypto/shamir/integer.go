@@ -36,12 +36,12 @@ type Integer struct{ Parties, Threshold, Kappa int }
 func (s Integer) Validate() error {
 	switch {
 	case s.Parties > MaxParties:
-		return fmt.Errorf("%d parties: at most %d can share a secret", s.Parties, MaxParties)
+		return fmt.Errorf("at most %d parties can share a secret, got %d", MaxParties, s.Parties)
 	case s.Threshold < 1 || s.Threshold >= s.Parties:
-		return fmt.Errorf("threshold %d: choose one from 1 to %d, below the number of parties",
-			s.Threshold, s.Parties-1)
+		return fmt.Errorf("threshold must be between 1 and %d (below the number of parties), got %d",
+			s.Parties-1, s.Threshold)
 	case s.Kappa < MinKappa || s.Kappa > MaxKappa:
-		return fmt.Errorf("statistical security of %d bits: choose from %d to %d", s.Kappa, MinKappa, MaxKappa)
+		return fmt.Errorf("statistical security must be between %d and %d bits, got %d", MinKappa, MaxKappa, s.Kappa)
 	}
 	return nil
 }
