@@ -178,7 +178,7 @@ func notCiphertexts(b *banks) []cheat {
 // cheatsOnScores returns wrong ciphertexts of scores. They cannot be attributed: a bank that gets a
 // score above 1 knows only that one of its sources was wrong.
 func cheatsOnScores(b *banks) []cheat {
-	const told, rows = "its scores cannot be opened", "the encrypted scores are wrong at the accounts in rows 1 to 2: packed score "
+	const told, rows = "its scores cannot be opened", "the encrypted scores are invalid for the accounts in rows 1 to 2: invalid decryption: packed score "
 	two := big.NewInt(2) // a unit, and a ciphertext of an unknown plaintext
 	return []cheat{
 		{"scores: beyond 1", "propagate agreed.scoresOf 1", by("bob", altering("scores.0.0", 0, func(data []byte) []byte {

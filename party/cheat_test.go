@@ -157,7 +157,7 @@ func (c cheat) checkTold(t *testing.T, who string, err error) {
 		t.Errorf("%s: %v, want an abort of %s that blames %q for %q", who, err, c.victim, c.culprit, want)
 		return
 	}
-	if text := err.Error(); !strings.HasPrefix(text, c.victim+" ended the session") || !strings.Contains(text, c.culprit) {
+	if text := err.Error(); !strings.HasPrefix(text, c.victim+" aborted the session") || !strings.Contains(text, c.culprit) {
 		t.Errorf("%s: %v does not name the members", who, err)
 	}
 }

@@ -19,7 +19,7 @@ var ErrSplit = errors.New("split view: the parties have different transcripts of
 // ErrInput is wrapped when the log holds something of this party that does not follow from what it
 // brings now: it was started again with another input, manifest or identity. With the old input it
 // can go on, so the others are told nothing.
-var ErrInput = errors.New("this party has already published different records, with another input or manifest")
+var ErrInput = errors.New("this party has already published different records, based on other input or terms")
 
 // ErrMissing is wrapped when the log does not hold a part as a member's head lists it. Either the
 // log has lost the part, or the member never wrote it.
@@ -52,9 +52,9 @@ type Aborted struct {
 
 func (a *Aborted) Error() string {
 	if a.Culprit == "" {
-		return fmt.Sprintf("%s ended the session: %s", a.By, a.Reason)
+		return fmt.Sprintf("%s aborted the session: %s", a.By, a.Reason)
 	}
-	return fmt.Sprintf("%s ended the session and blames %s: %s", a.By, a.Culprit, a.Reason)
+	return fmt.Sprintf("%s aborted the session and blames %s: %s", a.By, a.Culprit, a.Reason)
 }
 
 // RoundError is an error of the computation in a round. The messages are inconsistent, and it
@@ -151,8 +151,7 @@ func (m *Machine) errOtherProtocol(event schema.Event) error {
 		cause, remedy = "session file", "use session files with the same version"
 	}
 	if event.Sender == m.self {
-		return fmt.Errorf("%w: it began this session with protocol %d, and runs %d now: "+
-			"go on with the %s that it began with",
+		return fmt.Errorf("%w: it started this session with protocol %d but now runs %d: resume with the original %s",
 			ErrInput, event.Head.Protocol, m.protocol, cause)
 	}
 	return fmt.Errorf("%w: %s runs protocol %d, this party runs %d: %s",
@@ -166,7 +165,8 @@ func (m *Machine) errOtherTranscript(event schema.Event) error {
 	where := fmt.Sprintf("round %d (%s)", m.number, m.plan.Name)
 	switch {
 	case event.Sender == m.self:
-		return fmt.Errorf("%w: in %s it signed the transcript %x, now it is %x", ErrInput, where, theirs[:6], ours[:6])
+		return fmt.Errorf("%w: in %s it signed the transcript hash %x, but the hash is now %x",
+			ErrInput, where, theirs[:6], ours[:6])
 	case event.Slot.Round == 0:
 		return fmt.Errorf("%w: %s has another roster than this party", schema.ErrDisagree, event.Slot.From)
 	}

@@ -109,7 +109,7 @@ func TestAbort(t *testing.T) {
 			t.Errorf("round %d: %v", round, err)
 		}
 	}
-	if got := (&party.Aborted{By: "bob", Reason: "late"}).Error(); got != "bob ended the session: late" {
+	if got := (&party.Aborted{By: "bob", Reason: "late"}).Error(); got != "bob aborted the session: late" {
 		t.Error(got)
 	}
 }

@@ -85,7 +85,7 @@ const encapsulationSize = mlkem.SharedKeySize + mlkem.CiphertextSize768
 func (r *sealSecrets) Plan() Plan {
 	about := About{
 		Summary: "secrets for sealing messages",
-		Purpose: "Every two banks exchange secrets, from which they derive the key that seals their messages.",
+		Purpose: "Each pair of banks exchanges secrets and derives the key that seals their messages.",
 		Sealed:  "an encapsulated secret",
 		Own:     "a copy of its secrets",
 	}

@@ -91,7 +91,7 @@ func (k SessionKeys) Bytes() []byte {
 // ParseSessionKeys reads the keys of a member of a roster.
 func ParseSessionKeys(data []byte, roster *schema.Roster) (SessionKeys, error) {
 	if len(data) != 32*(1+roster.Len()) {
-		return SessionKeys{}, fmt.Errorf("%d bytes are not the keys of a session with %d members",
+		return SessionKeys{}, fmt.Errorf("invalid session keys: %d bytes for %d members",
 			len(data), roster.Len())
 	}
 	keys := SessionKeys{root: [32]byte(data)}

@@ -82,7 +82,7 @@ func NewMachine(session Session, identity *Identity, input [32]byte, first Round
 		return nil, fmt.Errorf("%s is not a member of the consortium (%v)", identity.name, session.Roster.Names())
 	}
 	if session.Roster.Member(self) != identity.Public() {
-		return nil, fmt.Errorf("the roster lists other keys for %s than its identity has", identity.name)
+		return nil, fmt.Errorf("the consortium's keys for %s do not match its identity", identity.name)
 	}
 	newKeys := NewSessionKeys
 	if schema.ProtocolFeatures(first.Plan().Protocol).Hybrid {
@@ -104,7 +104,7 @@ func NewMachine(session Session, identity *Identity, input [32]byte, first Round
 // keys of that session alone. Its heads have no signature.
 func NewReplay(session Session, member int, keys SessionKeys, first Round) (*Machine, error) {
 	if len(keys.pairs) != session.Roster.Len() {
-		return nil, errors.New("these are the keys of a session with another number of members")
+		return nil, errors.New("the session keys are for a different number of members")
 	}
 	return newMachine(session, member, keys, first)
 }

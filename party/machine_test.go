@@ -318,7 +318,7 @@ func TestNewMachineRefuses(t *testing.T) {
 		want    string
 	}{
 		"outsider":  {good, outsider, "not a member"},
-		"impostor":  {good, impostor, "other keys"},
+		"impostor":  {good, impostor, "do not match its identity"},
 		"protocol":  {party.Session{Proto: "x", ID: "s", Roster: w.roster}, nil, "protocol"},
 		"session":   {party.Session{Proto: schema.Keygen, ID: "a.b", Roster: w.roster}, nil, "session"},
 		"noSession": {party.Session{Proto: schema.Keygen, Roster: w.roster}, nil, "session"},

@@ -37,7 +37,7 @@ type Effect struct {
 
 // ErrAdopted is returned by ResolveConflict if the machine has taken over what the log holds. What
 // it has yielded since the last call of Ready is out of date: call Ready again.
-var ErrAdopted = errors.New("another copy of this party was first")
+var ErrAdopted = errors.New("another instance of this party wrote the record first")
 
 // Ready yields the effects that are due. If no head of the round is awaited any more, these are the
 // withheld parts of this party, and then the parts to fetch. Otherwise they are this party's other
@@ -175,8 +175,8 @@ func (m *Machine) VerifyOwn(lookup func(schema.Slot) error) error {
 		return err
 	}
 	if !slices.Equal(w.refs, m.heads.byMember[m.self].head.Parts) {
-		return fmt.Errorf("%w: what it has published in round %d (%s) does not follow from what it brings now: "+
-			"use the files that it began with, or begin a new session",
+		return fmt.Errorf("%w: its records in round %d (%s) do not match its current input: "+
+			"restore the original files, or start a new session",
 			ErrInput, m.number, m.plan.Name)
 	}
 	return nil

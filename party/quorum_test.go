@@ -439,7 +439,7 @@ func TestAbortsAndReadsOn(t *testing.T) {
 		}
 	}
 	for i, err := range runErrors(w.voter(t, 0), w.voter(t, 1), w.voter(t, 2)) {
-		if aborter(err) != "bob" || !strings.Contains(err.Error(), "before that, alice ended the session") {
+		if aborter(err) != "bob" || !strings.Contains(err.Error(), "before that, alice aborted the session") {
 			t.Errorf("member %d: %v", i, err)
 		}
 	}
@@ -499,7 +499,7 @@ func TestTooFewForTheNextRound(t *testing.T) {
 		}
 	}
 	for _, err := range runErrors(alice, auditor) {
-		if aborter(err) == "" || !strings.Contains(err.Error(), "bob ended the session") || !strings.Contains(err.Error(), "charlie ended the session") {
+		if aborter(err) == "" || !strings.Contains(err.Error(), "bob aborted the session") || !strings.Contains(err.Error(), "charlie aborted the session") {
 			t.Error(err)
 		}
 	}

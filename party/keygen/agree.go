@@ -28,7 +28,7 @@ type agree struct {
 func (r *agree) Plan() party.Plan {
 	about := party.About{
 		Summary: "the parameters of the key",
-		Purpose: "The banks publish the parameters of the key, which must be the same at all of them.",
+		Purpose: "The banks publish the parameters of the key, which must all match.",
 		Public:  "the manifest",
 		Own:     "fresh randomness",
 	}

@@ -43,7 +43,7 @@ func (r *biprimality) Plan() party.Plan {
 	name := "biprime"
 	if r.confirm {
 		name = "confirm"
-		about.Purpose = "The banks test the moduli that passed again, until an error is negligible."
+		about.Purpose = "The banks retest the moduli that passed, until the chance of error is negligible."
 	}
 	return r.plan(name, about, r.stats, party.EachToAll(r.n, r.width(), len(r.survivors)*r.bases()))
 }

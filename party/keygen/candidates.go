@@ -34,7 +34,7 @@ const (
 func (r *candidates) Plan() party.Plan {
 	about := party.About{
 		Summary: searchSummary,
-		Purpose: "Each bank shares its pieces of a batch of candidate primes p and q, which nobody knows whole.",
+		Purpose: "Each bank shares its pieces of a batch of candidate primes p and q, which nobody knows in full.",
 		Sealed:  "shares of candidate primes",
 		Own:     "its pieces of the candidate primes",
 	}

@@ -205,10 +205,10 @@ func TestDisagreement(t *testing.T) {
 func TestStartRefuses(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
 	for want, change := range map[string]func(*schema.KeygenManifest){
-		"threshold 2":    func(m *schema.KeygenManifest) { m.Threshold = 2 },
-		"another roster": func(m *schema.KeygenManifest) { m.Roster[0]++ },
-		"key_bits":       func(m *schema.KeygenManifest) { m.KeyBits = 255 },
-		"batch":          func(m *schema.KeygenManifest) { m.Batch = 0 },
+		"threshold 2":          func(m *schema.KeygenManifest) { m.Threshold = 2 },
+		"different consortium": func(m *schema.KeygenManifest) { m.Roster[0]++ },
+		"key_bits":             func(m *schema.KeygenManifest) { m.KeyBits = 255 },
+		"batch":                func(m *schema.KeygenManifest) { m.Batch = 0 },
 	} {
 		manifest := c.manifest
 		change(&manifest)

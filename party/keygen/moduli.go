@@ -42,7 +42,7 @@ func (r *moduli) counted(stats Stats) *moduli {
 func (r *moduli) Plan() party.Plan {
 	about := party.About{
 		Summary: searchSummary,
-		Purpose: "The banks open the product N = p·q of each candidate, and discard those with small factors.",
+		Purpose: "The banks reveal the product N = p·q of each candidate, and discard those with small factors.",
 		Public:  "shares of candidate moduli",
 	}
 	messages := party.EachToAll(r.n, r.fieldWidth, r.batch)

@@ -41,7 +41,7 @@ func start(manifest schema.KeygenManifest, roster *schema.Roster, fresh [freshSi
 		return nil, err
 	}
 	if manifest.Roster != roster.Digest() {
-		return nil, fmt.Errorf("the manifest is for another roster")
+		return nil, fmt.Errorf("the terms are for a different consortium")
 	}
 	form, err := biprime.NewForm(int(manifest.KeyBits), roster.Len())
 	if err != nil {

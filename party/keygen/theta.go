@@ -28,7 +28,7 @@ func (d *derivation) width() int { return (d.math.N.BitLen() + 7) / 8 }
 func (r *theta) Plan() party.Plan {
 	about := party.About{
 		Summary: "shares of the constant θ",
-		Purpose: "The banks open θ, a masked residue of the private key that is needed to decrypt.",
+		Purpose: "The banks reveal θ, a masked residue of the private key that is needed to decrypt.",
 		Public:  "a share of θ",
 	}
 	return r.plan(inPass("theta", r.pass), about, party.EachToAll(r.n, r.width(), 1))

@@ -17,8 +17,8 @@ type accept struct{ *agreed }
 
 func (r *accept) Plan() party.Plan {
 	about := party.About{
-		Summary: "consent to go on",
-		Purpose: "Each bank accepts how well its books match the others', before any score is sent.",
+		Summary: "consent to continue",
+		Purpose: "Each bank accepts the result of the payment matching, before any score is sent.",
 	}
 	return r.setupPlan("accept", about)
 }
@@ -61,15 +61,16 @@ func (a *agreed) refusal() error {
 		if ExceedsUnmatched(m, p) {
 			return &party.Refusal{
 				Reason: "more of its payments with another bank are unmatched than max_unmatched allows",
-				Err: fmt.Errorf("more is unmatched with %s than max_unmatched allows: check that both exports "+
-					"cover the same days and spell accounts alike, then begin a new session", p.Peer)}
+				Err: fmt.Errorf("unmatched payments with %s exceed max_unmatched: "+
+					"check that both exports cover the same days and use the same account ids, "+
+					"then start a new session", p.Peer)}
 		}
 	}
 	if limit := int(m.MaxSingleSource); m.LimitDisclosure && a.report.SingleSource > limit {
 		return &party.Refusal{
 			Reason: "more of its scores could reveal a single foreign one than disclosure.max_single_source allows",
-			Err: fmt.Errorf("%d accounts of %s have a single foreign source, whose score they could reveal; "+
-				"disclosure.max_single_source allows %d", a.report.SingleSource, a.Ledger.Bank, limit)}
+			Err: fmt.Errorf("%s has too many accounts that could reveal the score of their single foreign source: "+
+				"%d, but disclosure.max_single_source allows %d", a.Ledger.Bank, a.report.SingleSource, limit)}
 	}
 	return nil
 }

@@ -21,14 +21,14 @@ const maxAnnouncement = 16 << 10 // bytes
 
 // ErrOtherData is wrapped, beside [party.ErrInput], if a party resumes a session with other data than
 // it began with.
-var ErrOtherData = errors.New("have changed since this session began")
+var ErrOtherData = errors.New("changed after this session started")
 
 func (r *agree) Plan() party.Plan {
 	about := party.About{
 		Summary: "the terms of the session",
-		Purpose: "Each bank publishes the terms, which must be the same at all, and its number of accounts.",
-		Public:  "the manifest and an announcement",
-		Own:     "a digest of its input, and its tags",
+		Purpose: "Each bank publishes the terms, which must match the others', and its number of accounts.",
+		Public:  "the terms and an announcement",
+		Own:     "a hash of its input, and its tags",
 	}
 	plan := r.setupPlan("agree", about)
 	plan.Protocol = r.Manifest.Protocol()
@@ -53,7 +53,7 @@ func (r *agree) Plan() party.Plan {
 func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		if s.Self() != r.self {
-			yield(party.Chunk{}, fmt.Errorf("%w: these are the data of %s", party.ErrInput, r.Ledger.Bank))
+			yield(party.Chunk{}, fmt.Errorf("%w: the data belongs to %s", party.ErrInput, r.Ledger.Bank))
 			return
 		}
 		blinding := readSeed(s.Stream("commitment"))
@@ -120,7 +120,7 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 		own := in.Private[in.Self]
 		limit, sameData := readHeader(own, r.Ledger.Digest())
 		if !sameData {
-			return nil, fmt.Errorf("%w: the data of %s %w: use the files that it began with, or begin a new session",
+			return nil, fmt.Errorf("%w: the data of %s %w: restore the original files, or start a new session",
 				party.ErrInput, r.Ledger.Bank, ErrOtherData)
 		}
 		next.setup = r.withRules(r.Ledger.Rules.WithHubLimit(limit))

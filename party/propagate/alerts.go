@@ -118,8 +118,8 @@ func (a *agreed) alertsOf(descent ladder.Descent, numbers []uint64) ([]ledger.Sc
 			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range", at+1))
 		}
 		if !descent.Fits(i, numbers[i]) {
-			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range "+
-				"for the flags that chose it", at+1))
+			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range for the "+
+				"comparisons that selected it", at+1))
 		}
 		out[at] = a.score(at, math.Ldexp(float64(joint), -ladder.Fraction)/s.slope)
 	}

@@ -144,7 +144,7 @@ func (r *add) dealtSize(int) int { return ladder.Products(r.Key.Threshold+1, r.b
 func (r *add) Plan() party.Plan {
 	about := party.About{
 		Summary: "shares of sums, bit by bit",
-		Purpose: "The banks take the masks off one bit of all scores, on shares that nobody can read alone.",
+		Purpose: "The banks remove the masks from one bit of all scores, on shares that nobody can read alone.",
 		Sealed:  "shares of products of bits",
 		Own:     "its own shares",
 	}

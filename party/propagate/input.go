@@ -15,13 +15,13 @@ func (c Config) checkSizes() error {
 		shared := c.shared()
 		for member, bank := range c.Roster.Names() {
 			if shared[member] > int(c.Manifest.MaxEdges) {
-				return fmt.Errorf("%s has more than %d edges with %s: max_edges allows no more",
+				return fmt.Errorf("%s has more than %d edges with %s, which exceeds max_edges",
 					l.Bank, c.Manifest.MaxEdges, bank)
 			}
 		}
 	}
 	if accounts > int(c.maxAccounts()) {
-		return fmt.Errorf("%s has %d accounts, max_accounts allows %d", c.Ledger.Bank, accounts, c.maxAccounts())
+		return fmt.Errorf("%s has %d accounts, but max_accounts allows %d", c.Ledger.Bank, accounts, c.maxAccounts())
 	}
 	return nil
 }

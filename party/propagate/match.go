@@ -36,7 +36,7 @@ func (s *setup) tagMessages() ([]party.Message, func() party.Collector) {
 func aboutMatch() party.About {
 	return party.About{
 		Summary: "tags of interbank payments",
-		Purpose: "Every two banks find the payments that both list, by keyed tags that name no account.",
+		Purpose: "Each pair of banks finds the payments that both list, using keyed tags that name no account.",
 		Sealed:  "tags of its payments with this bank",
 	}
 }

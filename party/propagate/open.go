@@ -19,7 +19,7 @@ import (
 
 // ErrNoShare is wrapped if a replay without the share of the key cannot open the party's scores.
 var ErrNoShare = errors.New("the bank was excluded before it had decrypted its own scores, " +
-	"so this takes its share of the key")
+	"so its key share is required")
 
 // open is the round in which every party decrypts partially the blocks of the others' packed scores
 // that are assigned to it, and broadcasts the results with one proof for all of them; PROTOCOL.md,

@@ -112,13 +112,13 @@ func TestWrongFolder(t *testing.T) {
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
 	ledgers := small(t)
 	config := c.configs([]*ledger.Ledger{ledgers[2]}, 1, 0.5)[0]
-	if _, err := propagate.Start(config); err == nil || !strings.Contains(err.Error(), "the share of the key is not that of charlie") {
+	if _, err := propagate.Start(config); err == nil || !strings.Contains(err.Error(), "the key share does not belong to charlie") {
 		t.Errorf("alice's share: %v", err)
 	}
 	config.Share = c.keys[2].Share
 	m := c.machine(t, 0, config)
 	if err := partytest.Run(c.log(t), m); !errors.Is(err, party.ErrInput) ||
-		!strings.Contains(err.Error(), "the data of charlie") {
+		!strings.Contains(err.Error(), "the data belongs to charlie") {
 		t.Errorf("%v", err)
 	}
 }
@@ -128,8 +128,8 @@ func TestWrongFolder(t *testing.T) {
 func TestTooMuchData(t *testing.T) {
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
 	for want, change := range map[string]func(*propagate.Config){
-		"has 2 accounts, max_accounts allows 1": func(c *propagate.Config) { c.Manifest.MaxAccounts = 1 },
-		"more than 1 edges with charlie":        func(c *propagate.Config) { c.Manifest.MaxEdges = 1 },
+		"has 2 accounts, but max_accounts allows 1": func(c *propagate.Config) { c.Manifest.MaxAccounts = 1 },
+		"more than 1 edges with charlie":            func(c *propagate.Config) { c.Manifest.MaxEdges = 1 },
 	} {
 		config := c.configs(small(t)[1:], 1, 0.5)[0]
 		change(&config)

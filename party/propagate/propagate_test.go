@@ -208,7 +208,8 @@ func TestPolicies(t *testing.T) {
 			"machine 2: round 0 (agree): the transactions with bob do not match: 0 agreed, 1 only here",
 			"do not match those of another bank"},
 		"disclosure": {func(m *schema.PropagateManifest) { m.LimitDisclosure = true },
-			"machine 0: round 0 (agree): 1 accounts of alice have a single foreign source", "disclosure.max_single_source"},
+			"machine 0: round 0 (agree): alice has too many accounts that could reveal the score of their single foreign source: 1,",
+			"disclosure.max_single_source"},
 	} {
 		c2 := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
 		configs := c2.configs(small(t), 1, 0.5)
@@ -246,7 +247,7 @@ func TestChangedInput(t *testing.T) {
 	changed := *ledgers[0]
 	changed.Accounts = []ledger.Account{{ID: "a", Score: 0.75}}
 	err = partytest.Run(log, c.machine(t, 0, c.configs([]*ledger.Ledger{&changed}, 1, 0.5)[0]))
-	if !errors.Is(err, party.ErrInput) || !strings.Contains(err.Error(), "the data of alice have changed") {
+	if !errors.Is(err, party.ErrInput) || !strings.Contains(err.Error(), "the data of alice changed after") {
 		t.Errorf("%v", err)
 	}
 	restarted := c.machine(t, 0, c.configs(ledgers, 1, 0.5)[0])
@@ -293,16 +294,16 @@ func TestNoIDs(t *testing.T) {
 func TestStartRefuses(t *testing.T) {
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
 	for want, change := range map[string]func(*propagate.Config){
-		"another roster": func(c *propagate.Config) { c.Manifest.Roster[0]++ },
-		"another key":    func(c *propagate.Config) { c.KeyID[0]++ },
-		"not a member":   func(c *propagate.Config) { c.Ledger = &ledger.Ledger{Bank: "mallory"} },
+		"different consortium": func(c *propagate.Config) { c.Manifest.Roster[0]++ },
+		"different key":        func(c *propagate.Config) { c.KeyID[0]++ },
+		"not a member":         func(c *propagate.Config) { c.Ledger = &ledger.Ledger{Bank: "mallory"} },
 		"has transactions in period 1": func(c *propagate.Config) {
 			c.Ledger = &ledger.Ledger{Bank: "bob", Edges: []ledger.Edge{{Period: 1}}}
 		},
-		"weight_bits":    func(c *propagate.Config) { c.Manifest.WeightBits = 63 },
-		"iterations":     func(c *propagate.Config) { c.Manifest.Delta = make([]uint64, 12) },
-		"is not below 1": func(c *propagate.Config) { c.Manifest.Delta = []uint64{1 << 40} },
-		"key is for 3 parties, the roster": func(c *propagate.Config) {
+		"weight_bits":     func(c *propagate.Config) { c.Manifest.WeightBits = 63 },
+		"iterations":      func(c *propagate.Config) { c.Manifest.Delta = make([]uint64, 12) },
+		"must be below 1": func(c *propagate.Config) { c.Manifest.Delta = []uint64{1 << 40} },
+		"key is for 3 parties, but the consortium": func(c *propagate.Config) {
 			c.Roster = bigger(t, c.Roster)
 			c.Manifest.Roster = c.Roster.Digest()
 		},

@@ -47,7 +47,7 @@ func broadcast(shares []ladder.Vector) iter.Seq2[party.Chunk, error] {
 func (r *flags) Plan() party.Plan {
 	about := party.About{
 		Summary: "shares of comparisons",
-		Purpose: "The banks open which shuffled scores exceed a threshold, to narrow down each bank's alerts.",
+		Purpose: "The banks reveal which shuffled scores exceed a threshold, to narrow down each bank's alerts.",
 		Public:  "shares of comparison results",
 	}
 	size := 0
@@ -100,7 +100,7 @@ func (r *release) masksSize(owners int) (size int) {
 func (r *release) Plan() party.Plan {
 	about := party.About{
 		Summary: "shares of the alerts' masks",
-		Purpose: "The banks open the masks of the alerts, with which only their owner can read those scores.",
+		Purpose: "The banks reveal the masks of the alerts, with which only their owner can read those scores.",
 		Public:  "shares of masks",
 	}
 	plan := r.opening("release", about, r.masksSize(r.n))

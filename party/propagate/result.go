@@ -62,7 +62,7 @@ func (a *agreed) scoresOf(plaintexts []*big.Int) ([]ledger.Score, error) {
 		count := min(a.perCiphertext, a.opened()-first)
 		slots, err := a.packing.UnpackUpTo(plaintext, count, a.highest()+2*a.offset())
 		if err != nil {
-			return nil, a.refuse(fmt.Errorf("the encrypted scores are wrong at the accounts in rows %d to %d: %w",
+			return nil, a.refuse(fmt.Errorf("the encrypted scores are invalid for the accounts in rows %d to %d: %w",
 				a.selection.account(first)+1, a.selection.account(first+count-1)+1, err))
 		}
 		for k, slot := range slots {
@@ -79,5 +79,5 @@ func (a *agreed) scoresOf(plaintexts []*big.Int) ([]ledger.Score, error) {
 
 // refuse returns an error that tells the other members nothing about what was decrypted.
 func (s *setup) refuse(err error) error {
-	return &party.Refusal{Reason: "its scores cannot be opened", Err: fmt.Errorf("opening the scores: %w", err)}
+	return &party.Refusal{Reason: "its scores cannot be opened", Err: fmt.Errorf("decrypting the scores: %w", err)}
 }

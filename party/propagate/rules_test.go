@@ -59,7 +59,7 @@ func TestLeftOutEdgesAreCountedApart(t *testing.T) {
 		"alice": {"a,1\nb,1\nc,1\nd,1\n", pay("a", "wages") + pay("b", "wages") + pay("c", "") + pay("d", "wages")},
 		"bob":   {"a,0\nb,0\nc,0\nd,0\n", pay("a", "wages") + pay("b", "") + pay("c", "")},
 	}, []string{"alice", "bob", "charlie"}), 1, 0.5)
-	const want = "1 agreed, 0 only here, 0 only there, 0 with different amounts, 3 left out by the rules"
+	const want = "1 agreed, 0 only here, 0 only there, 0 with different amounts, 3 excluded by the rules"
 	for i := range 2 {
 		if got := done[i].Report.Peers[0].String(); got != want {
 			t.Errorf("%s, want %s", got, want)

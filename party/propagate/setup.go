@@ -51,17 +51,17 @@ func (c Config) Validate() error {
 	}
 	switch {
 	case c.Manifest.Roster != c.Roster.Digest():
-		return errors.New("the manifest is for another roster")
+		return errors.New("the terms are for a different consortium")
 	case c.Manifest.Key != c.KeyID:
-		return errors.New("the manifest is for another key")
+		return errors.New("the terms are for a different key")
 	case c.Manifest.OwnKey() && (c.Key != nil || c.Share != nil):
-		return errors.New("the session generates its own key, and takes no other")
+		return errors.New("the session generates its own key and cannot use an existing one")
 	case c.Manifest.OwnKey():
 		if err := c.Manifest.Keygen().Validate(c.Roster.Len()); err != nil {
 			return err
 		}
 	case c.Key.Parties != c.Roster.Len():
-		return fmt.Errorf("the key is for %d parties, the roster has %d", c.Key.Parties, c.Roster.Len())
+		return fmt.Errorf("the key is for %d parties, but the consortium has %d", c.Key.Parties, c.Roster.Len())
 	}
 	if _, err := PerCiphertext(c.Manifest, c.keyBits()); err != nil {
 		return err
@@ -74,20 +74,20 @@ func (c Config) Validate() error {
 		return fmt.Errorf("%s is not a member of the consortium (%v)", c.Ledger.Bank, c.Roster.Names())
 	}
 	if !c.Ledger.Rules.Equal(Rules(c.Manifest)) {
-		return errors.New("the data were read with other rules than those of the session")
+		return errors.New("the data was read with rules that differ from the session's")
 	}
 	if err := c.Ledger.CheckPeriods(); err != nil {
 		return err
 	}
 	if c.Ledger.Periods() > int(c.Manifest.Periods) {
-		return fmt.Errorf("%s has transactions in period %d, the session has periods 0 to %d",
+		return fmt.Errorf("%s has transactions in period %d, but the session has periods 0 to %d",
 			c.Ledger.Bank, c.Ledger.Periods()-1, c.Manifest.Periods-1)
 	}
 	if err := c.checkSizes(); err != nil {
 		return err
 	}
 	if c.Share != nil && !c.Key.HasShare(member+1, c.Share) {
-		return fmt.Errorf("the share of the key is not that of %s", c.Ledger.Bank)
+		return fmt.Errorf("the key share does not belong to %s", c.Ledger.Bank)
 	}
 	return nil
 }
@@ -123,8 +123,8 @@ func PerCiphertext(m schema.PropagateManifest, keyBits int) (int, error) {
 	}
 	room := keyBits - 1 - maskBits
 	if slotBits(m) > room {
-		return 0, fmt.Errorf("an alert value takes %d bits, and a key of %d bits has room for %d: "+
-			"use fewer iterations, periods or weight bits, or a longer key", slotBits(m), keyBits, room)
+		return 0, fmt.Errorf("an alert value needs %d bits, but a %d-bit key holds only %d: use fewer iterations, "+
+			"periods or weight bits, or a longer key", slotBits(m), keyBits, room)
 	}
 	return room / slotBits(m), nil
 }
@@ -170,7 +170,7 @@ func Start(config Config) (party.Round, error) {
 // identity is nil.
 func NewMachine(config Config, identity *party.Identity) (*party.Machine, error) {
 	if identity != nil && config.Share == nil && !config.Manifest.OwnKey() {
-		return nil, errors.New("a member needs its share of the key")
+		return nil, errors.New("a member needs its key share")
 	}
 	first, err := Start(config)
 	if err != nil {

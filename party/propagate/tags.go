@@ -161,7 +161,7 @@ func (c PeerCounts) String() string {
 	text := fmt.Sprintf("%d agreed, %d only here, %d only there, %d with different amounts",
 		c.Agreed, c.OnlyHere, c.OnlyThere, c.AmountsDiffer)
 	if c.LeftOut > 0 {
-		text += fmt.Sprintf(", %d left out by the rules", c.LeftOut)
+		text += fmt.Sprintf(", %d excluded by the rules", c.LeftOut)
 	}
 	return text
 }
