@@ -76,7 +76,7 @@ func (c *Client) Member() (*party.Identity, error) {
 		return nil, fmt.Errorf("%s is not a member of the consortium in %s (%v)",
 			c.Identity.Name, c.Config.Consortium, c.roster().Names())
 	case c.roster().Member(known) != id.Public():
-		return nil, fmt.Errorf("%s lists other keys for %s than %s has: one of the two files is out of date",
+		return nil, fmt.Errorf("the keys that %s lists for %s do not match %s: one of the two files is out of date",
 			c.Config.Consortium, c.Identity.Name, c.Config.Identity)
 	}
 	return id, nil

@@ -18,6 +18,6 @@ func CompareClocks(before, told, after time.Time) (skew time.Duration, text stri
 		skew = after.Sub(told)
 		direction = "behind"
 	}
-	return skew, fmt.Sprintf("the clock of this machine is %s %s that of the log",
+	return skew, fmt.Sprintf("this machine's clock is %s %s the log's",
 		human.Duration(skew.Abs().Truncate(time.Millisecond).Seconds()), direction)
 }

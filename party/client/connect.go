@@ -79,7 +79,7 @@ func checkExists(ctx context.Context, log *jet.Log, name string) error {
 	remedy := "check that the operator uses the same name, and has run riskprop log create (in Go, CreateLog), " +
 		"or log restore if it was lost"
 	if jet.IsTrialName(name) {
-		remedy = "use the login of the trial's setup, or run riskprop demo --setup again"
+		remedy = "use the login that set up the trial, or run riskprop demo --setup again"
 	}
 	return fmt.Errorf("the servers have no log %s in this login's account: %s", name, remedy)
 }
@@ -124,7 +124,7 @@ func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) 
 
 // errOtherIdentity is the error for an identity of another party than the configuration names.
 func errOtherIdentity(p *config.Party, id *config.Identity) error {
-	return fmt.Errorf("the configuration is for %s, but %s holds the identity of %s: name the right file",
+	return fmt.Errorf("the configuration is for %s, but %s holds the identity of %s: check the identity setting",
 		p.Name, p.Identity, id.Name)
 }
 
@@ -136,7 +136,7 @@ const maxRoots = 4 << 20
 func ReadRoots(path string) ([]byte, error) {
 	pem, err := readPEM(path)
 	if err != nil {
-		return nil, fmt.Errorf("read the certificates of the servers' authority: %w", err)
+		return nil, fmt.Errorf("cannot read the CA certificates: %w", err)
 	}
 	return pem, nil
 }

@@ -73,15 +73,14 @@ func (c *Client) Backup(ctx context.Context, session string) (config.KeyShare, e
 // replay recovers the share from the log: with its identity, the member can repeat what it did in
 // the key generation.
 func (c *Client) replay(ctx context.Context, log bus.Log, session string) (config.KeyShare, error) {
-	unfinished := fmt.Errorf("%s has completed no key generation %s on the log %s: "+
-		"check its name, let it end first (riskprop party --session ...), or import a backup (riskprop key import)",
+	unfinished := fmt.Errorf("%s has not completed key generation %s on the log %s: check the id, "+
+		"finish it with riskprop party, or import a backup with riskprop key import",
 		c.Config.Name, session, c.Config.Log)
 	manifest, err := c.manifestOfKey(ctx, log, session)
 	if errors.Is(err, bus.ErrNone) {
 		if _, err := os.Stat(c.Config.Store().Watermark(schema.Keygen, session).Path); err == nil {
-			return config.KeyShare{}, fmt.Errorf("%s has taken part in the key generation %s, "+
-				"and the log %s does not have it: import a backup of the share (riskprop key import), "+
-				"or if the log was lost, ask the operator to restore it",
+			return config.KeyShare{}, fmt.Errorf("%s took part in key generation %s, but it is not on the log %s: "+
+				"import a backup with riskprop key import, or ask the operator to restore the log",
 				c.Config.Name, session, c.Config.Log)
 		}
 		return config.KeyShare{}, unfinished
@@ -104,8 +103,8 @@ func (c *Client) replay(ctx context.Context, log bus.Log, session string) (confi
 		return config.KeyShare{}, unfinished
 	}
 	if errors.Is(err, party.ErrMissing) { // this says nothing about the session that needs the key
-		return config.KeyShare{}, fmt.Errorf("the key cannot be read from the log again: %s: "+
-			"ask the operator whether the servers have lost data, or import a backup (riskprop key import)", err)
+		return config.KeyShare{}, fmt.Errorf("cannot recover the key from the log: %s: "+
+			"ask the operator whether the servers have lost data, or import a backup with riskprop key import", err)
 	}
 	if err != nil {
 		return config.KeyShare{}, fmt.Errorf("reading the key generation %s: %w", session, err)
@@ -116,7 +115,7 @@ func (c *Client) replay(ctx context.Context, log bus.Log, session string) (confi
 }
 
 // errOtherRoster is wrapped by the error for a key generation of another consortium.
-var errOtherRoster = errors.New("the key of a consortium with other members or keys")
+var errOtherRoster = errors.New("a key generation with different members or keys")
 
 // CheckKeySession returns an error if the log has a key generation with this id that belongs to a
 // consortium with other members or keys.
@@ -141,8 +140,8 @@ func (c *Client) manifestOfKey(ctx context.Context, log bus.Log, session string)
 	case err != nil:
 		return own, err
 	case manifest.Roster != c.roster().Digest():
-		return own, fmt.Errorf("%s is %w than %s lists: use the file that the others have, "+
-			"or if the consortium is new, generate a new key in a session with another name",
+		return own, fmt.Errorf("%s is %w than %s lists: use the same file as the other banks, "+
+			"or generate a key under a new session id if the consortium has changed",
 			session, errOtherRoster, c.Config.Consortium)
 	case own.Session == "":
 		return own, bus.ErrNone
@@ -155,7 +154,7 @@ func (c *Client) manifestOfKey(ctx context.Context, log bus.Log, session string)
 func (c *Client) manifestOf(ctx context.Context, log bus.Log, member, id string) (schema.KeygenManifest, error) {
 	signed, err := session.SignedBy(ctx, log, party.Session{Proto: schema.Keygen, ID: id, Roster: c.roster()}, member)
 	if err != nil {
-		return schema.KeygenManifest{}, fmt.Errorf("the manifest of the key generation %s that %s has signed: %w",
+		return schema.KeygenManifest{}, fmt.Errorf("cannot read the terms of key generation %s as signed by %s: %w",
 			id, member, err)
 	}
 	return signed.Keygen, nil

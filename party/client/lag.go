@@ -123,6 +123,6 @@ func (v *view) lags(ctx context.Context, c *Client, name string, wait bool) (boo
 	if v.heads[subject] {
 		return false, nil
 	}
-	c.Notify(Warning, "%s has written %s, but the common stream lacks it", name, human.Printable(subject))
+	c.Notify(Warning, "%s has written %s, but it is missing from the common stream", name, human.Printable(subject))
 	return unsigned == nil, nil
 }

@@ -33,7 +33,7 @@ type logServer struct {
 func startServer(ctx context.Context, banks []string, logger zerolog.Logger) (*logServer, error) {
 	dir, err := os.MkdirTemp("", "riskprop-log-*")
 	if err != nil {
-		return nil, fmt.Errorf("make a folder for the log: %w", err)
+		return nil, fmt.Errorf("cannot create a folder for the log: %w", err)
 	}
 	s := &logServer{dir: dir}
 	s.logger = logger.Hook(zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
@@ -87,7 +87,7 @@ func (s *logServer) Stop() error {
 		s.server.Shutdown()
 	}
 	if err := os.RemoveAll(s.dir); err != nil {
-		return fmt.Errorf("remove the log's folder: %w", err)
+		return fmt.Errorf("cannot remove the log's folder: %w", err)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package month
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -28,36 +29,39 @@ func (f *Fold) advise(v *View, now int64) {
 			v.Action = fmt.Sprintf("a bank claims edition %d of the invitation, with another run of this month: "+
 				"if the operator has sent it, join it", b.Edition)
 		case b.Standing == Absent && b.Edition != 0 && b.Edition < v.Edition && f.Last(b.Name).Terms != f.terms.Digest:
-			b.Action = fmt.Sprintf("must join edition %d of the invitation, unless it has by now", v.Edition)
+			b.Action = fmt.Sprintf("must join edition %d of the invitation if it has not already", v.Edition)
 		case b.Standing == Absent && v.HasLaterEdition():
 			v.Action = "a bank claims a later edition of the invitation: if the operator has sent it, join it"
 		case b.Standing == Absent, v.Phase != PhaseWaiting && f.Last(b.Name).State == "":
 		case v.Phase == PhaseDone && seat.Heads == 0:
 			b.Action = "has not taken part: it must join the latest invitation"
 		case v.Phase == PhaseDone && b.Standing != Done && b.Standing != Spent:
-			b.Action = "must call riskprop monthly to get its results"
+			b.Action = "must run riskprop monthly to get its results"
 		case v.Phase == PhaseRunning && f.Last(b.Name).State == schema.MonthFailed:
 			b.Action = action(Bank{Standing: Failed}, v.Edition)
 		case v.Phase != PhaseWaiting:
 		case seat.begun && seat.Differs && !f.terms.Retries:
-			b.Action = "has begun the session on other terms"
+			b.Action = "has started the session with different terms"
 			v.Action = "unless all banks join the invitation with those terms, the operator must run " + repeat
 		case edition > v.Edition && b.Standing == Ahead:
 		case edition > v.Edition:
 			b.Action = mustJoin(edition)
 		case missed.Has(i) && b.Standing.ready():
-			b.Action = "is no longer heard" + ifEnded
+			b.Action = "has stopped responding" + ifEnded
 		case f.mayPause(*v, *b, now):
 			v.Action = pauseAction(*v)
 		case b.Standing == Spent:
-			b.Action = "says that max_runs allows it no further run: if so, the operator must run " + repeat
+			b.Action = "says that it has reached max_runs: if so, the operator must run " + repeat
 		case b.Standing == Starting && v.MayBegin() && v.Names(Running) != nil:
-			b.Action = "has not begun yet" + ifEnded
+			b.Action = "has not started the session yet" + ifEnded
 		case allReady && (b.Standing == Ready || b.Standing == Noted):
 			b.Action = "has not confirmed the start" + ifEnded
 		case b.Standing == Behind && !f.terms.Owns(f.Last(b.Name).Session): // joining writes no event
-			b.Action = fmt.Sprintf("has not announced this run: it must join edition %d if it has not yet, and call "+
-				"riskprop monthly, or tell the operator if it has deleted the month's data", v.Edition)
+			b.Action = fmt.Sprintf("has not announced this run: it must join edition %d if it has not already and "+
+				"run riskprop monthly, or tell the operator if it has deleted the month's data", v.Edition)
+		case b.Standing == Silent:
+			b.Action = "has not started " + v.Month
+			v.Action = cmp.Or(v.Action, howToStart)
 		default:
 			b.Action = action(*b, v.Edition)
 		}
@@ -65,7 +69,9 @@ func (f *Fold) advise(v *View, now int64) {
 	}
 }
 
-const ifEnded = ": if its call has ended, it must call riskprop monthly again"
+const howToStart = "to start, a bank runs riskprop monthly with its export, the latest invitation and no open alarms"
+
+const ifEnded = ": if its process has exited, it must run riskprop monthly again"
 
 // mayPause reports whether the protocol can explain that a bank is not ready, so that the member
 // who ends attempts cannot have the others named for their pauses.
@@ -78,9 +84,9 @@ func (f *Fold) mayPause(v View, b Bank, now int64) bool {
 
 func pauseAction(v View) string {
 	if len(v.Closed) > FreeAttempts {
-		return "after so many attempts, banks pause for up to four days before the next"
+		return "after this many attempts, banks pause for up to four days before the next"
 	}
-	return "each bank must check the error of its last attempt, and call riskprop monthly again. " +
+	return "each bank must check the error from its last attempt and run riskprop monthly again. " +
 		"The pause ends when an export or the terms change, or after 12 hours to four days"
 }
 
@@ -101,38 +107,36 @@ func (f *Fold) provenEdition(v View) uint32 {
 }
 
 func mustJoin(edition uint32) string {
-	return fmt.Sprintf("must join edition %d of the invitation, unless it has by now, and call riskprop monthly",
+	return fmt.Sprintf("must join edition %d of the invitation if it has not already, then run riskprop monthly",
 		edition)
 }
 
-// action returns what a bank must do before an attempt can begin, or "".
+// action returns what a bank that is not silent must do before an attempt can begin, or "".
 func action(b Bank, edition uint32) string {
 	switch b.Standing {
-	case Silent:
-		return "is not ready: it must call riskprop monthly, with its export, no open alarm and the latest invitation"
 	case Checked:
 		if b.Edition == 0 { // a note
-			return "has made a dry run, or waits with release 0.3.0: it must end any such call, " +
-				"and call riskprop monthly with a later release and the latest invitation"
+			return "has done a dry run, or is waiting with release 0.3.0: " +
+				"it must stop any such process and run riskprop monthly with a later release and the latest invitation"
 		}
-		return "has only made a dry run: it must call riskprop monthly"
+		return "has only done a dry run: it must run riskprop monthly"
 	case Lapsed, Paused:
 		return "is not ready for this attempt" + ifEnded
 	case Stopped:
-		return "is no longer waiting: it must call riskprop monthly again"
+		return "is no longer waiting: it must run riskprop monthly again"
 	case Behind:
 		return mustJoin(edition)
 	case Ahead:
-		return fmt.Sprintf("claims edition %d of the invitation: if the operator has sent it, whoever has edition %d "+
-			"must join", b.Edition, edition)
+		return fmt.Sprintf("claims edition %d of the invitation: if the operator has sent it, "+
+			"banks on edition %d must join it", b.Edition, edition)
 	case Differs:
-		return "has other terms: whoever lacks the operator's latest invitation must join, and call riskprop monthly"
+		return "has different terms: any bank without the latest invitation must join it and run riskprop monthly"
 	case Export:
-		return "must provide its export, and call riskprop monthly"
+		return "must provide its export and run riskprop monthly"
 	case Alarm:
 		return "must correct its export, or accept its alarms"
 	case Failed:
-		return "must fix the error that riskprop monthly has shown"
+		return "must fix the error reported by riskprop monthly"
 	}
 	return ""
 }

@@ -128,7 +128,7 @@ func (n *node) deadlinePassed(now time.Time) bool {
 	told, err := n.Now(n.ctx)
 	if err != nil {
 		n.Logger.Warn().Err(err).
-			Msg("the deadline has passed by the clock of this machine; the log does not tell its time")
+			Msg("the deadline has passed by this machine's clock; cannot get the log's time")
 		return true
 	}
 	if !told.Before(n.Deadline) {
@@ -136,8 +136,8 @@ func (n *node) deadlinePassed(now time.Time) bool {
 	}
 	if n.clock.asked.IsZero() {
 		n.Logger.Warn().Float64("ahead_seconds", now.Sub(told).Seconds()).Time("deadline", n.Deadline).
-			Msg("the clock of this machine is ahead of the log's, by which the deadline has not passed: " +
-				"going on; set it, best with NTP")
+			Msg("this machine's clock is ahead of the log's, by which the deadline has not passed; continuing: " +
+				"set the clock, preferably with NTP")
 	}
 	n.clock.asked = now
 	return false
@@ -261,7 +261,7 @@ func (n *node) giveUp(now time.Time) error {
 		return nil
 	}
 	n.Logger.Warn().Int("round", m.Number()).Strs("awaited", m.Waiting()).
-		Msg("the deadline has passed: ending the session")
+		Msg("the deadline has passed: aborting the session")
 	n.clock.aborted = m.Number() + 1
 	return n.append(effect)
 }

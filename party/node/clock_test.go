@@ -328,7 +328,7 @@ func TestClockAhead(t *testing.T) {
 			if ticks < 5 { // it waits for 60 + 9·30 seconds
 				t.Errorf("%s: alice has reported %d waits", name, ticks)
 			}
-			if n := strings.Count(log.String(), "the clock of this machine is ahead of the log's"); n != 1 {
+			if n := strings.Count(log.String(), "this machine's clock is ahead of the log's"); n != 1 {
 				t.Errorf("%s: %d warnings", name, n)
 			}
 		})

@@ -75,7 +75,7 @@ func (n *node) checkAppend(effect party.Effect, err error) error {
 	case errors.Is(err, bus.ErrTaken):
 		return n.conflict(effect, err)
 	case err != nil:
-		return fmt.Errorf("writing %s: %w (nothing is lost: started again, the party goes on)", subject, err)
+		return fmt.Errorf("writing %s: %w; run the same command to resume", subject, err)
 	}
 	n.stats.Records++
 	n.stats.Bytes += int64(len(effect.Data))
@@ -97,9 +97,8 @@ func (n *node) conflict(effect party.Effect, err error) error {
 	case judged == nil || errors.As(judged, &aborted):
 		return judged
 	case errors.Is(judged, schema.ErrUntrusted):
-		return fmt.Errorf("writing %s: somebody else has written there (%w): "+
-			"look at who may write to the log; this session cannot go on: %w",
-			slot.Subject(), judged, err)
+		return fmt.Errorf("writing %s: somebody else has written there (%w), so the session cannot continue: "+
+			"check the log's write permissions: %w", slot.Subject(), judged, err)
 	}
 	return fmt.Errorf("writing %s: %w: %w", slot.Subject(), judged, err)
 }

@@ -145,7 +145,7 @@ func (n *node) reportRounds() error {
 func (n *node) reportLeft() {
 	for _, reason := range n.Machine.Left()[n.left:] {
 		n.left++
-		n.Logger.Warn().Int("round", n.shown).Err(reason).Msg("a member has left; the session goes on")
+		n.Logger.Warn().Int("round", n.shown).Err(reason).Msg("a member has dropped out; the session continues")
 	}
 }
 
@@ -156,10 +156,10 @@ func (n *node) reportExcluded() {
 		return
 	}
 	n.excluded = len(excluded)
-	n.Logger.Warn().Int("round", n.shown).Strs("without", excluded).Msg("going on without members")
+	n.Logger.Warn().Int("round", n.shown).Strs("without", excluded).Msg("continuing without some members")
 	if slices.Contains(excluded, n.Machine.Self()) {
 		n.Logger.Warn().Int("round", n.shown).
-			Msg("the others have gone on without this party: it reads what they send it, and sends nothing itself")
+			Msg("the others have continued without this party: it still receives messages, but sends none")
 	}
 }
 

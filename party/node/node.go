@@ -105,7 +105,7 @@ type Config struct {
 
 // ErrLate is wrapped when a party joins a session after its deadline. It writes nothing then: its
 // first record would be an abort, after which the session's name could not be used any more.
-var ErrLate = errors.New("the session's deadline has passed, and this party has sent nothing in it")
+var ErrLate = errors.New("the deadline passed before this party started the session")
 
 // ErrIncomplete is returned by a read-only run if the log ends before the session.
 var ErrIncomplete = errors.New("the log ends before the session does")
@@ -319,7 +319,7 @@ func (n *node) caughtUp() error {
 func (n *node) send() error {
 	number := n.Machine.Number()
 	if n.late() {
-		return fmt.Errorf("%w: %s: make a session with another name and a later deadline, or set the clock",
+		return fmt.Errorf("%w (deadline %s): use a new session id and a later deadline, or check this machine's clock",
 			ErrLate, n.Deadline.UTC().Format(time.RFC3339))
 	}
 	if number == 0 {
@@ -359,7 +359,7 @@ func (n *node) settle(err error) error {
 	// A log that refuses the abort because the session once went further has lost that very part.
 	failure := n.append(effect)
 	if failure != nil && !(errors.Is(err, party.ErrMissing) && errors.Is(failure, party.ErrSplit)) {
-		return errors.Join(err, fmt.Errorf("telling the others: %w", failure))
+		return errors.Join(err, fmt.Errorf("cannot notify the other members: %w", failure))
 	}
 	return err
 }

@@ -178,8 +178,8 @@ func (n *node) noteFailure(slot schema.Slot, err error) {
 	lasting := part.attempts >= lagAttempts && time.Since(part.since) >= replicaLag
 	if errors.Is(err, bus.ErrNone) && lasting && n.warnedAbsent <= slot.Round {
 		n.warnedAbsent = slot.Round + 1
-		n.Logger.Warn().Str("subject", slot.Subject()).Msg("the log does not return a signed part: " +
-			"a store is damaged, or the sender has not written it: ask the operator to run riskprop log check")
+		n.Logger.Warn().Str("subject", slot.Subject()).Msg("the log does not return a signed part (damaged store, " +
+			"or never written by its sender): ask the operator to run riskprop log check")
 	}
 }
 

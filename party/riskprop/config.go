@@ -27,8 +27,8 @@ func (p *Party) checkConfig() error {
 		return slices.Contains(c.Servers, server) || (p.Conn != nil && slices.Contains(p.Conn.Servers(), server))
 	}
 	if c.Workers != nil && slices.ContainsFunc(c.Workers.Servers, storesLog) {
-		p.Hooks.Notify(Warning, "the workers use a server of the consortium, and jobs reveal the bank's data: "+
-			"see riskprop worker-config")
+		p.Hooks.Notify(Warning, "the workers use one of the consortium's servers, "+
+			"but their jobs reveal the bank's data: see riskprop worker-config")
 	}
 	return nil
 }
@@ -50,7 +50,7 @@ func (r *run) setDefaultState() error {
 		c.State, other = other, c.State
 	}
 	if err := sent.Adopt(c, r.session, other); err != nil {
-		return fmt.Errorf("cannot copy the guards of %s from %q to %q: %w", c.Name, other, c.State, err)
+		return fmt.Errorf("cannot copy the state files of %s from %q to %q: %w", c.Name, other, c.State, err)
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func TestPartyNamesNoAccount(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-c9,charlie,acc-b1,bob,20\n")
 	for name, a := range b.succeed(t, "run.yaml") {
-		if strings.Contains(a.out, "acc-") || name == "charlie" && !strings.Contains(a.out, "1 warnings about the data") {
+		if strings.Contains(a.out, "acc-") || name == "charlie" && !strings.Contains(a.out, "1 warning about the data") {
 			t.Errorf("%s: %s", name, a.out)
 		}
 	}
@@ -160,7 +160,7 @@ func TestPartyThatStartsTooLate(t *testing.T) {
 	b := newBanks(t)
 	b.edit(t, "keys.yaml", "late.yaml", "deadline: 2026-01-01T00:00:00Z")
 	a := b.one(t.Context(), "alice", "late.yaml", func(r *run) { r.start = time.Now() })
-	if party.VerdictOf(a.err).Ended() || !errors.Is(a.err, node.ErrLate) || !strings.Contains(a.err.Error(), "make a session with another name and a later deadline") {
+	if party.VerdictOf(a.err).Ended() || !errors.Is(a.err, node.ErrLate) || !strings.Contains(a.err.Error(), "use a new session id and a later deadline") {
 		t.Errorf("verdict %s: %v", party.VerdictOf(a.err), a.err)
 	}
 	if records := len(b.store.Records()); records != 0 {
@@ -173,7 +173,7 @@ func TestPause(t *testing.T) {
 	b := newBanks(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	a := b.one(ctx, "alice", "keys.yaml", func(*run) { go cancel(errors.New("interrupt signal received")) })
-	const want = "stopped in round 0 (agree) of keys: interrupt signal received (nothing is lost: started again, alice goes on)"
+	const want = "interrupted in round 0 (agree) of keys (interrupt signal received); run the same command to resume"
 	if !errors.As(a.err, new(*Paused)) || a.err.Error() != want {
 		t.Errorf("%v, want %s", a.err, want)
 	}

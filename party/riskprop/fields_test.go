@@ -143,7 +143,7 @@ func (s *players) checkGuards() {
 	check(riskprop.CreateLog(s.Context(), s.conns["alice"], s.consortium, "EMPTY", 0))
 	p := s.party("alice", "second")
 	p.Config.Log = "EMPTY"
-	if _, err := p.Run(s.context()); err == nil || !strings.Contains(err.Error(), "max_runs allows 1") {
+	if _, err := p.Run(s.context()); err == nil || !strings.Contains(err.Error(), "max_runs is 1") {
 		s.Errorf("a second run: %v", err)
 	}
 	p.Session = must(riskprop.Parameters{KeyBits: 256}.Session("run", 1))

@@ -67,7 +67,7 @@ func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, er
 	}
 	months.Except = slices.Concat(months.Except, holds)
 	if at := slices.IndexFunc(months.Except, earlier.Has); at >= 0 {
-		return nil, fmt.Errorf("%s is forgotten already, and only a backup can still have it: "+
+		return nil, fmt.Errorf("%s is already forgotten and can only be recovered from a backup: "+
 			"remove it from --except, or end its hold with --lift", months.Except[at])
 	}
 	m := &Month{Party: Party{Config: c, DryRun: dryRun}}
@@ -81,14 +81,14 @@ func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, er
 	covered := func(month store.Month) bool { return months.Has(string(month)) }
 	items, err := m.files().Inventory(covered)
 	if err != nil {
-		return nil, fmt.Errorf("nothing was deleted, since a folder cannot be searched: %w", err)
+		return nil, fmt.Errorf("nothing was deleted: cannot list a folder: %w", err)
 	}
 	if !dryRun {
 		if err := m.markForgotten(months, items); err != nil {
 			return nil, fmt.Errorf("nothing was deleted: %w", err)
 		}
 		if items, err = m.files().Erase(covered); err != nil {
-			return nil, fmt.Errorf("not everything was deleted: remove the cause, and run the command again: %w", err)
+			return nil, fmt.Errorf("not everything was deleted: %w; fix this and run the command again", err)
 		}
 	}
 	e := m.describeErasure(months, items)
@@ -138,14 +138,13 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 		case months.Has(name):
 			refused = append(refused, name)
 		case bound && slices.ContainsFunc(month.History(), goes):
-			return fmt.Errorf("nothing was deleted: %s has begun, and builds on the %d months before it: "+
+			return fmt.Errorf("nothing was deleted: %s has started and needs the %d months before it: "+
 				"let riskprop monthly finish it first", record.Session, store.HistoryMonths)
 		}
 	}
 	if refused != nil {
-		return fmt.Errorf("nothing was deleted, since an open month cannot be forgotten: %s. Finish it with "+
-			"riskprop monthly, keep it with --hold, or wait for its deadline, which the operator can set",
-			human.List(refused))
+		return fmt.Errorf("nothing was deleted: cannot forget an open month (%s): finish it with riskprop monthly, "+
+			"keep it with --hold, or wait for its deadline, which the operator can set", human.List(refused))
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (r *run) checkFresh() error {
 			l, err = readAgain()
 		}
 		if err == nil && run.Data.Digest == fmt.Sprintf("%x", l.Digest()) {
-			return fmt.Errorf("the data in %s are those of %s, which was about %s: put the files for %s there",
+			return fmt.Errorf("the data in %s were already used by %s for %s: replace them with the files for %s",
 				r.dataName(), run.Session, about, r.covers)
 		}
 	}

@@ -23,7 +23,7 @@ func TestPartyWithDataOfLastMonth(t *testing.T) {
 		b.succeed(t, session+".yaml")
 	}
 	err := b.prepared(t, "december.yaml").checkFresh()
-	if err == nil || !strings.Contains(err.Error(), ", which was about 2026-11: put the files for 2026-12 there") {
+	if err == nil || !strings.Contains(err.Error(), " for 2026-11: replace them with the files for 2026-12") {
 		t.Errorf("%v", err)
 	}
 	b.data(t, "alice", "acc-a1,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")

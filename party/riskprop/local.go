@@ -134,7 +134,7 @@ func (r *localRun) warnIfEmpty() {
 // prepare reads the data, and checks everything that can be checked before the work begins.
 func (r *localRun) prepare() (err error) {
 	if r.Plaintext && r.Evidence != "" {
-		return errors.New("a run in plaintext leaves no evidence: leave out one of the two")
+		return errors.New("a plaintext run produces no evidence: unset Plaintext or Evidence")
 	}
 	if r.Evidence != "" {
 		r.Evidence = filepath.Clean(r.Evidence) // as Check does

@@ -97,9 +97,12 @@ func LoadMonth(configFile, month string) (*Month, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.Invitation == nil || c.Monthly == nil || c.Scores == "" {
-		return nil, fmt.Errorf("%s lacks invitation, monthly or scores: a member gets them from riskprop join",
-			configFile)
+	if c.Invitation == nil {
+		return nil, fmt.Errorf("%s has not joined an invitation (%s names none): run riskprop join", c.Name, configFile)
+	}
+	if c.Monthly == nil || c.Scores == "" {
+		return nil, fmt.Errorf("%s must set monthly and scores: use a bank's configuration, "+
+			"as written by riskprop join", configFile)
 	}
 	m := &Month{Party: Party{Config: c}, configFile: configFile}
 	m.Session, _, err = c.Invitation.Month(month)
@@ -107,7 +110,7 @@ func LoadMonth(configFile, month string) (*Month, error) {
 		return nil, err
 	}
 	if dir := m.files().DataDir(store.Month(m.Name())); !m.files().ByMonth() || filepath.Base(dir) != c.Name {
-		return nil, fmt.Errorf("%s: data must have MONTH and end in the bank's name: write data/MONTH/%s",
+		return nil, fmt.Errorf("%s: data must contain MONTH and end in the bank's name, such as data/MONTH/%s",
 			configFile, c.Name)
 	}
 	m.Config = c.OnLog(c.LogOf(m.Name()))
@@ -147,7 +150,7 @@ func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {
 			err = withCause(ctx, err)
 			return w.outcome(state, err), err
 		}
-		m.Hooks.Notify(Info, "The configuration or the invitation has changed, and %s goes on with the new one.",
+		m.Hooks.Notify(Info, "The configuration or the invitation has changed; continuing %s with the new settings.",
 			w.month)
 		current.Config = w.reloaded.Config
 		current.Session = w.reloaded.Session
@@ -161,6 +164,8 @@ func (m *Month) files() store.Bank { return m.Config.Store() }
 func cacheWarning(hooks Hooks) func(error) {
 	var once sync.Once
 	return func(err error) {
-		once.Do(func() { hooks.Notify(Warning, "the cache is not updated, which costs time and memory: %v", err) })
+		once.Do(func() {
+			hooks.Notify(Warning, "cannot update the cache, so runs will need more time and memory: %v", err)
+		})
 	}
 }

@@ -32,6 +32,6 @@ func (w *monthWork) checkClock(ctx context.Context) {
 	w.call.Skew = int64(w.clock.skew.Seconds())
 	w.call.WrongClock = w.reader.WrongClock(w.Config.Name, w.call.Skew)
 	if !warned && w.clock.skew.Abs() > client.MaxSkew {
-		w.Hooks.Notify(Warning, "%s: one of the two needs to be set", w.clock.text)
+		w.Hooks.Notify(Warning, "%s: correct whichever is wrong", w.clock.text)
 	}
 }

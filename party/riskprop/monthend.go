@@ -25,7 +25,7 @@ import (
 func (w *monthWork) end(s step.Snapshot, last step.Step) (string, error) {
 	switch last.Kind {
 	case step.Idle:
-		w.Hooks.Notify(Info, "Nothing to do: by the invitation, %s is not a member in %s.", s.Self, w.month)
+		w.Hooks.Notify(Info, "Nothing to do: the invitation does not list %s as a member in %s.", s.Self, w.month)
 		return "idle", nil
 	case step.NoExport:
 		if s.Uploading {
@@ -36,8 +36,8 @@ func (w *monthWork) end(s step.Snapshot, last step.Step) (string, error) {
 		return "export", nil
 	case step.Alarm:
 		w.showAlarms()
-		return "alarm", fmt.Errorf("waiting for a person: %s has %s, and no score was sent: correct the input, "+
-			"or, unless this is a dry run, call riskprop monthly --month %[1]s --accept %[3]s",
+		return "alarm", fmt.Errorf("%s has %s to review, and no score was sent: correct the input or, "+
+			"unless this is a dry run, run riskprop monthly --month %[1]s --accept %[3]s",
 			w.month, human.Count(len(w.record.Alarms), "alarm"), w.record.AlarmCode())
 	case step.Checked:
 		return w.endDryRun(s.Fold.View(s.Now))
@@ -64,18 +64,19 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 	case last.Kind == step.Late:
 		return w.explainLate(s)
 	case last.Kind == step.Clock:
-		return fmt.Errorf("%s, so %s is not ready for %s: set the clock, preferably by NTP, and call monthly again. "+
-			"If it is right, tell the operator to set the servers'; until then, a call succeeds once most banks "+
-			"have called monthly with clocks like this one", w.clock.text, s.Self, w.month)
+		return fmt.Errorf("%s, so %s is not ready for %s: set the clock, preferably with NTP, "+
+			"and run riskprop monthly again. If it is correct, ask the operator to set the servers' clocks, "+
+			"or retry once most banks have run riskprop monthly with clocks that agree with yours",
+			w.clock.text, s.Self, w.month)
 	case last.Kind == step.OverLimit:
-		return fmt.Errorf("%s has sent scores for %s in %s, and max_runs allows no further run, such as %s: %s",
+		return fmt.Errorf("%s has sent scores for %s in %s, so %s would exceed max_runs: %s",
 			s.Self, w.month, human.List(s.Sent), w.Session.ID, repeat)
 	case last.Kind == step.LeftOut && w.view().HasLaterEdition():
-		return fmt.Errorf("%w, in %s. Another bank claims a later edition of the invitation: "+
-			"join the operator's latest, or %s may be left out next month too", ErrAbsent, last.Session, s.Self)
+		return fmt.Errorf("%w, in %s. Another bank claims a later edition of the invitation: join the latest, "+
+			"or %s may be excluded next month too", ErrAbsent, last.Session, s.Self)
 	case last.Kind == step.LeftOut:
-		return fmt.Errorf("%w, which was not ready in time for %s, or fell silent. It has sent no score, "+
-			"and takes part again next month", ErrAbsent, last.Session)
+		return fmt.Errorf("%w, which was not ready in time for %s or stopped responding. "+
+			"It has sent no scores and can take part again next month", ErrAbsent, last.Session)
 	case last.Kind == step.Spent:
 		return fmt.Errorf("%w; %w: %s", w.whySpent(s, last.Session), ErrSpent, repeat)
 	case last.Session == "":
@@ -86,11 +87,11 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 		return fmt.Errorf("%w. Restore %s and the configuration as they were when %s began, or %s",
 			w.ending, w.dir, last.Session, repeat)
 	case last.Kind == step.Hold:
-		return fmt.Errorf("%w: %s has begun, and no other attempt can replace it, so no score is sent: "+
+		return fmt.Errorf("%w: %s has started and cannot be replaced by another attempt, so no scores will be sent: "+
 			"undo the change, or %s", w.whyHeld(s), last.Session, repeat)
 	}
-	return fmt.Errorf("%w. No score was sent: once the cause is gone, the next call of monthly begins the new session "+
-		"by itself", w.ending)
+	return fmt.Errorf("%w. No score was sent: fix the cause, and the next run of riskprop monthly will start a "+
+		"new session", w.ending)
 }
 
 // whyHeld names an input that has changed since the attempt began.
@@ -105,7 +106,7 @@ func (w *monthWork) whyHeld(s step.Snapshot) error {
 	case s.Inputs.Training != s.Record.Training:
 		return errors.New("the labels, the experience files, the settings or an earlier month have changed")
 	}
-	return fmt.Errorf("the mapping has changed, or the name or content of a file in %s",
+	return fmt.Errorf("the mapping, or the name or content of a file in %s, has changed",
 		inputs.ExportDir(w.Config, w.month))
 }
 
@@ -118,13 +119,13 @@ func (w *monthWork) explainLate(s step.Snapshot) error {
 		return fmt.Errorf("%w: %s has no complete export, and %s ended at %s",
 			ErrLate, inputs.ExportDir(w.Config, w.month), w.session, deadline)
 	case w.DryRun:
-		return fmt.Errorf("the deadline of %s has passed at %s: %s", w.session, deadline, w.askForRepeat())
+		return fmt.Errorf("the deadline of %s passed at %s: %s", w.session, deadline, w.askForRepeat())
 	}
 	view := s.Fold.View(s.Terms.Deadline)
 	if awaited, _ := awaitedBy(w.Config.Name, view); awaited != nil && !view.HasLaterEdition() {
-		deadline += ", when the month waited for " + human.List(awaited)
+		deadline += ", while waiting for " + human.List(awaited)
 	}
-	return fmt.Errorf("%w: %s: %s", ErrLate, deadline, w.askForRepeat())
+	return fmt.Errorf("%w (deadline %s): %s", ErrLate, deadline, w.askForRepeat())
 }
 
 func (w *monthWork) whySpent(s step.Snapshot, session string) error {
@@ -132,21 +133,25 @@ func (w *monthWork) whySpent(s step.Snapshot, session string) error {
 	case session == s.Ended, session == s.Unusable && !attempt.Closed():
 		return w.ending
 	case attempt.Closed():
-		return fmt.Errorf("%s has ended %s, with the words %q", attempt.EndedBy, session, attempt.Reason)
+		return fmt.Errorf("%s aborted %s: %q", attempt.EndedBy, session, attempt.Reason)
 	}
-	return fmt.Errorf("by their own account, these banks have already sent their scores for %s: %s",
+	return fmt.Errorf("these banks say that they have already sent their scores for %s: %s",
 		w.month, human.List(s.Fold.View(s.Now).Names(month.Sent, month.Done, month.Spent)))
 }
 
 // endDryRun says where the other banks stand. It fails if this bank may be the one that is behind.
 func (w *monthWork) endDryRun(view month.View) (string, error) {
-	w.attempt.sayCanTakePart()
+	differ := view.Names(month.Ahead, month.Differs)
+	w.attempt.sayCanTakePart(differ == nil)
 	for _, bank := range view.Banks {
 		if bank.Name != w.Config.Name {
 			w.Hooks.Notify(Info, "  %-12s %s", bank.Name, cmp.Or(bank.Action, string(bank.Standing)))
 		}
 	}
-	if differ := view.Names(month.Ahead, month.Differs); differ != nil {
+	if view.Action != "" {
+		w.Hooks.Notify(Info, "%s", human.Capitalize(view.Action))
+	}
+	if differ != nil {
 		return "", fmt.Errorf("the terms of %s differ from those of %s: ask the operator for the latest invitation",
 			w.month, human.List(differ))
 	}
@@ -170,18 +175,19 @@ func (w *monthWork) accept() (state string, err error) {
 		if err := w.labels.AcceptFall(outcomes); err != nil {
 			return "", err
 		}
-		w.Hooks.Notify(Info, "Accepted the fall in the number of reports.")
+		w.Hooks.Notify(Info, "Accepted the drop in the number of reports.")
 		return "accepted", nil
 	}
 	digest, err := w.exports.Digest(w.month)
 	digest = cmp.Or(digest, w.record.Scored) // a repeat can do without the export
 	if err != nil || digest != w.record.Export || w.record.Alarms == nil || w.DryRun {
-		return "", fmt.Errorf("there is no alarm to accept for the present export of %s: "+
-			"first run riskprop monthly without --accept and --dry-run, or name another month with --month", w.month)
+		return "", fmt.Errorf("there is no alarm to accept for the current export of %s: "+
+			"first run riskprop monthly without --accept and --dry-run, or choose another month with --month", w.month)
 	}
 	if w.AlarmCode != "" && !strings.EqualFold(w.AlarmCode, w.record.AlarmCode()) {
-		return "", fmt.Errorf("the present alarms of %s do not have the code %.20q, and nothing is accepted: "+
-			"read them with riskprop monthly --month %[1]s, or name the month of that code", w.month, w.AlarmCode)
+		return "", fmt.Errorf("the current alarms of %s do not match the code %.20q, so nothing was accepted: "+
+			"review them with riskprop monthly --month %[1]s, or pass the month that the code belongs to",
+			w.month, w.AlarmCode)
 	}
 	w.record.Accepted = cmp.Or(w.record.Accepted, time.Now().UTC().Format(time.RFC3339))
 	if err := store.WriteRecord(w.dir, w.record); err != nil {
@@ -193,7 +199,7 @@ func (w *monthWork) accept() (state string, err error) {
 		}
 	}
 	w.showAlarms()
-	w.Hooks.Notify(Info, "Accepted %s of %s. The next call of monthly goes on.",
+	w.Hooks.Notify(Info, "Accepted %s of %s. Run riskprop monthly to continue.",
 		human.Count(len(w.record.Alarms), "alarm"), w.month)
 	return "accepted", nil
 }

@@ -41,7 +41,7 @@ func (w *monthWork) reload() (err error) {
 	case err != nil || reflect.DeepEqual(w.reloaded.loaded, w.loaded):
 		return err
 	case !reflect.DeepEqual(w.settings(), w.loaded): // a program's own changes would be lost
-		return fmt.Errorf("%v: load the month, and run it again", errReloaded)
+		return fmt.Errorf("%v: reload the month with LoadMonth and run it again", errReloaded)
 	}
 	return errReloaded
 }

@@ -64,7 +64,8 @@ func (w *monthWork) tryConnect(ctx context.Context) {
 		err = w.dial(ctx, briefly)
 	}
 	if err != nil {
-		w.Hooks.Notify(Warning, "the other banks are not told where %s stands, until the next call: %v", w.month, err)
+		w.Hooks.Notify(Warning, "cannot send the status of %s to the other banks (the next run will retry): %v",
+			w.month, err)
 		w.call.Unreachable = true
 	}
 }
@@ -132,7 +133,7 @@ func (w *monthWork) withdraw(ctx context.Context, next step.Step) error {
 		return sleep(ctx, w.pollInterval())
 	}
 	if err == nil {
-		w.Hooks.Notify(Info, "%s leaves %s before sending any score, since %s.", w.Config.Name, session, cause)
+		w.Hooks.Notify(Info, "%s withdraws from %s before sending any score, since %s.", w.Config.Name, session, cause)
 	}
 	return err
 }
@@ -162,7 +163,7 @@ func (w *monthWork) stopped(ctx context.Context) error {
 	defer cancel()
 	w.call.Stopping = true
 	_, _ = w.keepLogInformed(last) // or else the readiness lapses
-	return &Paused{w.Config.Name, "the wait for " + w.session, context.Cause(ctx)}
+	return &Paused{w.Config.Name, waitPrefix + w.session, context.Cause(ctx)}
 }
 
 // keepLogInformed performs the steps that only announce the bank's state, and returns the next

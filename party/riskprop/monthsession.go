@@ -87,8 +87,8 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 		return err
 	}
 	if absent := terms.Consortium.Absent; absent != nil {
-		w.Hooks.Notify(Info, "%s goes on without %s. Payments with an absent bank count as those with an outside bank.",
-			next.Session, human.List(absent))
+		w.Hooks.Notify(Info, "%s continues without %s. Payments with an absent bank are treated as payments with an "+
+			"outside bank.", next.Session, human.List(absent))
 	}
 	if err := w.load(ctx, terms, next.Session); err != nil {
 		return err
@@ -128,18 +128,19 @@ func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
 	})
 	var suspects []string
 	if newer := w.inputs.WrittenSince(begun, w.record); newer != nil && err == nil {
-		suspects = append(suspects, "Written since then: "+human.List(newer)+".")
+		suspects = append(suspects, "Modified since then: "+human.List(newer)+".")
 	}
 	if missing := w.inputs.Missing(); missing != nil {
 		suspects = append(suspects, "Missing: "+human.List(missing)+".")
 	}
 	if suspects == nil {
-		suspects = []string{"No input is newer or missing, so one of these is older than it was then: " +
+		suspects = []string{"No input is newer or missing, so one of these was replaced by an older version: " +
 			human.List(w.inputs.WrittenSince(time.Time{}, w.record)) + "."}
 	}
 	// The text of ErrInput, which %.0w leaves out, speaks of records and manifests.
-	return fmt.Errorf("%.0w%s began %s at %s with other data. %s Put back all inputs as they were at that time "+
-		"and call monthly again, or %s", party.ErrInput, w.Config.Name, session, begun.UTC().Format(human.Time),
+	return fmt.Errorf("%.0w%s started %s at %s with different data. "+
+		"%s Restore all inputs as they were then and run riskprop monthly again, or %s",
+		party.ErrInput, w.Config.Name, session, begun.UTC().Format(human.Time),
 		strings.Join(suspects, " "), w.askForRepeat())
 }
 

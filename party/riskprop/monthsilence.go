@@ -86,7 +86,7 @@ func (w *monthWork) doubtsSilence(ctx context.Context, next step.Step) (bool, er
 	names := silent.Names(c.Consortium.Roster().Names())
 	lags, err := c.Lags(ctx, w.member.log, names)
 	if lags {
-		w.notifier.WarnOnce("%s does not go on without %s, since the log may not deliver all heads: "+
+		w.notifier.WarnOnce("%s will not continue without %s, since the log may not deliver all heads: "+
 			"ask the operator to run riskprop log watch and log check", w.month, human.List(names))
 	}
 	if err != nil || lags {

@@ -22,8 +22,8 @@ type waitNotices struct {
 // show says who must do what, unless that is unchanged.
 func (n *waitNotices) show(view month.View) {
 	if view.StandingOf(n.self) == month.Absent {
-		n.notifier.WarnOnce("%s goes on without %s, which was not ready in time. It stands by for a further attempt, "+
-			"until the others have sent their scores", view.Session, n.self)
+		n.notifier.WarnOnce("%s continues without %s, which was not ready in time; "+
+			"standing by for another attempt until the others have sent their scores", view.Session, n.self)
 		return
 	}
 	names, actions := awaitedBy(n.self, view)

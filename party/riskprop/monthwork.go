@@ -111,7 +111,7 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 		return err
 	})
 	if errors.Is(err, store.ErrLocked) && !w.Accept {
-		w.Hooks.Notify(Info, "Waiting for another call of monthly, which works on %s.", w.month)
+		w.Hooks.Notify(Info, "Another riskprop process is already working on %s.", w.month)
 		return "running", nil
 	}
 	return state, err
@@ -126,7 +126,7 @@ func (w *monthWork) cleanUp() {
 // advance performs steps until one ends the call.
 func (w *monthWork) advance(ctx context.Context) (string, error) {
 	if err := w.folders.Sweep(w.month); err != nil {
-		w.Hooks.Notify(Warning, "temporary files of an earlier call are left: %v", err)
+		w.Hooks.Notify(Warning, "cannot remove the temporary files of an earlier run: %v", err)
 	}
 	w.exports.WarnOfStrayMappings(w.month)
 	w.exports.HashAtStart(w.month)
@@ -204,8 +204,8 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 	if !frozen || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export {
 		return
 	}
-	w.notifier.WarnOnce("the export or its mapping has changed since %s began, which changes no result: "+
-		"if it was wrong, %s", next.Session, w.askForRepeat())
+	w.notifier.WarnOnce("the export or its mapping has changed since %s began, but the results use the original: "+
+		"if that was wrong, %s", next.Session, w.askForRepeat())
 	if !w.DryRun {
 		return
 	}
@@ -221,7 +221,7 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 }
 
 func (w *monthWork) askForRepeat() string {
-	ask := "ask the operator for riskprop invite --repeat " + w.Name()
+	ask := "ask the operator to run riskprop invite --repeat " + w.Name()
 	if w.reader != nil && w.view().HasLaterEdition() {
 		return "join the latest invitation, since a bank claims a later edition, or else " + ask
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -139,8 +140,15 @@ type Paused struct {
 	Cause       error
 }
 
+// waitPrefix begins Paused.Where if the session has not started yet.
+const waitPrefix = "the wait for "
+
 func (p *Paused) Error() string {
-	return fmt.Sprintf("stopped in %s: %v (nothing is lost: started again, %s goes on)", p.Where, p.Cause, p.Name)
+	where := "in " + p.Where
+	if session, waiting := strings.CutPrefix(p.Where, waitPrefix); waiting {
+		where = "while waiting for " + session
+	}
+	return fmt.Sprintf("interrupted %s (%v); run the same command to resume", where, p.Cause)
 }
 
 func (p *Paused) Unwrap() error { return p.Cause }

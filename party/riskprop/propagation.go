@@ -7,6 +7,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/human"
 	"riskprop/party/internal/notify"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
@@ -41,7 +42,7 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 		r.outcome.setKey(done.Key)
 	}
 	if done.Err != nil {
-		return fmt.Errorf("%w. The other members were not told: see docs/troubleshooting.md", done.Err)
+		return fmt.Errorf("%w. The other members were not notified: see docs/troubleshooting.md", done.Err)
 	}
 	return r.finish(ctx, setup.Manifest, digest, done)
 }
@@ -54,11 +55,11 @@ func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 		if _, onDisk := r.data.(Dir); onDisk {
 			remedy = "run riskprop check with --config and --session"
 		}
-		r.Notify(Warning, "%d warnings about the data in %s: %s to see them (they name accounts)",
-			len(l.Warnings), r.dataName(), remedy)
+		r.Notify(Warning, "%s about the data in %s: %s for details, which name accounts",
+			human.Count(len(l.Warnings), "warning"), r.dataName(), remedy)
 	}
 	if err == nil && l.Len() == 0 {
-		r.Notify(Warning, "there is no transaction in %s that counts: is the file complete?", r.dataName())
+		r.Notify(Warning, "no usable transactions in %s: check that the file is complete", r.dataName())
 	}
 	return l, err
 }
@@ -67,8 +68,8 @@ func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	if r.data == nil {
 		if r.Config.Data == "" || r.Config.Scores == "" {
-			return nil, fmt.Errorf("the configuration of %s lacks data or scores: set both, or in Go set Party.Data",
-				r.Config.Name)
+			return nil, fmt.Errorf("the configuration of %s must set both data and scores "+
+				"(in Go, you can set Party.Data instead)", r.Config.Name)
 		}
 		manifest, err := r.session.Propagation()
 		if err != nil {
@@ -85,7 +86,7 @@ func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	if value, ok := errors.AsType[*ledger.ValueError](err); ok {
 		remedy := "use errors.As with *ledger.ValueError to see why"
 		if _, onDisk := r.data.(Dir); onDisk {
-			remedy = "run riskprop doctor to see it, with the same --config and --session"
+			remedy = "run riskprop doctor with the same --config and --session to see it"
 		}
 		return nil, &redactedError{value, remedy}
 	}
@@ -100,7 +101,7 @@ type redactedError struct {
 }
 
 func (e *redactedError) Error() string {
-	return e.value.Where + ": this value cannot be used: " + e.remedy
+	return e.value.Where + ": invalid value: " + e.remedy
 }
 func (e *redactedError) Unwrap() error { return e.value }
 

@@ -42,8 +42,9 @@ func differences(manifest []schema.Field, other string) (names []string, ok bool
 // dryRun says to the other members that this one is ready, and compares its file with theirs.
 func (r *run) dryRun(ctx context.Context, log bus.Log) error {
 	if deadline := r.session.Deadline; !deadline.IsZero() && r.hasPassed(ctx, deadline) {
-		return fmt.Errorf("the deadline of %s has passed at %s: agree on a later one, "+
-			"and on another name if a member has begun the session", r.session.ID, deadline.Format(human.Time))
+		return fmt.Errorf("the deadline of %s passed at %s: agree on a later one, "+
+			"and on a new session id if a bank has already started the session",
+			r.session.ID, deadline.Format(human.Time))
 	}
 	manifest, err := r.announce(ctx, log)
 	if err != nil {
@@ -53,11 +54,16 @@ func (r *run) dryRun(ctx context.Context, log bus.Log) error {
 	if err != nil {
 		return err
 	}
-	r.sayCanTakePart()
 	return r.compare(manifest, others)
 }
 
-func (r *run) sayCanTakePart() {
+// sayCanTakePart reports that the bank's own checks have passed, and whether the terms agree.
+func (r *run) sayCanTakePart(agreed bool) {
+	if !agreed {
+		r.Notify(Info, "%s passed its own checks for the session %s, but not the comparison with the other banks.",
+			r.Config.Name, r.session.ID)
+		return
+	}
 	until := ""
 	if !r.session.Deadline.IsZero() {
 		until = ", deadline " + r.session.Deadline.Format(human.Time)
@@ -129,8 +135,8 @@ func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, er
 		}
 		signed, err := session.SignedBy(ctx, log, r.named(), name)
 		if err != nil {
-			return nil, fmt.Errorf("%s has written in %s, but no manifest of it can be read (%v): "+
-				"if riskprop status shows that the session has ended, agree on one with another name",
+			return nil, fmt.Errorf("%s has written to %s, but its terms cannot be read (%v): "+
+				"if riskprop status shows that the session has ended, agree on a new session id",
 				name, r.session.ID, err)
 		}
 		said.outline = client.Outline(signed.Fields())
@@ -141,32 +147,36 @@ func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, er
 
 // compare says which members are ready, and returns an error if the file of one of them differs.
 func (r *run) compare(manifest []schema.Field, others map[string]readiness) error {
-	var differ []string
+	var differ, lines []string
 	for _, name := range r.others() {
 		said, known := others[name]
 		names, comparable := differences(manifest, said.outline)
 		text := "is ready, with the same file"
 		switch {
 		case !known:
-			r.Notify(Info, "  %-12s has not said whether it is ready: its --dry-run does that", name)
+			lines = append(lines, fmt.Sprintf("  %-12s has not done a dry run yet", name))
 			continue
 		case !comparable:
-			text = "runs another version of riskprop, so that the files cannot be compared"
+			text = "runs a different version of riskprop, so the session files cannot be compared"
 		case slices.Contains(names, "roster"):
-			text = "has other members or keys: compare the fingerprints that riskprop doctor prints"
+			text = "has different members or keys: compare the consortium fingerprints that riskprop doctor prints"
 		case len(names) > 0:
-			text = "has another file, which differs in " + strings.Join(names, ", ")
+			text = "has a session file that differs in " + strings.Join(names, ", ")
 		case said.began:
 			text = "has begun the session"
 		}
 		if !comparable || len(names) > 0 {
 			differ = append(differ, name)
 		}
-		r.Notify(Info, "  %-12s %s (riskprop %s, %s ago)", name, text, said.software,
-			human.Duration(max(0, time.Since(said.at).Seconds())))
+		lines = append(lines, fmt.Sprintf("  %-12s %s (riskprop %s, %s ago)", name, text, said.software,
+			human.Duration(max(0, time.Since(said.at).Seconds()))))
+	}
+	r.sayCanTakePart(len(differ) == 0)
+	for _, line := range lines {
+		r.Notify(Info, "%s", line)
 	}
 	if len(differ) > 0 {
-		return fmt.Errorf("the session has not begun, and would fail: compare %s with %s",
+		return fmt.Errorf("the session %s would fail: resolve the differences with %s",
 			r.session.ID, strings.Join(differ, ", "))
 	}
 	return nil

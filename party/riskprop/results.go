@@ -43,7 +43,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	result.RunFolder = r.output.Path(r.session.ID)
 	r.outcome.Result = result
 	if result.WhyEmpty() != "" { // the reason is about scores, which stay out of logs
-		r.Notify(Warning, "the result is empty, since there was no risk to rank by: the report has the remedy")
+		r.Notify(Warning, "the result is empty, since there was no risk to rank by: see the report for what to do")
 	}
 	if r.labels != nil {
 		r.outcomes = r.labels.Read() // some may have arrived during the session
@@ -65,7 +65,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 		files = slices.DeleteFunc(files, func(f disk.File) bool {
 			return slices.Contains(analysis.ReportPaths(r.session.ID), f.Path)
 		})
-		return files, fmt.Errorf("no report was written: %w. Correct or remove that", err)
+		return files, fmt.Errorf("no report was written: %w. Correct or remove it", err)
 	}
 	return files, nil
 }
@@ -84,9 +84,9 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	name := filepath.Base(config.LabelsOf(string(dir)).Path)
 	switch {
 	case err != nil:
-		return ledger.Labels{}, fmt.Errorf("%s in %s cannot be read (riskprop check says why)", name, dir)
+		return ledger.Labels{}, fmt.Errorf("cannot read %s in %s (run riskprop check for details)", name, dir)
 	case labels.Warnings != nil:
-		r.Notify(Warning, "%s has unknown labels or doubtful lines: riskprop check names them", name)
+		r.Notify(Warning, "%s has unknown labels or questionable lines: run riskprop check to list them", name)
 	case labels.ByID != nil:
 		r.Notify(Remark, "%s", labels.Summary)
 	}
@@ -144,7 +144,7 @@ func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matchin
 // finish writes the results, and says what is worth knowing about them. It returns an error unless
 // they are complete.
 func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32]byte, done *propagate.Done) error {
-	const remedy = "fix this and start the party again: it finds the scores on the log"
+	const remedy = "fix this and run the command again to recover the scores from the log"
 	if err := r.Config.Store().ClaimRunDir(r.session.ID, notify.Moved(r.Hooks)); err != nil {
 		return fmt.Errorf("%w: %s", err, remedy)
 	}
@@ -157,18 +157,20 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 		if err := r.writeResults(ctx, files); err != nil {
 			return fmt.Errorf("%w: %s", err, remedy)
 		}
-		r.Notify(Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.output.Path(files[0].Path))
+		r.Notify(Info, "Wrote the scores of %s to %s",
+			human.Count(r.outcome.Accounts, "account"), r.output.Path(files[0].Path))
 	}
 	for _, count := range done.Report.Alerts {
 		if count.Bank != r.Config.Name {
 			continue
 		}
 		r.outcome.Alerts = &count
-		r.Notify(Info, "%s got a joint score, and the terms allow %d. Any others are scored from the bank's own data.",
+		r.Notify(Info, "Joint scores were released for %s (the terms allow %d). "+
+			"Any other accounts are scored from the bank's own data.",
 			human.Count(count.Released, "account"), count.Budget)
 		if count.Tied > 0 {
-			r.Notify(Warning, "%s tied with the lowest joint score, and lost the draw for one: "+
-				"a larger alert_share would give more accounts a joint score", human.Count(count.Tied, "account"))
+			r.Notify(Warning, "%s tied with the lowest released score but lost the tie-break: "+
+				"a larger alert_share would release more joint scores", human.Count(count.Tied, "account"))
 		}
 	}
 	if began := done.Report.HubLimit; m.Neighbourhood && began != r.Config.HubLimit {
@@ -179,7 +181,7 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	r.outcome.Single = &done.Report.SingleSource
 	r.reportSingleSources(m, done.Report.SingleSource)
 	if incomplete != nil {
-		return fmt.Errorf("%w, and start the party again: it finds the scores on the log", incomplete)
+		return fmt.Errorf("%w, then run the command again to recover the scores from the log", incomplete)
 	}
 	if r.Config.Scores != "" {
 		r.outcome.Scores = r.output.Path(r.session.ID, config.ScoresFile)
@@ -217,13 +219,13 @@ func (r *run) reportSingleSources(m schema.PropagateManifest, accounts int) {
 	if m.Neighbourhood {
 		source = "counterparty"
 	}
-	r.Notify(Info, "Accounts with a single %s at another bank: %d. A joint score of one can reveal that %[1]s's score.",
-		source, accounts)
+	r.Notify(Info, "Keep these scores confidential: they can reveal those of other banks' customers (%s with a "+
+		"single %s at another bank).", human.Count(accounts, "account"), source)
 }
 
 // reportPayments says which payments were left out.
 func (r *run) reportPayments(m schema.PropagateManifest, peers []propagate.PeerCounts) {
-	why := "with a kind of leave_out"
+	why := "with a kind in leave_out"
 	switch {
 	case len(m.LeaveOut) == 0:
 		why = "below min_amount"
@@ -232,17 +234,16 @@ func (r *run) reportPayments(m schema.PropagateManifest, peers []propagate.PeerC
 	}
 	for _, a := range peers {
 		if !schema.VersionFeatures(m.Version).Reconciles && a.OnlyHere+a.OnlyThere+a.AmountsDiffer > 0 {
-			r.Notify(Warning, "transactions with %s left out: %d that only %s lists, "+
-				"%d that only %s lists, %d with different amounts",
-				a.Peer, a.OnlyHere, r.Config.Name, a.OnlyThere, a.Peer, a.AmountsDiffer)
+			r.Notify(Warning, "transactions with %s excluded: %d that only %s lists, %d that only %s lists, "+
+				"%d with different amounts", a.Peer, a.OnlyHere, r.Config.Name, a.OnlyThere, a.Peer, a.AmountsDiffer)
 			if a.Agreed == 0 {
-				r.Notify(Warning, "no transaction with %s was the same in the data of both banks, "+
-					"so the scores lack what they paid each other: are both files for the same months, "+
-					"with accounts and amounts written in the same way?", a.Peer)
+				r.Notify(Warning, "no transactions with %s matched, "+
+					"so the scores ignore all payments with that bank: "+
+					"check that both banks' files cover the same months and format accounts and amounts alike", a.Peer)
 			}
 		}
 		if a.LeftOut > 0 { // the other bank alone may have said so
-			r.Notify(Info, "Transactions with %s left out because one of the two banks lists them %s: %d",
+			r.Notify(Info, "Transactions with %s excluded because one of the two banks lists them %s: %d",
 				a.Peer, why, a.LeftOut)
 		}
 	}
@@ -261,6 +262,6 @@ func (r *run) reportMembers(report propagate.Report) {
 	}
 	r.outcome.Excluded = report.Excluded
 	if report.Excluded != nil {
-		r.Notify(Warning, "the session went on without %s", strings.Join(report.Excluded, ", "))
+		r.Notify(Warning, "the session continued without %s", strings.Join(report.Excluded, ", "))
 	}
 }

@@ -72,10 +72,10 @@ var ErrRefuted = audit.ErrRefuted
 var ErrLate = node.ErrLate
 
 // ErrSpent is wrapped when a month has no result, and its terms allow no further attempt.
-var ErrSpent = errors.New("the month has no attempt left")
+var ErrSpent = errors.New("the month has no attempts left")
 
 // ErrAbsent is wrapped when the other members have run a month without this one.
-var ErrAbsent = errors.New("the month has gone on without this bank")
+var ErrAbsent = errors.New("the month continued without this bank")
 
 // withCause replaces the error of a call that has noticed the end of ctx, but not returned its
 // cause.

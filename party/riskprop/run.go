@@ -91,13 +91,13 @@ func (o *Outcome) conclude(hooks Hooks, begun time.Time, err error) {
 	if err != nil {
 		o.Reason = err.Error()
 	}
-	if errors.Is(err, schema.ErrDisagree) {
-		hooks.Notify(Info, "This session has ended for all parties. "+
-			"Agree on what differs, and begin a session with another name.")
+	if errors.Is(err, schema.ErrDisagree) && o.Verdict != party.VerdictInput {
+		hooks.Notify(Info, "This session has ended for all parties. Resolve the differences, "+
+			"then start again with a new session id.")
 	}
 	if o.Verdict == party.VerdictUnfit {
-		hooks.Notify(Info, "This session has ended without a result for all parties. "+
-			"A replay of each bank's side finds the cause: see docs/troubleshooting.md.")
+		hooks.Notify(Info, "This session has ended without a result for all parties. To find the cause, "+
+			"replay each bank's side: see docs/troubleshooting.md.")
 	}
 }
 
@@ -150,7 +150,7 @@ func (r *run) load(ctx context.Context) error {
 func (r *run) checkState() error {
 	state := disk.Output{Dir: r.Config.State, Private: true, Shared: true}
 	if err := state.Check(filepath.Base(r.watermarkFile().Path)); err != nil {
-		return fmt.Errorf("%w: name a folder that this user can write to in the configuration, under state", err)
+		return fmt.Errorf("%w: set state in the configuration to a writable folder", err)
 	}
 	return nil
 }
@@ -222,7 +222,7 @@ func (r *run) prepareScores() error {
 		return nil
 	}
 	if err := disk.MakeFolder(r.Config.Scores); err != nil { // stays, since other parties may write beside it
-		return fmt.Errorf("cannot make the folder for the scores: %w", err)
+		return fmt.Errorf("cannot create the scores folder: %w", err)
 	}
 	if err := r.Config.Store().CheckRunOwner(r.session.ID); err != nil {
 		return err
@@ -309,10 +309,10 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	}
 	machine.Software = config.Build()
 	r.Logger.Info().Str("version", machine.Software).Str("consortium", r.Consortium.Fingerprint()).Msg("start")
-	r.Notify(Info, "%s takes part in the session %s with %s.",
+	r.Notify(Info, "%s is taking part in the session %s with %s.",
 		r.Config.Name, r.session.ID, strings.Join(r.others(), ", "))
 	if guarded.watermark.StartRound() >= 0 {
-		r.Notify(Info, "It has taken part before, and resumes from the log.")
+		r.Notify(Info, "Resuming the session from the log.")
 	}
 	r.phases = newPhaseLog(r.Hooks, 1)
 	c := node.Config{
@@ -331,15 +331,18 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 		r.outcome.Transcript = fmt.Sprintf("%x", transcript)
 	}
 	if guarded.refused != nil {
-		// The node wraps this error with "started again, the party goes on", which is wrong here.
+		// The node wraps this error with "run the same command to resume", which is wrong here.
 		return guarded.refused
+	}
+	if errors.Is(err, party.ErrInput) && errors.Is(err, schema.ErrDisagree) { // with its own earlier manifest
+		return fmt.Errorf("%w (in its earlier run); to change the terms, all banks must use a new session id", err)
 	}
 	var aborted *party.Aborted
 	early := time.Until(r.session.Deadline)
 	if errors.As(err, &aborted) && aborted.Code == schema.AbortDeadline &&
 		!r.session.Deadline.IsZero() && early > client.MaxSkew {
-		r.Notify(Warning, "by the clock of this machine the deadline is still %v away: "+
-			"if %s ended the session because of the deadline, one of the two clocks is wrong",
+		r.Notify(Warning, "by this machine's clock the deadline is still %v away: "+
+			"if %s aborted the session because of the deadline, one of the two clocks is wrong",
 			early.Round(time.Second), aborted.By)
 	}
 	if err != nil && ctx.Err() != nil && !party.VerdictOf(err).Ended() {
@@ -368,7 +371,7 @@ func (r *run) show(e node.Event) {
 		}
 	case node.Voted:
 		if len(e.Awaited) > 0 {
-			r.Notify(Info, "  %s votes to go on without %s in round %d (%s)",
+			r.Notify(Info, "  %s votes to continue without %s in round %d (%s)",
 				e.Party, strings.Join(e.Awaited, ", "), e.Round, e.Name)
 		}
 	case node.Waiting:

@@ -282,7 +282,7 @@ func TestPartyFromKeyToScores(t *testing.T) {
 			t.Errorf("%q was printed or logged", secret)
 		}
 	}
-	for _, want := range []string{`"message":"round complete"`, `"party":"alice"`, `"session":"run"`, `"protocol":"propagate"`, `"name":"scores.0.1"`, `"phase":"scores"`, "Wrote the scores of 1 accounts"} {
+	for _, want := range []string{`"message":"round complete"`, `"party":"alice"`, `"session":"run"`, `"protocol":"propagate"`, `"name":"scores.0.1"`, `"phase":"scores"`, "Wrote the scores of 1 account to"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("nothing printed or logged holds %s", want)
 		}
@@ -297,7 +297,7 @@ func TestPartyWithDataOfAnotherMonth(t *testing.T) {
 	b.data(t, "alice", "acc-a1,0.8\n", columns)
 	b.data(t, "charlie", "acc-c1,0.3\n", columns+"acc-b9,bob,acc-c1,charlie,20\n")
 	ended := b.succeed(t, "run.yaml")
-	for name, want := range map[string]string{"alice": "there is no transaction in ", "bob": "no transaction with charlie was the same in the data of both banks", "charlie": "no transaction with bob was the same in the data of both banks"} {
+	for name, want := range map[string]string{"alice": "no usable transactions in ", "bob": "no transactions with charlie matched", "charlie": "no transactions with bob matched"} {
 		if out := ended[name].out; !strings.Contains(out, want) {
 			t.Errorf("%s: no %q in %s", name, want, out)
 		}
@@ -328,7 +328,7 @@ func TestPartyWithoutRoomForItsScores(t *testing.T) {
 			r.output.Dir = b.path("bob.yaml") // not a folder
 		}
 	})
-	if err := ended["bob"].err; err == nil || party.VerdictOf(err).Ended() || !strings.Contains(err.Error(), "start the party again: it finds the scores on the log") {
+	if err := ended["bob"].err; err == nil || party.VerdictOf(err).Ended() || !strings.Contains(err.Error(), "run the command again to recover the scores from the log") {
 		t.Errorf("%v", err)
 	}
 	if a := b.one(t.Context(), "bob", "run.yaml", nil); a.err != nil || a.run.outcome.Accounts != 1 {
@@ -424,7 +424,7 @@ func TestPartyInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancelled := func(r *run) { go cancel() }
 	a := b.one(ctx, "alice", "keys.yaml", cancelled)
-	if party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "nothing is lost: started again, alice goes on") {
+	if party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "); run the same command to resume") {
 		t.Errorf("%v", a.err)
 	}
 	b.succeed(t, "keys.yaml")
@@ -434,7 +434,7 @@ func TestPartyInterrupted(t *testing.T) {
 func TestPartyWithoutAKey(t *testing.T) {
 	b := newBanks(t)
 	a := b.one(t.Context(), "alice", "run.yaml", nil)
-	if party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "alice has completed no key generation keys on the log") {
+	if party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "alice has not completed key generation keys on the log") {
 		t.Errorf("%v", a.err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -517,7 +517,7 @@ func TestPartyRefusesFiles(t *testing.T) {
 			if err := errors.Join(os.Remove(b.path("alice.identity")), testbed.WriteIdentity(b.path("alice.identity"), id, nil)); err != nil {
 				t.Fatal(err)
 			}
-		}, "lists other keys for alice"},
+		}, "lists for alice do not match"},
 		"an identity that others may read": {func(t *testing.T, b *banks) {
 			if err := os.Chmod(b.path("alice.identity"), 0o644); err != nil {
 				t.Fatal(err)

@@ -44,7 +44,7 @@ func TestLimitedRuns(t *testing.T) {
 	}
 	b.succeed(t, two)
 	for name, a := range b.take(t, t.Context(), b.together(session("three", "Q4")), nil) {
-		const want = "three covers Q4, as one, two did, and max_runs allows 2 such sessions: each reveals more about the scores of other banks"
+		const want = "three covers Q4, as one, two did, and max_runs is 2: each further run reveals more about other banks' scores"
 		if a.err == nil || !strings.HasPrefix(a.err.Error(), want) || !strings.Contains(a.err.Error(), "max_runs: 3") {
 			t.Errorf("%s: %v", name, a.err)
 		}
@@ -68,7 +68,7 @@ func TestRunsThatGoOn(t *testing.T) {
 	defer cancel()
 	b.take(t, ctx, map[string]string{"alice": "begun.yaml", "bob": "begun.yaml"}, nil) // they wait for charlie
 	a := b.one(t.Context(), "alice", "other.yaml", nil)
-	if a.err == nil || !strings.Contains(a.err.Error(), "other covers Q4, as begun did, and max_runs allows 1") {
+	if a.err == nil || !strings.Contains(a.err.Error(), "other covers Q4, as begun did, and max_runs is 1") {
 		t.Errorf("%v", a.err)
 	}
 	b.succeed(t, "begun.yaml")
@@ -123,7 +123,7 @@ func (b *banks) admits(t *testing.T, session string, change func(*run)) bool {
 		change(r)
 	}
 	_, err := r.setup(t.Context(), b.store.Open(nil))
-	if err != nil && !strings.Contains(err.Error(), "max_runs allows") {
+	if err != nil && !strings.Contains(err.Error(), "and max_runs is") {
 		t.Fatal(err)
 	}
 	return err == nil
@@ -237,7 +237,7 @@ func TestKindsOfAnotherBank(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.edit(t, "run.yaml", "wages.yaml", "leave_out: [wages]\nmismatch: fail")
 	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount,kind\nacc-b1,bob,acc-c1,charlie,20,wages\n")
-	const want = "Transactions with charlie left out because one of the two banks lists them with a kind of leave_out: 1"
+	const want = "Transactions with charlie excluded because one of the two banks lists them with a kind in leave_out: 1"
 	if bob := b.succeed(t, "wages.yaml")["bob"]; !strings.Contains(bob.out, want) {
 		t.Errorf("%s", bob.out)
 	}

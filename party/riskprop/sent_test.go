@@ -39,7 +39,7 @@ func (b *banks) count(filter string) (n int) {
 }
 
 func isOverLimit(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "max_runs allows")
+	return err != nil && strings.Contains(err.Error(), "and max_runs is")
 }
 
 // A session has passed the early check, and waits. Meanwhile the data run with other members.

@@ -57,8 +57,8 @@ func TestLogThatWasSetBack(t *testing.T) {
 		b.rollBack(t, rounds)
 		before := len(b.store.Records())
 		for name, a := range b.take(t, t.Context(), all, func(r *run) { r.patience = 1 }) {
-			if !errors.Is(a.err, party.ErrSplit) || !strings.Contains(a.err.Error(), "Begin a new session, with another name") ||
-				strings.Contains(a.err.Error(), "nothing is lost") {
+			if !errors.Is(a.err, party.ErrSplit) || !strings.Contains(a.err.Error(), "reveal the key; use a new session id") ||
+				strings.Contains(a.err.Error(), "to resume") {
 				t.Errorf("%d rounds: %s: %v", rounds, name, a.err)
 			}
 		}
@@ -123,9 +123,9 @@ func TestLogThatSeemsSetBack(t *testing.T) {
 func TestOtherTranscript(t *testing.T) {
 	b := newBanks(t)
 	for text, want := range map[string]string{
-		"RISK 0 " + strings.Repeat("00", 32) + "\n": "Begin a new session",
-		"RISK 0 00\n": "it is damaged, begin a new session",
-		"":            "it is damaged, begin a new session",
+		"RISK 0 " + strings.Repeat("00", 32) + "\n": "reveal the key; use a new session id",
+		"RISK 0 00\n": "is damaged, so the session's progress is unknown: use a new session id",
+		"":            "is damaged, so the session's progress is unknown: use a new session id",
 	} {
 		b.write(t, "alice-keygen-keys.watermark", text)
 		if a := b.one(t.Context(), "alice", "keys.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), want) {
@@ -159,7 +159,7 @@ func TestOtherLog(t *testing.T) {
 	b.edit(t, "alice.yaml", "next.yaml", "log: NEXT")
 	for _, session := range []string{"keys.yaml", "run.yaml"} {
 		a := b.one(t.Context(), "next", session, nil)
-		if a.err == nil || party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "alice has begun keys on the log RISK, and its configuration names the log NEXT") {
+		if a.err == nil || party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "alice started keys on the log RISK, but is now configured for the log NEXT") {
 			t.Errorf("%s: %v", session, a.err)
 		}
 	}

@@ -82,7 +82,7 @@ func (f *Folders) PointToLabels(dir string, record *step.Record) error {
 	}
 	old := filepath.Join(dir, config.LabelsFile)
 	if info, err := os.Lstat(old); err == nil && info.Mode().IsRegular() {
-		f.Hooks.Notify(client.Warning, "%s is not read, and can be removed: the labels are in %s",
+		f.Hooks.Notify(client.Warning, "%s is no longer used and can be removed: the labels are in %s",
 			old, f.Config.Monthly.Labels)
 	}
 	record.LabelsFile = f.LabelsPath(dir)
@@ -123,7 +123,7 @@ func (f *Folders) Replace(month store.Month, with string) error {
 func (f *Folders) settle(month store.Month) error {
 	kept, err := f.Config.Store().Settle(month, notify.Moved(f.Hooks))
 	if kept != "" && err == nil {
-		f.Hooks.Notify(client.Info, "The data of %s move to %s.", kept, f.Config.Store().KeptDir(month, kept))
+		f.Hooks.Notify(client.Info, "Moved the data of %s to %s.", kept, f.Config.Store().KeptDir(month, kept))
 	}
 	return err
 }
@@ -149,7 +149,7 @@ func (f *Folders) Sweep(current store.Month) error {
 }
 
 // ErrForgotten is wrapped by the error about a month that the bank has deleted.
-var ErrForgotten = errors.New("was deleted with riskprop forget, and is neither rebuilt nor run again")
+var ErrForgotten = errors.New("was deleted with riskprop forget and cannot be rebuilt or run again")
 
 // CheckKept returns an error that wraps ErrForgotten if the bank has forgotten a month.
 func CheckKept(c *config.Party, month store.Month) error {

@@ -60,7 +60,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		return err
 	}
 	if store.Exists(b.Folders.Dir(month)) && !old.Exists() {
-		return fmt.Errorf("%s was not made by monthly, and is not replaced: move it away, or use riskprop party",
+		return fmt.Errorf("%s was not created by riskprop monthly: move it away, or use riskprop party",
 			b.Folders.Dir(month))
 	}
 	parent := filepath.Dir(b.Config.Store().DataDir(month))
@@ -77,7 +77,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	listed := b.Exports.Rehash(month)
 	files, sameFiles := b.Exports.contentDigest(month, b.Folders.Dir(month), old)
 	if next.Kind == step.Reuse {
-		b.Notifier.Notify(client.Info, "%s has no export any more, so its prepared data are used again.", month)
+		b.Notifier.Notify(client.Info, "The export of %s is gone; reusing its prepared data.", month)
 		err = copyPrepared(b.Folders.Dir(month), dir)
 	} else {
 		alarms, err = b.prepare(ctx, month, stage)
@@ -99,12 +99,13 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	}
 	if s != nil {
 		if err := s.score(ctx, dir, &record); err != nil {
-			return fmt.Errorf("cannot learn: %w", cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails)))
+			return fmt.Errorf("cannot compute the initial scores: %w",
+				cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails)))
 		}
 	}
 	if next.Kind == step.Reuse && HasModelScores(b.Folders.Dir(month)) && !HasModelScores(dir) {
-		return fmt.Errorf("the data of %s have the scores of a former model, and there is no model now: "+
-			"put the export back into %s", month, b.Exports.dir(month))
+		return fmt.Errorf("the data of %s were scored by a model that is no longer available: restore the export to %s",
+			month, b.Exports.dir(month))
 	}
 	if b.Folders.DryRun {
 		b.Folders.Stage(month, dir)
@@ -169,11 +170,11 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (a
 		err = refusal{b.Notifier.Redact(errors.New(reply.Error), notify.SeeDetails)}
 	}
 	if err != nil {
-		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("the export of %s cannot be prepared: %w", month, err))
+		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("cannot prepare the export of %s: %w", month, err))
 	}
 	if store.Exists(filepath.Join(out, c.Name, config.LabelsFile)) {
-		return nil, fmt.Errorf("%s maps a label, which monthly does not read: remove it, and put the labels into %s",
-			c.Monthly.Mapping, c.Monthly.Labels)
+		return nil, fmt.Errorf("%s maps a label column, which riskprop monthly does not read: remove it, "+
+			"and put the labels in %s", c.Monthly.Mapping, c.Monthly.Labels)
 	}
 	compared := "There is no previous month to compare it with."
 	if previous != "" {
@@ -210,8 +211,8 @@ func (b *Builder) carryOver(month store.Month, dir string, old step.Record, reco
 		record.Accepted = old.Accepted
 	}
 	if earlier && !samePayments(dir, b.Folders.Dir(month)) {
-		b.Notifier.WarnOnce("today's mapping and bank codes change the payments of %s: if the mapping is meant "+
-			"only for later months, add the former layout under sources, with files: \"%[1]s/*\"", month)
+		b.Notifier.WarnOnce("the current mapping and bank codes change the payments of %s: "+
+			"if the mapping is only for later months, add the old layout under sources, with files: \"%[1]s/*\"", month)
 	}
 }
 

@@ -23,19 +23,18 @@ func (r *Reader) readExperience() (files []ledger.File, err error) {
 	for _, entry := range listed {
 		file := ledger.File{Name: filepath.Join(r.Config.Monthly.Experience, entry.Name)}
 		if strings.Contains(entry.Name, "/") { // such as an archive of older files
-			r.Notifier.WarnOnce("%s is not used: experience files count only outside subfolders",
-				filepath.Dir(file.Name))
+			r.Notifier.WarnOnce("ignoring %s: experience files in subfolders are not read", filepath.Dir(file.Name))
 			continue
 		}
 		file.Data, err = config.ReadFile(file.Name, 64<<10)
 		x, invalid := learn.ParseExperience(file) // for a JSON file, training reports the error
 		switch {
 		case invalid != nil && !strings.EqualFold(filepath.Ext(file.Name), ".json"):
-			r.Notifier.WarnOnce("%s is not used: it cannot be read as an experience file", file.Name)
+			r.Notifier.WarnOnce("ignoring %s: not a valid experience file", file.Name)
 		case err != nil:
 			return nil, err
 		case invalid == nil && !slices.Contains(client.MonthTerms(r.Terms).Members, x.Bank):
-			r.Notifier.WarnOnce("%s is not used: by the invitation, %s is not a member in %s",
+			r.Notifier.WarnOnce("ignoring %s: the invitation does not list %s as a member in %s",
 				file.Name, x.Bank, r.Month)
 		default:
 			files = append(files, file)
@@ -51,7 +50,7 @@ func (r *Reader) listExperience() ([]export.File, error) {
 	switch {
 	case dir == "":
 		if unused, err := export.List(usual); unused != nil || err != nil {
-			r.Notifier.WarnOnce("the folder %s is not used: add experience: experience under monthly in %s",
+			r.Notifier.WarnOnce("ignoring the folder %s: to use it, set monthly.experience to experience in %s",
 				usual, r.ConfigFile)
 		}
 		return nil, nil

@@ -47,7 +47,7 @@ func (e *Exports) Digest(month store.Month) (string, error) {
 	dir := e.dir(month)
 	files, unlisted := e.list(month)
 	if unlisted != nil && !errors.Is(unlisted, export.ErrUnfinished) {
-		return "", fmt.Errorf("the export in %s: %w", dir, unlisted)
+		return "", fmt.Errorf("cannot read the export in %s: %w", dir, unlisted)
 	}
 	digest, err := e.digestWithMapping(month, dir, files)
 	return digest, cmp.Or(err, unlisted)
@@ -60,7 +60,7 @@ func (e *Exports) earlierDigest(month store.Month) (string, error) {
 	}
 	digest, err := e.Digest(month)
 	if errors.Is(err, export.ErrUnfinished) {
-		e.notifier.WarnOnce("%v. Until then, %s serves only if it was prepared before", err, month)
+		e.notifier.WarnOnce("%v; until then, %s is used only if it was already prepared", err, month)
 		return "", nil
 	}
 	return digest, err
@@ -74,7 +74,7 @@ func (e *Exports) digestWithMapping(month store.Month, dir string, files []expor
 	}
 	mapping, err := config.LoadMap(e.config.Monthly.Mapping)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%w: run riskprop join again, which drafts it from %s", err, dir)
+		return "", fmt.Errorf("%w: run riskprop join again to draft it from %s", err, dir)
 	}
 	if err != nil {
 		return "", err

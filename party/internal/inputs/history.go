@@ -19,7 +19,7 @@ func (b *Builder) baseline(ctx context.Context, month store.Month) (string, erro
 	for _, earlier := range month.History() {
 		dir, err := b.earlierFolder(ctx, earlier)
 		if err != nil && month != b.Month && ctx.Err() == nil { // an old layout must not stop today's month
-			b.Notifier.WarnOnce("%v; no month is compared with it", err)
+			b.Notifier.WarnOnce("%v; skipping the comparison with that month", err)
 		} else if err != nil || dir != "" {
 			return dir, err
 		}
@@ -38,8 +38,8 @@ func (b *Builder) earlierFolder(ctx context.Context, month store.Month) (string,
 		case next.Kind == step.Usable:
 			return b.Folders.Dir(month), nil
 		case next.Kind == step.Alarm:
-			b.Notifier.WarnOnce("%s has alarms that nobody has accepted, so it serves neither for comparison nor for "+
-				"training: riskprop monthly --month %[1]s shows them", month)
+			b.Notifier.WarnOnce("%s has unaccepted alarms and is not used for comparison or training: "+
+				"run riskprop monthly --month %[1]s to see them", month)
 			return "", nil
 		}
 		err = b.Folders.WithLock(month, func() error {
@@ -81,8 +81,8 @@ func (b *Builder) earlierStep(month store.Month) (step.Step, error) {
 		s.Inputs.Export, err = b.Exports.earlierDigest(month)
 	}
 	if digest := s.Inputs.Export; digest != "" && (digest == record.Refused || digest == b.refused[month]) {
-		b.Notifier.WarnOnce("today's mapping cannot read the export of %s, so its prepared data stay as they are: "+
-			"to have it read again, add its layout under sources", month)
+		b.Notifier.WarnOnce("the current mapping cannot read the export of %s, so its prepared data are kept: "+
+			"to read it again, add its layout under sources", month)
 		s.Inputs.Export = record.Export
 	}
 	err = cmp.Or(err, b.unprepared[month])
@@ -111,7 +111,7 @@ func (b *Builder) buildEarlier(ctx context.Context, month store.Month, next step
 	}
 	if _, same := b.Exports.contentDigest(month, b.Folders.Dir(month), record); !same {
 		return fmt.Errorf("%w. Add that month's layout under sources in %s, export the month again, "+
-			"or move %s away to go on without that export", failure, b.Config.Monthly.Mapping, b.Exports.dir(month))
+			"or move %s away to continue without it", failure, b.Config.Monthly.Mapping, b.Exports.dir(month))
 	}
 	record.Refused = next.Inputs.Export
 	b.refused[month] = record.Refused

@@ -230,8 +230,9 @@ func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 		m.Dates[id] = cmp.Or(m.Dates[id], dates[0])
 	}
 	if n := len(record.Undated); n > 0 {
-		s.Notifier.Notify(client.Warning, "reports without a date: %d; new ones count for %s. If the column has "+
-			"another name than date, give it in %s", n, latest, config.LabelFormatFile)
+		s.Notifier.Notify(client.Warning, "%s without a date; new ones are assigned to %s. "+
+			"If the date column has a different name, set it in %s",
+			human.Count(n, "report"), latest, config.LabelFormatFile)
 	}
 	return nil
 }
@@ -304,9 +305,9 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 	}
 	unplaced += history.Unplaced
 	if unplaced > 0 {
-		s.Notifier.Notify(client.Remark, "reports that do not train, since their date is unreadable, or their "+
-			"month has no usable export among the last %d, or lacks the account: %d",
-			store.HistoryMonths, unplaced)
+		s.Notifier.Notify(client.Remark, "%s not used for training: the date is invalid, "+
+			"the month has no usable export in the last %d months, or the account is not in that export",
+			human.Count(unplaced, "report"), store.HistoryMonths)
 	}
 	return history, nil
 }
@@ -328,8 +329,8 @@ func (s *scorer) addClosed(reports map[string][]ledger.Date, earlier *learn.Feat
 // sayModel says what a model is made of, or that there is none.
 func (s *scorer) sayModel(model *learn.Model, trained map[string]int) {
 	if model == nil {
-		s.Notifier.Notify(client.Info, "No model for %s: that takes %d accounts labelled reported, for this "+
-			"month or earlier ones with an export. The initial scores are those of the mapping.",
+		s.Notifier.Notify(client.Info, "Using the initial scores from your export and mapping for %s. "+
+			"Training a model needs %d reported accounts and %[2]d others, in months that have an export.",
 			s.Month, learn.MinReported)
 		return
 	}
@@ -346,5 +347,6 @@ func (s *scorer) sayModel(model *learn.Model, trained map[string]int) {
 	} else if s.Terms.Session.MeanScore > 0 {
 		reports = "visible: accounts reported for this month send a score of 1"
 	}
-	s.Notifier.Notify(client.Info, "Scored %s with a model of %s. Reports are %s.", s.Month, human.List(parts), reports)
+	s.Notifier.Notify(client.Info, "Scored %s with a model trained on %s. Reports are %s.",
+		s.Month, human.List(parts), reports)
 }

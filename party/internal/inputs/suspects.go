@@ -29,7 +29,7 @@ func (r *Reader) Missing() (missing []string) {
 		switch {
 		case !r.training.outcomes.HasReportIn(month):
 		case errors.Is(datadir.CheckKept(r.Config, month), datadir.ErrForgotten):
-			missing = append(missing, fmt.Sprintf("%s (it is forgotten)", month))
+			missing = append(missing, fmt.Sprintf("%s (deleted with riskprop forget)", month))
 		case !store.Exists(r.Folders.Dir(month)):
 			missing = append(missing, r.Exports.dir(month))
 		}

@@ -121,7 +121,7 @@ func (l *Local) SetReason(reason string) {
 func (l *Local) warnOf(err error) {
 	if err != nil && err.Error() != l.warning {
 		l.warning = err.Error()
-		l.writer.Notifier.Notify(client.Warning, "the local report of %s is not up to date: %v", l.month, err)
+		l.writer.Notifier.Notify(client.Warning, "cannot update the local report of %s: %v", l.month, err)
 	}
 }
 
@@ -145,13 +145,13 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 		err = own.CheckPeriods()
 	}
 	if err != nil {
-		return w.Notifier.Redact(err, "the data cannot be read (riskprop check says why)")
+		return w.Notifier.Redact(err, "cannot read the data (run riskprop check for details)")
 	}
 	w.Notifier.Notify(client.Activity, "writing the local report")
 	result := mark.Result(manifest, banks, own)
 	result.Folder, result.RunFolder = data, dir
 	if err := FollowPrevious(result, w.Config.Scores, w.Notifier.Hooks); err != nil {
-		w.Notifier.Notify(client.Warning, "the local report is compared with no run: %v", err)
+		w.Notifier.Notify(client.Warning, "cannot compare the local report with the previous run: %v", err)
 	}
 	result.Limits.Capacity = w.Config.Monthly.Alerts
 	result.ReadHistory(dir)
@@ -160,7 +160,7 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	if err := w.Config.Store().ReplaceLocal(month, result.Files("")...); err != nil {
 		return err
 	}
-	w.Notifier.Notify(client.Info, "Wrote a local report, from the data of %s alone: %s",
+	w.Notifier.Notify(client.Info, "Wrote a local report from %s's data alone: %s",
 		w.Config.Name, w.Config.Store().LocalPage(month))
 	return nil
 }

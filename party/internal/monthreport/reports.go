@@ -38,7 +38,7 @@ func (w *Writer) Finish(month store.Month, current string) error {
 	for _, session := range w.Config.Store().KeptSessions(month) {
 		if dir := w.Config.Store().RunDir(session); w.Config.Store().HasScores(session) {
 			if err := analysis.Supersede(dir, current); err != nil {
-				w.Notifier.Notify(client.Warning, "%s is not marked as superseded: %v", dir, err)
+				w.Notifier.Notify(client.Warning, "cannot mark %s as superseded: %v", dir, err)
 			}
 		}
 	}
@@ -57,7 +57,7 @@ func (w *Writer) RefreshPrevious(current store.Month, free func()) {
 		}
 		err = w.Folders.WithLock(month, func() error { return w.refresh(month) })
 		if err != nil && !errors.Is(err, store.ErrLocked) {
-			w.Notifier.Notify(client.Warning, "the previous report is not rebuilt: %v", err)
+			w.Notifier.Notify(client.Warning, "cannot rebuild the previous report: %v", err)
 		}
 		return
 	}
@@ -97,7 +97,7 @@ func (w *Writer) refresh(month store.Month) error {
 	w.Notifier.Notify(client.Activity, "reading the run of %s", month)
 	result, err := analysis.ReadWith(w.Folders.Cache(dir), dir, run.Dir)
 	if err != nil {
-		return w.Notifier.Redact(err, "the run cannot be read (riskprop report says why)")
+		return w.Notifier.Redact(err, "cannot read the run (run riskprop report for details)")
 	}
 	w.Notifier.Notify(client.Activity, "writing the report of %s", month)
 	if err := FollowPrevious(result, w.Config.Scores, w.Notifier.Hooks); err != nil {
@@ -113,7 +113,7 @@ func (w *Writer) refresh(month store.Month) error {
 	if err := run.Write(result.ReportFiles("")...); err != nil {
 		return err
 	}
-	w.Notifier.Notify(client.Info, "Rebuilt %s with today's outcomes. %s",
+	w.Notifier.Notify(client.Info, "Rebuilt %s with the latest outcomes. %s",
 		run.Path(analysis.ReportFile), result.Summary())
 	record.Labels = inputs
 	return store.WriteRecord(dir, record)
@@ -127,9 +127,9 @@ func FollowPrevious(result *analysis.Result, scores string, hooks client.Hooks) 
 	}
 	switch err := result.Follow(previous); {
 	case errors.Is(err, analysis.ErrOtherAccounts):
-		hooks.Notify(client.Warning, "the report is not compared with %s, which has other accounts", previous)
+		hooks.Notify(client.Warning, "skipping the comparison with %s, which has different accounts", previous)
 	case err != nil: // its text may name accounts
-		return fmt.Errorf("the previous run in %s cannot be read (riskprop report says why)", previous)
+		return fmt.Errorf("cannot read the previous run in %s (run riskprop report for details)", previous)
 	}
 	return nil
 }

@@ -28,7 +28,8 @@ func (n *Notifier) Redact(err error, text string) error {
 }
 
 // SeeDetails tells where to find what [Notifier.Detailed] would have shown.
-const SeeDetails = "the details name accounts: see riskprop monthly --dry-run, or riskprop report once it is done"
+const SeeDetails = "details omitted because they name accounts: run riskprop monthly --dry-run, " +
+	"or riskprop report for a finished month"
 
 // WarnRedacted passes on warnings if messages may name accounts, and otherwise only their number.
 func (n *Notifier) WarnRedacted(about string, warnings []string) {
@@ -68,6 +69,6 @@ func Reading(hooks client.Hooks) func(file string, percent int) {
 // Moved returns a callback that warns that a person's folder was renamed.
 func Moved(hooks client.Hooks) store.Moved {
 	return func(from, to string) {
-		hooks.Notify(client.Warning, "riskprop needs the name %s, so the folder that had it is now %s", from, to)
+		hooks.Notify(client.Warning, "renamed %s to %s because riskprop needs the original name", from, to)
 	}
 }

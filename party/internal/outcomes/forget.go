@@ -146,7 +146,7 @@ func (e *eraser) trimUndated() (concerned map[string]string, err error) {
 			return store.WriteRecord(dir, record)
 		})
 		if err != nil {
-			return nil, fmt.Errorf("%s still names a report of a forgotten month: %w", path, err)
+			return nil, fmt.Errorf("cannot remove the reports of forgotten months from %s: %w", path, err)
 		}
 	}
 	return concerned, nil

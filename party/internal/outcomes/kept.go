@@ -62,7 +62,7 @@ func (f keptFile) read(withEvents func(keptOutcomes) bool) (keptOutcomes, []ledg
 		return kept, events
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		f.hooks.Notify(client.Warning, "%s cannot be read, so no earlier outcomes are known", f.path)
+		f.hooks.Notify(client.Warning, "cannot read %s: ignoring the saved copy of the outcomes", f.path)
 	}
 	return keptOutcomes{}, nil
 }

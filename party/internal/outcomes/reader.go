@@ -101,7 +101,7 @@ func (r *Reader) Read() *Snapshot {
 	}
 	if peak := max(kept.Peak, next.listed); peak > 0 || len(journal.Events) > 0 || store.Exists(r.kept.path) {
 		if err := r.kept.write(journal.Events, peak, forgotten); err != nil {
-			r.notifier.Notify(client.Warning, "no copy of the outcomes is kept: %v", err)
+			r.notifier.Notify(client.Warning, "cannot save a copy of the outcomes: %v", err)
 		}
 	}
 	if r.last == nil || r.last.Digest != next.Digest {

@@ -61,7 +61,7 @@ func describeWithdrawn(j *ledger.Journal, withdrawn []ledger.Event, detailed boo
 			lines[e.ID] = e.Line
 		}
 	}
-	const text = "%s: this export withdraws a report of %s, which the last one had"
+	const text = "%s: this export withdraws a report of %s that was in the previous export"
 	for _, e := range withdrawn {
 		if detailed {
 			warnings = append(warnings, fmt.Sprintf(text, j.Name, ledger.Quote(e.ID)))
@@ -70,8 +70,8 @@ func describeWithdrawn(j *ledger.Journal, withdrawn []ledger.Event, detailed boo
 		}
 	}
 	if rest := len(withdrawn) - len(warnings); rest > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s: reports of the last export that are withdrawn, since "+
-			"their accounts have no row any more: %d", j.Name, rest))
+		warnings = append(warnings, fmt.Sprintf("%s: reports withdrawn because their accounts are no longer in the "+
+			"export: %d", j.Name, rest))
 	}
 	return warnings
 }

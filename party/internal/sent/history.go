@@ -76,7 +76,7 @@ func ReadHistory(c *config.Party, covers string, logged []Run) (History, error) 
 	stored, unlisted := storedRuns(c, covers)
 	records, next, err := c.Store().SentRecords(covers)
 	if err := cmp.Or(unlisted, err); err != nil {
-		return History{}, fmt.Errorf("max_runs cannot be checked: %w", err)
+		return History{}, fmt.Errorf("cannot check max_runs: %w", err)
 	}
 	h := History{Recorded: len(records), Next: next}
 	for _, s := range records {

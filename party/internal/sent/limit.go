@@ -95,11 +95,11 @@ func (l Limit) Check(earlier []string, limit int) error {
 		return nil
 	}
 	covers := l.OwnRun().Covers
-	remedy := fmt.Sprintf("they all set max_runs: %d", len(earlier)+1)
+	remedy := fmt.Sprintf("they must all set max_runs: %d", len(earlier)+1)
 	if l.invitation() != nil {
-		remedy = "the operator runs riskprop invite --repeat " + covers + ", and they all join"
+		remedy = "the operator must run riskprop invite --repeat " + covers + ", and all must join"
 	}
-	return fmt.Errorf("%s covers %s, as %s did, and max_runs allows %d such sessions: each reveals more about the "+
-		"scores of other banks. If all banks accept that, %s; see docs/troubleshooting.md",
-		l.Session.ID, covers, strings.Join(earlier, ", "), limit, remedy)
+	return fmt.Errorf("%s covers %s, as %s did, and max_runs is %d: "+
+		"each further run reveals more about other banks' scores. If all banks accept that, %s; "+
+		"see docs/troubleshooting.md", l.Session.ID, covers, strings.Join(earlier, ", "), limit, remedy)
 }

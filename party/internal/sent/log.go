@@ -55,8 +55,8 @@ func (l Limit) readLog(ctx context.Context, log bus.Log) (found runsOnLog, err e
 		switch {
 		case !limited && (errors.Is(err, bus.ErrNone) || errors.Is(err, schema.ErrUntrusted)):
 		case errors.Is(err, bus.ErrNone):
-			return found, fmt.Errorf("max_runs cannot be checked: the log does not return the manifest that %s has "+
-				"signed for %s: ask the operator to run riskprop log check", l.Config.Name, id)
+			return found, fmt.Errorf("cannot check max_runs: the terms that %s signed for %s are missing from the "+
+				"log: ask the operator to run riskprop log check", l.Config.Name, id)
 		case err != nil:
 			return found, err
 		case s.Propagate.Covers == covers:

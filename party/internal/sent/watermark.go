@@ -106,7 +106,7 @@ func (w *Watermark) Tail(ctx context.Context, after uint64, filter string,
 
 // describeGap says that the log ends before the round in the file.
 func (w *Watermark) describeGap() string {
-	return fmt.Sprintf("the log ends before round %d, in which this party has written (%s), "+
+	return fmt.Sprintf("the log ends before round %d, which this party already reached (see %s), "+
 		"so it may have been rolled back",
 		w.before.round, w.file.Path)
 }
@@ -122,7 +122,7 @@ func CheckWatermark(ctx context.Context, member *client.Client, s *config.Sessio
 	for _, name := range named.Roster.Names() {
 		head := named.HeadSlot(w.before.round-1, name)
 		if _, err := node.ReadHead(ctx, log, named.Roster, head); errors.Is(err, bus.ErrNone) {
-			return fmt.Errorf("%s: have the log restored, or begin a session with another name", w.describeGap())
+			return fmt.Errorf("%s: ask the operator to restore the log, or use a new session id", w.describeGap())
 		} else if err != nil {
 			return err
 		}
@@ -151,9 +151,9 @@ func (w *Watermark) Advance(m *party.Machine) error {
 	}
 	if now.round < w.before.round || now.round == w.before.round && now.transcript != w.before.transcript {
 		return rollbackError(fmt.Sprintf(
-			"%s has written in round %d before, and the log now leads to another round %d: "+
-				"it was lost or rolled back, "+
-				"and to go on could give the key away. Begin a new session, with another name (%s remembers this one)",
+			"%s already wrote in round %d, but the log now leads to a different round %d: "+
+				"the log was lost or rolled back, and continuing could reveal the key; "+
+				"use a new session id (this session is recorded in %s)",
 			m.Self(), w.before.round, now.round, w.file.Path))
 	}
 	if now.round <= w.last.round {
@@ -175,7 +175,7 @@ func (w *Watermark) Advance(m *party.Machine) error {
 }
 
 // ErrOtherLog is wrapped by the error about a session that was begun on another log.
-var ErrOtherLog = errors.New("go on there, or begin a new session, with another name")
+var ErrOtherLog = errors.New("resume on the original log, or use a new session id")
 
 // read returns the position in the file. It returns an error if the session was begun on another
 // log.
@@ -187,8 +187,8 @@ func (w *Watermark) read() (position, error) {
 	case err != nil:
 		return position{}, err
 	case found.Log != p.Log:
-		return position{}, fmt.Errorf("%s has begun %s on the log %s, and its configuration names the log %s: "+
-			"%w (%s remembers this one)", p.Name, found.Session, found.Log, p.Log, ErrOtherLog, found.Path)
+		return position{}, fmt.Errorf("%s started %s on the log %s, but is now configured for the log %s: "+
+			"%w (this session is recorded in %s)", p.Name, found.Session, found.Log, p.Log, ErrOtherLog, found.Path)
 	}
 	return position{found.Round, found.Transcript}, nil
 }

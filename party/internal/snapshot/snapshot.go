@@ -34,7 +34,7 @@ const (
 	largeBlock = 4 << 20 // bytes: a larger block is verified before it gets memory
 )
 
-var errInvalid = errors.New("the snapshot is damaged, or has another key")
+var errInvalid = errors.New("the snapshot is damaged or has a different key")
 
 // Write writes the value that describe passes to the codec.
 func Write(to io.Writer, key Key, describe func(*Codec)) error {

@@ -64,8 +64,8 @@ func (b Bank) SessionData(m Month, session string) (string, error) {
 	case !b.ByMonth():
 		return b.Data, nil
 	case m == "":
-		return "", fmt.Errorf("data is %s, and the session %s has no month: give its file a line such as "+
-			"covers: 2026-11, or name a folder without %s", b.Data, session, placeholder)
+		return "", fmt.Errorf("data is set to %s, but the session %s has no month: add a line such as covers: "+
+			"2026-11 to the session file, or use a path without %s", b.Data, session, placeholder)
 	}
 	return KeptFor(b.DataDir(m), session), nil
 }
@@ -168,7 +168,8 @@ func readDir(dir string) ([]fs.DirEntry, error) {
 func readSmall(path string, limit int64) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() || info.Size() > limit {
-		return nil, cmp.Or(err, fmt.Errorf("%s is no file of at most %d bytes: restore it from a backup", path, limit))
+		return nil, cmp.Or(err, fmt.Errorf("%s is not a regular file of at most %d bytes: restore it from a backup",
+			path, limit))
 	}
 	return os.ReadFile(path)
 }

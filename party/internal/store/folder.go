@@ -13,7 +13,7 @@ import (
 )
 
 // ErrLocked says that another process has a lock.
-var ErrLocked = errors.New("another call of riskprop is at work: try again in a moment")
+var ErrLocked = errors.New("locked by another riskprop process: try again in a moment")
 
 func (b Bank) lockFile(key string) string { return filepath.Join(b.State, "."+b.Name+"-"+key+".lock") }
 
@@ -26,7 +26,7 @@ func (b Bank) lock(key string) (unlock func(), err error) {
 	}
 	file, err := os.OpenFile(b.lockFile(key), os.O_RDWR|os.O_CREATE, disk.Secret)
 	if err != nil {
-		return nil, fmt.Errorf("%w: name a folder that this user can write to in the configuration, under state", err)
+		return nil, fmt.Errorf("%w: set state in the configuration to a writable folder", err)
 	}
 	if alone, err := disk.Lock(file); !alone {
 		_ = file.Close() // nothing was written
@@ -185,7 +185,7 @@ func RemoveCache(dir string) error {
 func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
 	dir := b.LocalDir(m)
 	if run := ReadRun(dir); run.Err == nil && (run.Local == nil || run.Bank != b.Name) {
-		return fmt.Errorf("%s has other results, which are not replaced: move them away", dir)
+		return fmt.Errorf("%s contains other results: move them to another folder", dir)
 	}
 	old, err := localLayout.split(dir)
 	if err != nil || files == nil && old.Own == nil {

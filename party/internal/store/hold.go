@@ -17,7 +17,7 @@ const holdSuffix = ".hold"
 func (b Bank) Holds() ([]string, error) {
 	files, err := b.stateFiles(holdSuffix)
 	if err != nil {
-		return nil, fmt.Errorf("nothing was deleted, since the holds cannot be read: %w", err)
+		return nil, fmt.Errorf("nothing was deleted: cannot read the holds: %w", err)
 	}
 	maps.DeleteFunc(files, func(key, _ string) bool { return !Month(key).Valid() })
 	return slices.Sorted(maps.Keys(files)), nil

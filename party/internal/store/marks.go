@@ -67,12 +67,12 @@ func (b Bank) Watermarks() (all []Watermark, err error) {
 func (w Watermark) Read() (Watermark, error) {
 	text, err := readSmall(w.Path, maxMark)
 	if err != nil {
-		return w, fmt.Errorf("cannot read how far this session was: %w", err)
+		return w, fmt.Errorf("cannot read the session's progress: %w", err)
 	}
 	var transcript []byte
 	_, err = fmt.Sscanf(string(text), "%s %d %x\n", &w.Log, &w.Round, &transcript)
 	if err != nil || len(transcript) != len(w.Transcript) || w.Round < 0 {
-		return w, fmt.Errorf("%s does not say how far this session was: it is damaged, begin a new session", w.Path)
+		return w, fmt.Errorf("%s is damaged, so the session's progress is unknown: use a new session id", w.Path)
 	}
 	w.Transcript = [32]byte(transcript)
 	return w, nil
@@ -159,7 +159,7 @@ func ReadSent(path string) (s Sent, err error) {
 }
 
 func errDamagedSent(path string) error {
-	return fmt.Errorf("%s is damaged: restore it from a backup, or as docs/configuration.md describes", path)
+	return fmt.Errorf("%s is damaged: restore it from a backup, or see docs/configuration.md", path)
 }
 
 // Create writes the record. If the path is taken, the error wraps fs.ErrExist.

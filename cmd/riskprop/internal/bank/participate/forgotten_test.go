@@ -52,7 +52,7 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 	// Alice has the month again, as after a restore.
 	clitest.Check(t, os.Remove(l.config("alice").ForgottenFile()))
 	l.start("alice", name, "--dry-run").ends(cli.StatusOK, "ready")
-	wantAdvice("bob", "has only made a dry run")
+	wantAdvice("bob", "has only done a dry run")
 
 	// Once the repeat goes on without her, alice has only her saved heads, which is nobody's fault.
 	clitest.MustRun(t, "init", "dora", "--dir", l.path("dora"))

@@ -17,23 +17,23 @@ import (
 
 // KeyOptions say which key is meant.
 type KeyOptions struct {
-	Config  string        `required:"" placeholder:"FILE" help:"Configuration of the member."`
-	Session flags.Session `required:"" placeholder:"FILE|ID" help:"The key generation: its file, or its id."`
+	Config  string        `required:"" placeholder:"FILE" help:"The bank's configuration file."`
+	Session flags.Session `required:"" placeholder:"FILE|ID" help:"Session file or id of the key generation."`
 	ui.Format
 }
 
 // ExportOptions are those of the command key export.
 type ExportOptions struct {
 	KeyOptions
-	Out            string `required:"" aliases:"file" placeholder:"FILE" help:"New file for the share."`
-	PassphraseFile string `placeholder:"FILE" help:"Take the passphrase of the new file from the first line of a file of mode 0600, in place of the terminal."`
+	Out            string `required:"" aliases:"file" placeholder:"FILE" help:"File to create for the key share."`
+	PassphraseFile string `placeholder:"FILE" help:"Read the new passphrase from the first line of this file (mode 0600) instead of prompting."`
 }
 
 // ImportOptions are those of the command key import.
 type ImportOptions struct {
-	Config         string `required:"" placeholder:"FILE" help:"Configuration of the member, with a folder under keys."`
-	In             string `required:"" aliases:"file" placeholder:"FILE" help:"File that riskprop key export has written."`
-	PassphraseFile string `placeholder:"FILE" help:"Take the passphrase of the file from the first line of a file of mode 0600, in place of the terminal."`
+	Config         string `required:"" placeholder:"FILE" help:"The bank's configuration file, which must set keys."`
+	In             string `required:"" aliases:"file" placeholder:"FILE" help:"File written by riskprop key export."`
+	PassphraseFile string `placeholder:"FILE" help:"Read the share's passphrase from the first line of this file (mode 0600) instead of prompting."`
 }
 
 // readKey returns the member's share of the key that a session has generated, as its party would
@@ -47,12 +47,11 @@ func readKey(
 	}
 	if file != nil && file.KeySession() == "" {
 		return config.KeyShare{}, nil, fmt.Errorf(
-			"%s has version 3: its key serves this run alone, and needs no backup",
-			o.Session)
+			"%s is a version 3 session: its key is used for one run only and needs no backup", o.Session)
 	}
 	if file != nil && file.Kind != schema.Keygen {
-		return config.KeyShare{}, nil, fmt.Errorf("%s describes a propagation: name the file of the key generation %s",
-			o.Session, file.KeySession())
+		return config.KeyShare{}, nil, fmt.Errorf("%s describes a propagation: "+
+			"pass the session file of key generation %s", o.Session, file.KeySession())
 	}
 	c, err := client.Load(ctx, o.Config, u.Hooks(logger))
 	if err != nil {
@@ -118,7 +117,7 @@ func (o ImportOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	if p.Keys == "" {
-		return fmt.Errorf("%s names no folder under keys: add one", o.Config)
+		return fmt.Errorf("%s does not set keys: set it to a folder for key shares", o.Config)
 	}
 	consortium, err := config.Load(p.Consortium, config.ParseConsortium)
 	if err != nil {
@@ -134,7 +133,7 @@ func (o ImportOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	if share.Name != p.Name {
-		return fmt.Errorf("%s is the share of %s, and the configuration is that of %s", o.In, share.Name, p.Name)
+		return fmt.Errorf("%s is the share of %s, but the configuration is for %s", o.In, share.Name, p.Name)
 	}
 	if !p.Passphrase.Asked() {
 		own, err := p.Passphrase.Read(ctx)
@@ -145,17 +144,17 @@ func (o ImportOptions) Run(ctx context.Context, u *ui.UI) error {
 		passphrase = own
 	}
 	if err := os.MkdirAll(p.Keys, 0o700); err != nil {
-		return fmt.Errorf("cannot make the folder: %w", err)
+		return fmt.Errorf("cannot create the keys folder: %w", err)
 	}
 	path := p.ShareFile(share.Session)
 	if err := config.WriteKeyShare(path, share, passphrase); err != nil {
 		return err
 	}
-	u.Say("Wrote the share of %s of the key of %s to %s: riskprop party uses it in place of the log",
+	u.Say("Wrote %s's share of key %s to %s. riskprop party will use it instead of the log.",
 		share.Name, share.Session, path)
 	if p.Passphrase.Asked() {
-		u.Say("The party asks for its passphrase at every start, "+
-			"unless %s says under passphrase_file or passphrase_command where it is.", o.Config)
+		u.Say("The party will ask for the passphrase at every start, "+
+			"unless %s sets passphrase_file or passphrase_command.", o.Config)
 	}
 	return nil
 }

@@ -138,7 +138,7 @@ func TestLocalReport(t *testing.T) {
 		l.write("alice/scores/local/.stage.riskprop-AAAAAAAAAA.tmp/new/local-scores.csv", "of a killed call")
 		c := l.start("alice", first).waits("bob")
 		restore := l.spoilLocal(first)
-		c.says("not up to date")
+		c.says("cannot update the local report")
 		restore()
 		l.label(reportsOf(0, 15, ""))
 		c.says(wroteLocal)
@@ -208,9 +208,9 @@ func TestResultsAroundAnAbsence(t *testing.T) {
 	l.step("the participants", func(t *testing.T, l *league) {
 		clitest.Check(t, os.Mkdir(l.path("all"), 0o700))
 		for i, c := range l.startAll(missed, present...) {
-			before := len(c.says("goes on without alice").said)
+			before := len(c.says("continues without alice").said)
 			c.ends(cli.StatusOK, "done")
-			if strings.Contains(c.said[before:], "warnings about the data") {
+			if strings.Contains(c.said[before:], " about the data in ") {
 				t.Error(c.said)
 			}
 			bank := present[i]

@@ -20,11 +20,11 @@ import (
 // MonthlyOptions are those of the command monthly.
 type MonthlyOptions struct {
 	Code    string `arg:"" optional:"" help:"With --accept: the code that was shown with the alarms."`
-	Config  string `default:"config.yaml" placeholder:"FILE" help:"Configuration of the member (default: ${default})."`
-	Month   string `placeholder:"2026-11" help:"Only this month, or last (default: last month in UTC, and all open ones)."`
-	DryRun  bool   `xor:"accept" help:"Try every step before the session on a temporary copy, and send no data."`
-	Accept  bool   `xor:"accept" help:"Accept the alarms that the last call has shown, and do nothing else."`
-	Metrics string `placeholder:"HOST:PORT" help:"Serve /metrics, /livez and /readyz there, as party does."`
+	Config  string `default:"config.yaml" placeholder:"FILE" help:"The bank's configuration file (default: ${default})."`
+	Month   string `placeholder:"2026-11" help:"Run only this month: YYYY-MM or last (default: last month in UTC and all open months)."`
+	DryRun  bool   `xor:"accept" help:"Try every step before the session on a temporary copy, without sending data."`
+	Accept  bool   `xor:"accept" help:"Accept the alarms shown by the previous run, then exit."`
+	Metrics string `placeholder:"HOST:PORT" help:"Serve /metrics, /livez and /readyz at this address."`
 	ui.Format
 	ui.LogOptions
 }
@@ -32,7 +32,7 @@ type MonthlyOptions struct {
 // Validate implements kong's check of the command line.
 func (o MonthlyOptions) Validate() error {
 	if o.Code != "" && !o.Accept {
-		return fmt.Errorf("unexpected argument %.40q: a code follows --accept, and a month follows --month", o.Code)
+		return fmt.Errorf("unexpected argument %.40q: use --accept CODE or --month MONTH", o.Code)
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 	c.board = newBoard(c.party, s.folder, s.warn)
 	if s.address != "" {
 		if stop, err := c.board.serve(s.address); err != nil {
-			u.Warn("%v, unless another call is at work", err)
+			u.Warn("%v (ignore this if riskprop monthly is already running)", err)
 		} else {
 			defer stop()
 		}

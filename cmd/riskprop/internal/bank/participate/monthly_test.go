@@ -321,7 +321,7 @@ func TestMonthlyUsesExperience(t *testing.T) {
 	}
 	l.edit("alice/config.yaml", "experience: others", "")
 	l.write("alice/experience/bob.json", bob)
-	l.start("alice", "2025-03").says("experience is not used").kill()
+	l.start("alice", "2025-03").says("experience: to use it").kill()
 }
 
 // Otherwise the month would go on without the comparison.

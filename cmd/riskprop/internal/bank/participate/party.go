@@ -15,10 +15,10 @@ import (
 
 // Options are those of the command party.
 type Options struct {
-	Config  string `required:"" placeholder:"FILE" help:"Configuration of the member."`
-	Session string `required:"" placeholder:"FILE" help:"File that describes the session, the same at all members (default: that of --config). FILE@2026-11 and FILE@last name the month of one that is repeated."`
-	DryRun  bool   `help:"Check everything that the session needs, and whether the other members have the same file, and do not begin it."`
-	Metrics string `placeholder:"HOST:PORT" help:"Serve /metrics, /livez and /readyz there, in place of the address in the configuration."`
+	Config  string `required:"" placeholder:"FILE" help:"The bank's configuration file."`
+	Session string `required:"" placeholder:"FILE" help:"Session file, identical at all banks (default: from --config). For a recurring session, select the month with FILE@2026-11 or FILE@last."`
+	DryRun  bool   `help:"Check the setup and compare session files with the other banks, without starting the session."`
+	Metrics string `placeholder:"HOST:PORT" help:"Serve /metrics, /livez and /readyz at this address (default: from --config)."`
 	ui.Format
 	ui.LogOptions
 }

@@ -99,8 +99,8 @@ func TestRegisterAcrossLogs(t *testing.T) {
 
 	// A bank that has its results knows that no call of monthly brings the session back.
 	for _, command := range []string{"status", "status --month last"} {
-		if got := run(cli.StatusOK, "alice", command).Stdout; strings.Contains(got, "must call") ||
-			!strings.Contains(got, "--repeat "+month(1)) {
+		if got := run(cli.StatusOK, "alice", command).Stdout; strings.Contains(got, "must run riskprop monthly") ||
+			strings.Contains(got, "has not started") || !strings.Contains(got, "--repeat "+month(1)) {
 			t.Errorf("%s: %s", command, got)
 		}
 	}

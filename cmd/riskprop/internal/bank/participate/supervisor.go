@@ -34,7 +34,7 @@ func newSupervisor(p *riskprop.Party, u *ui.UI, logger zerolog.Logger, address s
 	return s
 }
 
-func (s *supervisor) warn(err error) { s.ui.Warn("cannot write to the folder for metrics: %v", err) }
+func (s *supervisor) warn(err error) { s.ui.Warn("cannot write to the metrics folder: %v", err) }
 
 // outcome returns what is known of a session from its error alone.
 func (s *supervisor) outcome(err error) riskprop.Outcome {

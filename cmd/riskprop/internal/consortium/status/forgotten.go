@@ -42,7 +42,8 @@ func (r *run) asLost(v month.View) month.View {
 	for i := range v.Banks {
 		v.Banks[i].Action = ""
 	}
-	v.Action = "the log has lost this session, as after a restore. The results of " + r.party.Name + " stay valid. " +
+	v.Action = "the log has lost this session, possibly in a restore. " +
+		"The results of " + r.party.Name + " stay valid. " +
 		"For a run that can be audited, the operator must run riskprop invite --repeat " + v.Month
 	return v
 }

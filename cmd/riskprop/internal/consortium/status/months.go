@@ -37,7 +37,7 @@ func (r *run) showMonths(ctx context.Context) error {
 	}
 	for r.pause(ctx) == nil {
 		if err := r.showBoards(ctx, boards); err != nil && ctx.Err() == nil {
-			r.screen.Update("The months cannot be read: " + human.OneLine(err) + "\n")
+			r.screen.Update("Cannot read the months: " + human.OneLine(err) + "\n")
 		}
 	}
 	return nil
@@ -50,7 +50,7 @@ func (r *run) invitation() (*config.Invitation, error) {
 		return nil, err
 	}
 	if p.Log != r.party.Log && !logspec.Several(p, r.screen.Now()) {
-		return nil, fmt.Errorf("%s now names the log %s: start this command again", r.Config, p.Log)
+		return nil, fmt.Errorf("%s now uses the log %s: restart this command", r.Config, p.Log)
 	}
 	r.party = p
 	return invitation, nil
@@ -98,7 +98,7 @@ func (r *run) writeMetrics(months []monitor.Month) error {
 	registry.MustRegister(monitor.Months(p.Name, func() []month.View { return monitor.Views(months) }))
 	path := filepath.Join(p.MetricsFolder, "riskprop-"+p.Name+"-months.prom")
 	if err := prometheus.WriteToTextfile(path, registry); err != nil {
-		return fmt.Errorf("write the metrics: %w: check metrics_folder in %s", err, r.Config)
+		return fmt.Errorf("cannot write metrics: %w: check metrics_folder in %s", err, r.Config)
 	}
 	return nil
 }
@@ -163,8 +163,7 @@ func (r *run) terms(name string) (*config.Terms, error) {
 	}
 	terms, err := invitation.Terms(name)
 	if err == nil && terms.Consortium == nil {
-		err = fmt.Errorf("the invitation begins after %s: name a later month, or a session under --session",
-			terms.Month)
+		err = fmt.Errorf("the invitation begins after %s: choose a later month, or pass --session", terms.Month)
 	}
 	return &terms, err
 }

@@ -41,11 +41,11 @@ import (
 
 // Options say what to show, and how.
 type Options struct {
-	Config  string        `required:"" placeholder:"FILE" help:"Configuration of a member, the auditor or the operator."`
+	Config  string        `required:"" placeholder:"FILE" help:"Configuration file of a bank, the auditor or the operator."`
 	Month   flags.Month   `xor:"session" placeholder:"MONTH" help:"Show this month, such as 2026-11 or last, with its attempts and rounds (default: all open months)."`
 	Session flags.Session `xor:"session" placeholder:"FILE|ID" help:"Show this session: its file, or its id once it has begun."`
-	All     bool          `help:"A line for every round, also of a month that is done."`
-	Watch   bool          `xor:"json" help:"Go on until interrupted, or until the named month or session has ended."`
+	All     bool          `help:"List every round, even for a finished month."`
+	Watch   bool          `xor:"json" help:"Keep updating until interrupted, or until the given month or session ends."`
 	ui.Format
 	flags.Lag
 }
@@ -62,7 +62,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	}
 	defer c.Wipe()
 	if o.Session == "" && c.Consortium.Invitation == nil {
-		return fmt.Errorf("%s %w: name a session under --session, or accept an invitation with riskprop join",
+		return fmt.Errorf("%s %w: pass --session, or accept an invitation with riskprop join",
 			o.Config, monitor.ErrNoInvitation)
 	}
 	log, closeLog, err := client.Dial(ctx, c.Config, c.Identity, logger)
@@ -125,7 +125,7 @@ func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (e
 	if err != nil || latest.Roster().Digest() == s.Roster.Digest() {
 		return err
 	}
-	r.screen.UI.Say("%s goes on with other members.", id)
+	r.screen.UI.Say("%s continues with different members.", id)
 	return r.showNamed(ctx, id, file)
 }
 
@@ -175,7 +175,7 @@ func (r *run) reconcile(ctx context.Context, file *config.Session) (*session.Des
 	if names == nil {
 		return s, nil
 	}
-	r.screen.UI.Warn("%s differs in %s from what the members have signed, which is shown",
+	r.screen.UI.Warn("%s differs in %s from the terms that the members signed; showing the signed terms",
 		cmp.Or(string(r.Session), "the invitation"), human.List(names))
 	return signed, nil
 }
@@ -187,10 +187,10 @@ func (r *run) find(ctx context.Context, id string) (*session.Description, error)
 	case err != nil:
 		return nil, err
 	case len(found) == 0:
-		return nil, fmt.Errorf("there is no file %s, and no member has begun a session with this id: "+
-			"name the session's file, or list the ids with riskprop audit sessions", id)
+		return nil, fmt.Errorf("no file or started session named %s: pass the session file, "+
+			"or list the ids with riskprop audit sessions", id)
 	case len(found) > 1:
-		return nil, fmt.Errorf("a key generation and a propagation have the id %s: name the session's file", id)
+		return nil, fmt.Errorf("both a key generation and a propagation have the id %s: pass the session file", id)
 	}
 	return found[0], nil
 }
@@ -272,9 +272,9 @@ func (r *run) readKey(ctx context.Context, named party.Session) (*keygen.Done, s
 func (r *run) showWithoutKey(ctx context.Context, d *session.Description, reason string) error {
 	err := bus.ReadAll(ctx, r.log, 0, schema.HeadFilter(d.ID, schema.Propagate), func(record bus.Record) error {
 		if event, err := schema.Open(record.Subject, record.Data, d.Roster); err == nil {
-			return fmt.Errorf("%s has sent messages in %s, but %s: check key_session in the session's file, "+
-				"then the key generation (riskprop status); if the key is from another log, "+
-				"members that have imported it can see more", event.Slot.From, d.ID, reason)
+			return fmt.Errorf("%s has sent messages in %s, but %s: check key_session in the session file; "+
+				"if the key is from another log, run this command at a bank that has imported it",
+				event.Slot.From, d.ID, reason)
 		}
 		return nil
 	})

@@ -18,7 +18,7 @@ func overview(all monitor.Overview) string {
 		blocks = append(blocks, "The log "+log+" is retired.\n")
 	}
 	for _, log := range all.Missing {
-		blocks = append(blocks, "The log "+log+" is missing: its months wait for the operator.\n")
+		blocks = append(blocks, "The log "+log+" is missing: its months are waiting for the operator.\n")
 	}
 	if len(all.Months) == 0 && all.Missing == nil {
 		blocks = append(blocks, "No month is open.\n")
@@ -55,10 +55,10 @@ func monthText(v month.View, allAttempts bool) string {
 			stamp(v.StartBy), len(v.Banks)-v.Spare, len(v.Banks))
 	}
 	if v.Spare > 0 && v.Phase == month.PhaseRunning && v.Names(month.Sent) != nil {
-		b.WriteString("Once scores are sent, it takes a repeat to leave out a bank that fails.\n")
+		b.WriteString("Scores have been sent, so excluding a bank that fails now requires a repeat.\n")
 	}
 	if len(v.Names(month.Silent)) == len(v.Banks) && v.Closed == nil {
-		b.WriteString("No bank has said anything about this run on its log.\n")
+		b.WriteString("No bank has written to the log for this run.\n")
 	}
 	for i, attempt := range v.Closed {
 		if allAttempts || i == len(v.Closed)-1 {

@@ -124,7 +124,7 @@ func TestWatchOnTerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	screens := strings.Split(got, "\x1b[H\x1b[2J")
-	const outage = "The log has not answered for 1 min 0 s: the disk is broken\nThe table shows what was read before.\n\n"
+	const outage = "The log has not answered for 1 min 0 s: the disk is broken\nThe table may be out of date.\n\n"
 	if len(screens) < 5 || screens[0] != "" || !strings.HasPrefix(screens[1], outage+"Key generation") ||
 		!strings.Contains(screens[2], " in round 2 (candidates).\n") ||
 		!strings.HasPrefix(screens[3], "Key generation keys-2026") ||

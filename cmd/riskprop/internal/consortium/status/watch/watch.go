@@ -95,7 +95,7 @@ func (s Screen) draw(t *session.Tracker) {
 	text := t.Status(s.Now()).Text(s.All)
 	if s.Outage != nil {
 		if outage, out := s.Outage(); out {
-			text = fmt.Sprintf("The log has not answered for %s: %s\nThe table shows what was read before.\n\n",
+			text = fmt.Sprintf("The log has not answered for %s: %s\nThe table may be out of date.\n\n",
 				human.Duration(s.Now().Sub(outage.Since).Seconds()), human.OneLine(outage.Err)) + text
 		}
 	}
