@@ -86,6 +86,9 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if printed {
 		return StatusOK
 	}
+	if errors.Is(err, syscall.EPIPE) { // while printing the help
+		return StatusUsage
+	}
 	if unread, ok := errors.AsType[configError](err); ok {
 		u.Error(adviseConfig(unread.error))
 		return StatusUsage // --session is missing
@@ -98,8 +101,9 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		u.Error(err)
 		return StatusFailed
 	}
+	outputIsAnswer := command.Selected().Tag.Has("answer")
 	if line.Quiet {
-		u.Quiet(command.Selected().Tag.Has("answer"))
+		u.Quiet(outputIsAnswer)
 	}
 	u.SetVerbose(line.Verbose)
 	for _, flag := range thousands.FindAllString(strings.Join(args, " "), -1) {
@@ -108,11 +112,16 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	warnOfIgnoredFlags(u, command, &line)
 	command.BindTo(ctx, (*context.Context)(nil))
 	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {
-		u.Error(stopped(ctx, adviseConfig(err)))
+		// A reader such as head may stop early. That needs a message only if files are then missing.
+		if !outputIsAnswer || !stoppedByReader(ctx, err) {
+			u.Error(stopped(ctx, adviseConfig(err)))
+		}
 		return statusOf(err)
 	}
 	if err := context.Cause(ctx); err != nil && u.Broken() {
-		u.Error(err)
+		if !stoppedByReader(ctx, err) {
+			u.Error(err)
+		}
 		return StatusFailed
 	}
 	return StatusOK
@@ -167,4 +176,10 @@ func stopped(ctx context.Context, err error) error {
 		return fmt.Errorf("stopped, nothing was written: %w", cause)
 	}
 	return err
+}
+
+// stoppedByReader reports whether err means only that standard output was closed by its reader.
+func stoppedByReader(ctx context.Context, err error) bool {
+	cause := context.Cause(ctx)
+	return errors.Is(cause, syscall.EPIPE) && (errors.Is(err, cause) || errors.Is(err, context.Canceled))
 }

@@ -114,7 +114,7 @@ complete -c riskprop -f -n '__riskprop >/dev/null' -a '(__riskprop)'`,
 // Run prints the shell's script, or the candidates that it asks for.
 func (o completionCommand) Run(c *kong.Context, u *ui.UI) error {
 	if o.Line == nil {
-		u.Answer("%s", completionScripts[o.Shell])
+		u.Verbatim(completionScripts[o.Shell])
 		return nil
 	}
 	for _, word := range complete(c.Model.Node, *o.Line) {

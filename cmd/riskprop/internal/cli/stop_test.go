@@ -119,3 +119,25 @@ func TestSignal(t *testing.T) {
 	}
 	clitest.NothingLeft(t)
 }
+
+// A closed pipe causes no message unless it prevents files from being written. The status is never
+// 0, since a replay that was cut short has verified nothing.
+func TestClosedPipe(t *testing.T) {
+	clitest.ChdirTemp(t)
+	const demo = "demo --key-bits=256 --iterations=1"
+	if got := clitest.Run(t, strings.Fields(demo+" --evidence=demo.rplog")...); got.Status != cli.StatusOK {
+		t.Fatal(got)
+	}
+	for _, line := range []string{
+		"replay demo.rplog", "replay demo.rplog --all", "replay demo.rplog --json", "audit demo.rplog",
+		"explain NL-BOB-0008 --scores=scores/bob", "version", "--help", demo,
+	} {
+		reader, writer := io.Pipe()
+		reader.CloseWithError(syscall.EPIPE)
+		var stderr bytes.Buffer
+		status := cli.Run(t.Context(), strings.Fields(line), writer, &stderr)
+		if status == cli.StatusOK || strings.Contains(stderr.String(), "error:") != (line == demo) {
+			t.Errorf("%s: status %d: %s", line, status, &stderr)
+		}
+	}
+}

@@ -52,7 +52,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		if err != nil {
 			return err
 		}
-		u.Answer("%s", draft)
+		u.Verbatim(draft)
 		u.Note("save the draft as mapping.yaml, check its lines marked UNSURE, and run: %s", o.nextCommand(draft))
 		return nil
 	}

@@ -2,8 +2,11 @@ package ui
 
 import (
 	"io"
+	"strings"
 
 	"github.com/rs/zerolog"
+
+	"riskprop/party/human"
 )
 
 // NewLogger returns a logger of everything from level debug on, or of warnings and errors alone.
@@ -29,4 +32,26 @@ func (u *UI) LogWith(logger zerolog.Logger, o LogOptions) zerolog.Logger {
 	logger = logger.Level(min(logger.GetLevel(), zerolog.InfoLevel))
 	u.log.Store(&logger)
 	return logger
+}
+
+// Logs returns a writer for the logger, to standard error. Unless --verbose or --json-logs asks for
+// JSON, it shows each record as a warning.
+func (u *UI) Logs() io.Writer { return logs{u} }
+
+type logs struct{ ui *UI }
+
+func (l logs) Write(line []byte) (int, error) {
+	u := l.ui
+	if u.verbose || u.log.Load() != nil {
+		u.print(u.stderr, string(line))
+		return len(line), nil
+	}
+	var text strings.Builder
+	console := zerolog.ConsoleWriter{Out: &text, NoColor: true, PartsOrder: []string{zerolog.MessageFieldName}}
+	if _, err := console.Write(line); err != nil { // plain text, from a child process
+		u.print(u.stderr, wrap(string(line), columns(u.stderr)))
+		return len(line), nil
+	}
+	u.Warn("%s", human.Uncut(strings.TrimSpace(text.String()))) // a server logs what clients send
+	return len(line), nil
 }

@@ -1,15 +1,16 @@
 package ui
 
 import (
+	"io"
 	"os"
 
 	"golang.org/x/term"
 	"golang.org/x/text/width"
 )
 
-// columns returns the width of the terminal, or 0 if it is unknown.
-func (u *UI) columns() int {
-	if file, ok := u.story.(*os.File); ok {
+// columns returns the width of the terminal that w writes to, or 0 if there is none.
+func columns(w io.Writer) int {
+	if file, ok := w.(*os.File); ok {
 		columns, _, _ := term.GetSize(int(file.Fd()))
 		return columns
 	}

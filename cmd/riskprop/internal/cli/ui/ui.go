@@ -5,6 +5,7 @@
 //   - Warnings, and the one error that ends a run, go to standard error and begin with "riskprop: ".
 //     Their text begins with a lower-case letter and ends without a period.
 //   - On a terminal the last line may be replaced to show progress. Elsewhere there is no such line.
+//   - On a terminal, long lines are wrapped at spaces. Elsewhere a message stays on one line.
 //   - Text from outside, such as account ids, is quoted unless it is printable.
 //   - With --json-logs, all of this is JSON lines on standard error, except for the object of --json.
 //   - With --quiet, only warnings, errors, JSON and a command's answer remain; see [UI.Quiet].
@@ -33,15 +34,15 @@ type UI struct {
 	log            atomic.Pointer[zerolog.Logger] // see LogWith; nil: text for people
 	json           atomic.Bool                    // see OnlyJSON
 
-	quiet, muted bool // see Quiet
+	story        io.Writer // stdout, or stderr with --json; set before the command runs
+	quiet, muted bool      // see Quiet
 	verbose      bool
 	collected    *[]string // see Collect
 
 	mu       sync.Mutex
-	story    io.Writer // stdout, or stderr with --json
-	inPlace  bool      // the story goes to a terminal
-	status   bool      // its last line will be replaced
-	unusable bool      // stdout failed
+	inPlace  bool // the story goes to a terminal
+	status   bool // its last line will be replaced
+	unusable bool // stdout failed
 }
 
 // New returns a UI that calls fail if standard output fails.
@@ -112,6 +113,9 @@ func (u *UI) Answer(format string, args ...any) {
 	u.say(zerolog.InfoLevel, "", format, args...)
 }
 
+// Verbatim is Answer for the content of a file, which is never wrapped.
+func (u *UI) Verbatim(text string) { u.print(u.story, text+"\n") }
+
 // Warn writes a warning.
 func (u *UI) Warn(format string, args ...any) {
 	u.say(zerolog.WarnLevel, "riskprop: warning: ", format, args...)
@@ -154,18 +158,22 @@ func (u *UI) say(level zerolog.Level, prefix, format string, args ...any) {
 		log.WithLevel(level).Msg(strings.TrimSpace(fmt.Sprintf(format, args...)))
 		return
 	}
-	u.print(prefix != "", prefix+format+"\n", args...)
+	w := u.story
+	if prefix != "" {
+		w = u.stderr
+	}
+	u.print(w, wrap(prefix+fmt.Sprintf(format, args...)+"\n", columns(w)))
 }
 
-// Text adds text to the story as it is.
+// Text adds text to the story, without appending a newline.
 func (u *UI) Text(text string) {
 	if !u.muted {
-		u.print(false, "%s", text)
+		u.print(u.story, wrap(text, columns(u.story)))
 	}
 }
 
 // Prompt writes text to standard error as it is.
-func (u *UI) Prompt(text string) { u.print(true, "%s", text) }
+func (u *UI) Prompt(text string) { u.print(u.stderr, text) }
 
 // Live reports whether the story goes to a terminal, where its last line can be replaced.
 func (u *UI) Live() bool {
@@ -177,16 +185,12 @@ func (u *UI) Live() bool {
 // SetLive overrides whether the story goes to a terminal. It is meant for tests.
 func (u *UI) SetLive(live bool) { u.inPlace = live }
 
-// print writes to standard error, or to the story.
-func (u *UI) print(aside bool, format string, args ...any) {
+// print removes any progress line, and writes text to w.
+func (u *UI) print(w io.Writer, text string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.clear()
-	w := u.story
-	if aside {
-		w = u.stderr
-	}
-	u.write(w, fmt.Sprintf(format, args...))
+	u.write(w, text)
 }
 
 // Show replaces the last line of a terminal, to show progress. Elsewhere it does nothing.
@@ -197,7 +201,7 @@ func (u *UI) Show(format string, args ...any) {
 		return
 	}
 	u.clear()
-	u.write(u.story, elide(fmt.Sprintf(format, args...), u.columns()))
+	u.write(u.story, elide(fmt.Sprintf(format, args...), columns(u.story)))
 	u.status = true
 }
 
@@ -209,16 +213,6 @@ func Bar(done, all int) string {
 	}
 	full := width * done / all
 	return "[" + strings.Repeat("#", full) + strings.Repeat(".", width-full) + "]"
-}
-
-// Logs returns a writer for the logger, to standard error.
-func (u *UI) Logs() io.Writer { return logs{u} }
-
-type logs struct{ ui *UI }
-
-func (l logs) Write(line []byte) (int, error) {
-	l.ui.print(true, "%s", line)
-	return len(line), nil
 }
 
 // clear removes the line of Show.

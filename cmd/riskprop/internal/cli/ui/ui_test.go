@@ -81,17 +81,28 @@ func TestStreamsThatFail(t *testing.T) {
 	}
 }
 
-// TestLogs: a line of the log is written as it comes, to standard error.
+// Log records go to standard error, and are JSON only on request.
 func TestLogs(t *testing.T) {
-	stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
-	u := New(stdout, stderr, nil)
-	quiet, verbose := NewLogger(u.Logs(), false), NewLogger(u.Logs(), true)
-	quiet.Info().Msg("hidden")
-	quiet.Warn().Msg("100%")
-	verbose.Debug().Msg("shown")
-	lines := strings.Split(stderr.String(), "\n")
-	if stdout.Len() > 0 || len(lines) != 3 || !strings.Contains(lines[0], `"message":"100%"`) || !strings.Contains(lines[1], `"message":"shown"`) {
-		t.Errorf("%q", lines)
+	for _, c := range []struct {
+		verbose, service bool
+		lines            int
+		want             string
+	}{
+		{lines: 1, want: `riskprop: warning: "100%\x1b[2J round=3"` + "\n"},
+		{verbose: true, lines: 3, want: `"message":"100%\u001b[2J"}`},
+		{service: true, lines: 2, want: `"message":"100%\u001b[2J"}`},
+	} {
+		var stdout, stderr strings.Builder
+		u := New(&stdout, &stderr, nil)
+		u.SetVerbose(c.verbose)
+		logger := u.LogWith(NewLogger(u.Logs(), c.verbose), LogOptions{JSONLogs: c.service})
+		logger.Debug().Msg("detail")
+		logger.Info().Msg("progress")
+		logger.Warn().Int("round", 3).Msg("100%\x1b[2J")
+		got := stderr.String()
+		if stdout.Len() > 0 || strings.Count(got, "\n") != c.lines || !strings.Contains(got, c.want) {
+			t.Errorf("%+v: %q", c, got)
+		}
 	}
 }
 

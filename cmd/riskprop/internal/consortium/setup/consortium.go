@@ -50,7 +50,7 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	u.Answer("%s", strings.TrimSuffix(string(agreed.Marshal()), "\n"))
+	u.Verbatim(strings.TrimSuffix(string(agreed.Marshal()), "\n"))
 	u.Note("fingerprint: %s", agreed.Fingerprint())
 	u.Note("every party compares it with the others by telephone (riskprop consortium --fingerprint FILE), " +
 		"before it uses the file")

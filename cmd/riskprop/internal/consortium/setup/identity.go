@@ -94,7 +94,7 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	if !u.Live() || u.Verbose() { // scripts take the public file from standard output
 		u.Note("the public file reads:")
-		u.Answer("%s", strings.TrimSuffix(string(text), "\n"))
+		u.Verbatim(strings.TrimSuffix(string(text), "\n"))
 	}
 	return u.Report(report)
 }
