@@ -79,13 +79,13 @@ func (s section) setting(key string) (text string) {
 
 // Describe returns the rule in words, with what would allow more and its price.
 func (a MonthlyAbsence) Describe() string {
-	rule := "no bank may be missing"
+	rule := "all banks must take part"
 	if a.Spare > 0 {
 		rule = fmt.Sprintf("%s may be missing once start_by (%s) and the grace period have passed",
 			human.Count(a.Spare, "bank"), a.StartBy)
 	}
 	if a.PossibleSpare == 0 {
-		return fmt.Sprintf("%s, %s; only a larger consortium could spare more", a.Phrase(), rule)
+		return a.Phrase() + ", " + rule
 	}
 	return fmt.Sprintf("%s, %s; %d could be missing if the terms had %s", a.Phrase(), rule, a.PossibleSpare, a.needs)
 }
@@ -99,9 +99,10 @@ func (c *monthComparison) absence() {
 			"bank look absent, and comparing two months can show what it adds", before, after)
 	}
 	if after > 0 && before > 0 && c.next.StartBy.Before(c.old.StartBy) {
-		c.warn("start_by", "start_by is earlier: the others go on sooner without a late bank")
+		c.warn("start_by", "start_by is earlier: the others proceed sooner without a late bank")
 	}
 	if after > 0 && (before == 0 || c.isNew()) && dates.Month(c.next.StartBy) <= c.month {
-		c.warn("start_by", "start_by passes before the month ends: the others wait only one grace for a late bank")
+		c.warn("start_by", "start_by passes before the month ends: "+
+			"the others wait only one grace period for a late bank")
 	}
 }

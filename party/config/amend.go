@@ -47,21 +47,29 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 		return v.repeat(a, time.Now())
 	}
 	if a.From != "" && !IsMonth(a.From) {
-		return nil, errors.New("--from is a month, such as 2026-12")
+		return nil, fmt.Errorf("invalid --from %.40q: expected YYYY-MM", a.From)
 	}
 	if a.Version < 0 || a.Version > newestInvitation {
-		return nil, errors.New("--format is 1 or 2")
+		return nil, fmt.Errorf("--format must be 1 or 2, got %d", a.Version)
 	}
 	if a.Version == 1 && v.terms(lastMonth).version() > 1 {
-		return nil, errors.New("the invitation has version 2, and cannot go back: leave out --format, " +
-			"and have every party upgrade riskprop")
+		return nil, errors.New("cannot downgrade the invitation from version 2: " +
+			"omit --format and have every party upgrade riskprop")
 	}
 	if a.AllowNonTLS && a.Servers == nil {
-		return nil, errors.New("--allow-non-tls applies to the addresses of --server: name them too")
+		return nil, errors.New("--allow-non-tls needs --server")
 	}
 	if v.versionAfter(a) == 1 && (a.AllowNonTLS || a.SharedAccount != nil && *a.SharedAccount) {
 		return nil, errors.New("--shared-account and --allow-non-tls need version 2 of the invitation: " +
 			"add --format 2 once every party runs this release")
+	}
+	for _, server := range a.Servers {
+		if checkServer("tls://"+server) == nil { // so it has no login, and can be quoted
+			return nil, fmt.Errorf("--server needs tls:// before the address: use %q", "tls://"+server)
+		}
+		if err := CheckServer(server, a.AllowNonTLS); err != nil {
+			return nil, fmt.Errorf("--server: %w", err)
+		}
 	}
 	text, from := []byte(invitationHead(cmp.Or(a.Version, newestInvitation))), a.From
 	if v.text != nil {
@@ -143,7 +151,8 @@ func (a Amendment) sections(last section) (sections []txtar.File, err error) {
 			data = certificatesIn(data)
 		}
 		if len(bytes.TrimSpace(data)) == 0 || len(txtar.Parse(data).Files) > 0 {
-			return nil, fmt.Errorf("%s cannot serve as %s: name another file, saved as UTF-8 text", path, name)
+			return nil, fmt.Errorf("cannot use %s as the invitation's %s: "+
+				"check that it is the right file and is UTF-8 text", path, name)
 		}
 		add(name, data)
 	}
@@ -203,8 +212,8 @@ func (v *Invitation) fitCodes(sections []txtar.File, a Amendment) error {
 	}
 	c, err := parseCodes(a.Codes, sections[at].Data)
 	if err == nil && (c.currency != "" || len(SplitCodes(c.banks)) > len(c.banks)) {
-		return fmt.Errorf("%s: version 1 of the invitation has no currency, no rates, and one bank code in a line: "+
-			"write the file so, or invite with --format 2 once no party runs riskprop 0.3.0", a.Codes)
+		return fmt.Errorf("%s: version 1 of the invitation does not support currency, rates or several bank codes "+
+			"per line: edit the file, or invite with --format 2 once no party runs riskprop 0.3.0", a.Codes)
 	}
 	return err
 }
@@ -240,11 +249,14 @@ func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 		}
 		changes := v.terms(month).changes(before)
 		if !slices.Equal(changes, told) {
-			heading := "From %s on:"
-			if changes == nil {
-				heading = "From %s on: as before"
+			heading := "From " + month + " on:"
+			if month == "" {
+				heading = "From the start:"
 			}
-			lines = slices.Concat(lines, []string{fmt.Sprintf(heading, cmp.Or(month, anyMonth))}, changes)
+			if changes == nil {
+				heading += " as before"
+			}
+			lines = slices.Concat(lines, []string{heading}, changes)
 		}
 		before = v.terms(month)
 		told = changes
@@ -262,8 +274,8 @@ func (v *Invitation) continues(earlier *Invitation) error {
 	case !continues && bytes.HasPrefix(earlier.text, v.text):
 		return errors.New("this invitation is older than the accepted one: ask the operator for the latest")
 	case !continues || len(rest) > 0 && !beginsEdition:
-		return errors.New("this invitation does not continue the accepted one: the operator must join with " +
-			"a copy of the accepted one, and run riskprop invite again")
+		return errors.New("this invitation is not based on the accepted one: " +
+			"the operator must join with a copy of the accepted one, then run riskprop invite again")
 	}
 	return nil
 }
@@ -320,12 +332,13 @@ func (p Public) summary() string {
 // summarizeCA has a line for each certificate, and an error for anything else.
 func summarizeCA(file string, data []byte) (lines []string, err error) {
 	if !bytes.Equal(data, certificatesIn(data)) {
-		return nil, fmt.Errorf("%s has more than certificates: use the file as riskprop invite wrote it", file)
+		return nil, fmt.Errorf("%s contains data other than certificates: "+
+			"use the file as riskprop invite wrote it", file)
 	}
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w: name the CA's certificate as its owner gave it", file, err)
+			return nil, fmt.Errorf("%s: %w: use an unmodified copy of the CA certificate", file, err)
 		}
 		lines = append(lines, fmt.Sprintf("%q, until %s, SHA-256 %.8x",
 			c.Subject, c.NotAfter.Format(time.DateOnly), sha256.Sum256(c.Raw)))

@@ -75,14 +75,14 @@ func readBankFile(path string) (ledger.Input, error) {
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%s is missing: the folder of a bank holds %s and %s",
+		return nil, fmt.Errorf("%s is missing: a bank's data folder must contain %s and %s",
 			path, AccountsFile, TransactionsFile)
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular():
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	case info.Size() > maxBankFile:
-		return nil, fmt.Errorf("%s has %d bytes: at most %d are read", path, info.Size(), maxBankFile)
+		return nil, fmt.Errorf("%s is too large: %d bytes, limit %d", path, info.Size(), maxBankFile)
 	}
 	f := &unchanged{path: path, info: info}
 	if _, err := f.ReadAt(nil, 0); err != nil {
@@ -128,7 +128,7 @@ func (u *unchanged) read(p []byte, offset int64) (int, error) {
 		return 0, err
 	}
 	if !os.SameFile(now, u.info) || now.Size() != u.info.Size() || !now.ModTime().Equal(u.info.ModTime()) {
-		return 0, errors.New("the file has changed while it was read: wait until it is complete, and start again")
+		return 0, errors.New("the file changed while it was being read: wait until it is complete and try again")
 	}
 	return n, readErr
 }

@@ -34,7 +34,7 @@ func TestLargeFile(t *testing.T) {
 	if err := os.Truncate(path, maxBankFile+1); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := readBankFile(path); err == nil || !strings.HasSuffix(err.Error(), "has 68719476737 bytes: at most 68719476736 are read") {
+	if _, err := readBankFile(path); err == nil || !strings.HasSuffix(err.Error(), "too large: 68719476737 bytes, limit 68719476736") {
 		t.Errorf("%v", err)
 	}
 }

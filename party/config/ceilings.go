@@ -39,7 +39,7 @@ func (m *mapping) ceilings(s *Session) {
 // CheckCeilings returns an error if the file has ceilings, but not for exactly the members of a
 // consortium, the absent ones included. It is exported for riskprop's own commands.
 func (s *Session) CheckCeilings(c *Consortium) error {
-	const both = "; when the members change, give invite their public files and --session in one call"
+	const both = "; when the members change, run invite with both their public files and --session"
 	members := slices.Concat(c.roster.Names(), c.Absent)
 	for _, key := range s.ceilingKeys {
 		if !slices.Contains(members, key.Value) {
@@ -55,7 +55,7 @@ func (s *Session) CheckCeilings(c *Consortium) error {
 		return fmt.Errorf("the session's Ceilings omit %s: add a number for every member", human.List(missing))
 	}
 	return errorAt(s.file, s.ceilingKeys[0],
-		fmt.Sprintf("max_accounts lacks %s: add a number for every member%s", human.List(missing), both))
+		fmt.Sprintf("max_accounts is missing %s: add a number for every member%s", human.List(missing), both))
 }
 
 // ceiling returns the most accounts that a bank may announce.
@@ -67,17 +67,17 @@ func (s *Session) ceiling(bank string) int {
 // warning if it is near that number. It is exported for riskprop's own commands.
 func (s *Session) CheckAccounts(bank string, accounts int) (warnings []string, err error) {
 	limit := s.ceiling(bank)
-	text := fmt.Sprintf("%s: accounts are %d, and max_accounts of the session is %d", bank, accounts, limit)
+	text := fmt.Sprintf("%s has %d accounts, and the session's max_accounts is %d", bank, accounts, limit)
 	if s.Ceilings != nil {
 		text = fmt.Sprintf("%s has %d accounts, and its agreed ceiling in max_accounts is %d", bank, accounts, limit)
 	}
 	switch {
 	case s.Ceilings != nil && s.Ceilings[bank] == 0:
-		return nil, fmt.Errorf("%s: max_accounts lacks %s: add a number for every member", s.file, bank)
+		return nil, fmt.Errorf("%s: max_accounts is missing %s: add a number for every member", s.file, bank)
 	case accounts > limit:
-		return nil, fmt.Errorf("%s: correct the data, or agree on more", text)
+		return nil, fmt.Errorf("%s: correct the data, or agree on a higher limit", text)
 	case 100*accounts >= nearCeiling*limit:
-		return []string{text + ": agree on more in time, since a bank above its ceiling cannot take part"}, nil
+		return []string{text + ": agree on a higher limit soon, since a bank above its ceiling cannot take part"}, nil
 	}
 	return nil, nil
 }

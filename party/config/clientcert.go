@@ -29,7 +29,7 @@ func (p *Party) ClientCertificate() (*tls.Certificate, error) {
 // readKeyPair reads a certificate chain and its private key, from the files that two settings name.
 func readKeyPair(certSetting, certPath, keySetting, keyPath string) (*tls.Certificate, error) {
 	if _, err := os.Stat(certPath); err != nil && !os.IsPermission(err) { // the value may be PEM text with a key
-		return nil, fmt.Errorf("%s names no existing file: give the path of the client certificate", certSetting)
+		return nil, fmt.Errorf("%s: file not found: set it to the path of the client certificate", certSetting)
 	}
 	cert, err := readFile(certPath, nil)
 	if err != nil {

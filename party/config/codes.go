@@ -73,8 +73,8 @@ func SplitCodes(banks map[string]string) map[string]string {
 func (v *Invitation) Complete(m *Map, bank, month string) error {
 	start, err := time.Parse(dates.MonthLayout, month)
 	if err != nil || m.Time.Layout == "" {
-		return fmt.Errorf("no rows can be chosen for the month %.40q: write it as in 2026-11, "+
-			"and map a column of dates with transactions.time and time.layout", month)
+		return fmt.Errorf("cannot select rows for month %.40q: use the form YYYY-MM, "+
+			"and map a date column with transactions.time and time.layout", month)
 	}
 	m.Time.Start, m.Time.End = start, start.AddDate(0, 1, -1)
 	i := slices.IndexFunc(v.months, func(from string) bool { return v.terms(max(from, month)).has(bank) })
@@ -84,8 +84,8 @@ func (v *Invitation) Complete(m *Map, bank, month string) error {
 	shared := v.terms(max(v.months[i], month))[codesSection].codes
 	if own := m.Time.Zone; shared.zone != nil {
 		if own != nil && own.String() != shared.zone.String() {
-			return fmt.Errorf("time.zone is %s: write the invitation's, %s, and that of the export under "+
-				"time.export_zone", own, shared.zone)
+			return fmt.Errorf("time.zone is %s, but %s in the invitation: use the invitation's, "+
+				"and put the export's time zone in time.export_zone", own, shared.zone)
 		}
 		m.Time.Zone = shared.zone
 	}
@@ -94,7 +94,7 @@ func (v *Invitation) Complete(m *Map, bank, month string) error {
 	}
 	for code, name := range shared.banks {
 		if own, listed := m.Banks[code]; listed && own != name {
-			return fmt.Errorf("banks.%s is %s, and %s in the invitation: remove the line", code, own, name)
+			return fmt.Errorf("banks.%s is %s, but %s in the invitation: remove the line", code, own, name)
 		}
 		m.Banks[code] = name
 	}

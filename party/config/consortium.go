@@ -53,8 +53,8 @@ func NewConsortium(publics []Public, threshold int) (*Consortium, error) {
 	}
 	switch {
 	case len(operators) == 0:
-		return nil, errors.New("there is no operator: " +
-			"add its public file, which comes from riskprop init NAME --role operator")
+		return nil, errors.New("the operator's public file is missing: add it, " +
+			"such as operator/operator.pub.yaml (from riskprop init operator --role operator)")
 	case len(operators) > 1:
 		return nil, fmt.Errorf("there are %d operators (%s): only one is allowed",
 			len(operators), strings.Join(operators, ", "))
@@ -92,7 +92,7 @@ func (c *Consortium) complete() error {
 			return err
 		}
 		if names[p.Name] {
-			return fmt.Errorf("two parties have the name %s: names must differ, also between roles", p.Name)
+			return fmt.Errorf("two parties have the name %s: names must be unique across all roles", p.Name)
 		}
 		names[p.Name] = true
 		if err := checkNKey(p.NKey); err != nil {
@@ -157,8 +157,8 @@ func parseConsortium(file string, data []byte) (*Consortium, error) {
 	m := parse(file, data, "threshold", "roster", "members", "operator", "auditor")
 	if m.has("stream") {
 		m.doc.err = nil // it only says that the key is unknown
-		m.refuse("stream", "this file does not name the log: make it anew with riskprop consortium, "+
-			"and name the log in each party's configuration (log: NAME) unless it is "+DefaultLog)
+		m.refuse("stream", "no longer supported: recreate this file with riskprop consortium, and set log: "+
+			"NAME in each party's configuration unless the log is "+DefaultLog)
 	}
 	c := &Consortium{Threshold: int(m.count("threshold", schema.MaxMembers))}
 	digest := m.hex32("roster")
@@ -177,7 +177,7 @@ func parseConsortium(file string, data []byte) (*Consortium, error) {
 		m.doc.err = m.verdict(c.complete())
 	}
 	if m.doc.err == nil && c.roster.Digest() != digest {
-		m.refuse("roster", fmt.Sprintf("this is not the digest of the members below, which is %x: "+
+		m.refuse("roster", fmt.Sprintf("does not match the hash of the members below (%x): "+
 			"a name or a key was changed", c.roster.Digest()))
 	}
 	if err := m.verdict(nil); err != nil {

@@ -61,8 +61,8 @@ func TestPublicErrors(t *testing.T) {
 			"a.pub.yaml:4:7: sign: only members have this key, and the role is auditor: remove the line"},
 		{member, "sign: ", "sign: 0", "a.pub.yaml:4:7: sign: this must be 64 lower-case hexadecimal digits"},
 		{member, "seal: ", "seel: ", "a.pub.yaml:5:1: seel is unknown"},
-		{member, nkey, nkey[:55] + "A", "a.pub.yaml:6:7: nkey: this must be the nkey of a user"},
-		{member, nkey, strings.ToLower(nkey), "a.pub.yaml:6:7: nkey: this must be the nkey of a user"},
+		{member, nkey, nkey[:55] + "A", "a.pub.yaml:6:7: nkey: this must be a user nkey"},
+		{member, nkey, strings.ToLower(nkey), "a.pub.yaml:6:7: nkey: this must be a user nkey"},
 		{member, nkey, "A" + nkey[1:], "a.pub.yaml:6:7: nkey: this must be"},
 		{member, nkey, nkey[:55], "a.pub.yaml:6:7: nkey: this must be"},
 		{auditor, "role: auditor", "role: member", "a.pub.yaml: sign is missing"},
@@ -161,7 +161,7 @@ func TestNewConsortiumErrors(t *testing.T) {
 	}{
 		{good, 2, []string{"threshold 2 with 3 members"}},
 		{good, -1, []string{"threshold -1 with 3 members"}},
-		{good[:4], 0, []string{"there is no operator", "--role operator"}},
+		{good[:4], 0, []string{"the operator's public file is missing", "--role operator"}},
 		{good[1:], 0, []string{"2 members"}},
 		{append(slices.Clone(good), testPublic(t, "oscar", Operator)), 0,
 			[]string{"there are 2 operators (otto, oscar)"}},
@@ -197,18 +197,18 @@ func TestParseConsortiumErrors(t *testing.T) {
 	good := string(c.Marshal())
 	digest := fmt.Sprintf("%x", c.Roster().Digest())
 	for _, c := range []struct{ from, to, want string }{
-		{"threshold: 1", "stream: NEXT\nthreshold: 1", "c.yaml:2:9: stream: this file does not name the log: " +
-			"make it anew with riskprop consortium, and name the log in each party's configuration (log: NAME) unless it is RISK"},
+		{"threshold: 1", "stream: NEXT\nthreshold: 1", "c.yaml:2:9: stream: no longer supported: " +
+			"recreate this file with riskprop consortium, and set log: NAME in each party's configuration unless the log is RISK"},
 		{"threshold: 1", "threshold: 2", "c.yaml: threshold 2 with 3 members"},
 		{"threshold: 1", "threshold: 32", "c.yaml:2:12: threshold: this must be a whole number from 0 to 31"},
 		{"threshold: 1", "threshold: 0", "c.yaml: threshold 0 with 3 members"},
 		{"roster: " + digest[:1], "roster: 0",
-			"c.yaml:3:9: roster: this is not the digest of the members below, which is " + digest},
-		{"- name: alice", "- name: anna", "c.yaml:3:9: roster: this is not the digest"},
+			"c.yaml:3:9: roster: does not match the hash of the members below (" + digest},
+		{"- name: alice", "- name: anna", "c.yaml:3:9: roster: does not match the hash"},
 		{"- name: alice", "- name: bob", `c.yaml: member "bob" is listed twice`},
 		{"- name: alice\n    sign", "- sign", "c.yaml:5:"},
-		{"    seal: ", "    seel: ", "c.yaml:7:5: members[0].seel is unknown: the keys here are name, sign, seal, nkey"},
-		{"    nkey: ", "    nkey: X", "c.yaml:8:11: members[0].nkey: this must be the nkey of a user"},
+		{"    seal: ", "    seel: ", "c.yaml:7:5: members[0].seel is unknown: valid keys are name, sign, seal, nkey"},
+		{"    nkey: ", "    nkey: X", "c.yaml:8:11: members[0].nkey: this must be a user nkey"},
 		{"    nkey: ", "    role: member\n    nkey: ", "c.yaml:8:5: members[0].role is unknown"},
 		{"operator:\n  name: otto", "operator:\n  name: bob", "c.yaml: two parties have the name bob"},
 		{"operator:\n  name: otto\n  nkey: " + c.Operator.NKey, "operator: x",

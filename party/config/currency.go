@@ -42,7 +42,7 @@ func IsCurrencyCode(text string) bool { return currencyCode.MatchString(text) }
 func (m *mapping) currency() string {
 	code := FoldValue(m.textOr("currency", ""))
 	if code != "" && !IsCurrencyCode(code) {
-		m.refuse("currency", "write a code of three letters, such as EUR")
+		m.refuse("currency", "expected a three-letter code, such as EUR")
 	}
 	return code
 }
@@ -56,7 +56,7 @@ func (m *mapping) rates() map[string]Rate {
 	m.pairs("rates", func(key, value string) error {
 		x, err := fixed.ParseDecimal(value)
 		if rate := math.Round(x * float64(OneRate)); err == nil && (rate < 1 || rate > 1e18) {
-			err = errors.New("a rate is from 0.00000001 to 10000000000")
+			err = errors.New("a rate must be between 0.00000001 and 10000000000")
 		}
 		rates[key] = Rate(math.Round(max(0, min(x, 1e10)) * float64(OneRate)))
 		return err
@@ -67,14 +67,14 @@ func (m *mapping) rates() map[string]Rate {
 // agreedRates returns the rates of an invitation, which include that of its currency.
 func (m *mapping) agreedRates(base string) map[string]Rate {
 	if base == "" {
-		m.exclude("name the currency in which the rates are, too, as in currency: EUR", "rates")
+		m.exclude("needs a base currency, such as currency: EUR", "rates")
 		return nil
 	}
 	rates := map[string]Rate{base: OneRate}
 	maps.Copy(rates, m.rates())
 	for code := range rates {
 		if !IsCurrencyCode(code) || rates[base] != OneRate {
-			m.refuse("rates", "list codes of three capitals, each with what one unit is worth in "+base)
+			m.refuse("rates", "expected upper-case three-letter codes, each with the value of one unit in "+base)
 		}
 	}
 	return rates
@@ -92,12 +92,12 @@ func (c codes) completeRates(m *Map) error {
 		switch agreed := c.rates[code]; {
 		case own == agreed, name == "GBp": // pence
 		case own == OneRate && IsCurrencyCode(code) && m.Rates[c.currency] != OneRate:
-			return fmt.Errorf("rates converts into %s, and the invitation's currency is %s: "+
-				"remove rates, or write what each currency is worth in %[2]s", code, c.currency)
+			return fmt.Errorf("rates converts to %s, but the invitation's currency is %s: remove rates, "+
+				"or write what each currency is worth in %[2]s", code, c.currency)
 		case own == (agreed+50)/100:
 			clear(rates)
 		case agreed != 0:
-			return fmt.Errorf("rates.%s is %v, and %v in the invitation, which counts in %s: remove the line",
+			return fmt.Errorf("rates.%s is %v, but %v in the invitation, whose currency is %s: remove the line",
 				name, float64(own)/float64(OneRate), float64(agreed)/float64(OneRate), c.currency)
 		}
 	}

@@ -138,26 +138,26 @@ func facts(r Review, old, next applied, wasParty bool) map[string]bool {
 	due := open && !b.Deadline.IsZero() && month < "2030-05" && (!known || a.Deadline.IsZero())
 	premature := next.Spare() > 0 && b.StartBy.Before(start.AddDate(0, 1, 0))
 	all := map[string]bool{
-		"members/becomes":   !wasParty,
-		"deadline/reopens":  reopens,
-		"deadline/to come":  due,
-		"deadline/is later": end(b).After(end(a)) && !reopens && !due,
-		"start_by/rises":    next.Spare() > old.Spare(),
-		"start_by/earlier":  min(old.Spare(), next.Spare()) > 0 && b.StartBy.Before(a.StartBy),
-		"start_by/passes":   premature && (!known || old.Spare() == 0),
-		"session/name":      known && past && a.ID != b.ID,
-		"log/":              known && past && old.Excerpt().Log != next.Excerpt().Log,
-		"forgotten/":        r.Forgotten.Has(month) && open && (!known || reopens || a.ID != b.ID),
-		"threshold/":        next.Threshold() < old.Threshold(),
-		"max_runs/":         next.MaxRuns > old.MaxRuns,
-		"alert_share/":      b.propagate.AlertShare > a.propagate.AlertShare,
-		"max_accounts/":     b.propagate.MaxAccounts > a.propagate.MaxAccounts,
-		"mean_score/":       b.MeanScore < a.MeanScore,
-		"leave_out/":        a.propagate.LeaveOut != nil && !slices.Equal(a.propagate.LeaveOut, b.propagate.LeaveOut),
+		"members/becomes":     !wasParty,
+		"deadline/reopens":    reopens,
+		"deadline/not passed": due,
+		"deadline/is later":   end(b).After(end(a)) && !reopens && !due,
+		"start_by/rises":      next.Spare() > old.Spare(),
+		"start_by/earlier":    min(old.Spare(), next.Spare()) > 0 && b.StartBy.Before(a.StartBy),
+		"start_by/passes":     premature && (!known || old.Spare() == 0),
+		"session/name":        known && past && a.ID != b.ID,
+		"log/":                known && past && old.Excerpt().Log != next.Excerpt().Log,
+		"forgotten/":          r.Forgotten.Has(month) && open && (!known || reopens || a.ID != b.ID),
+		"threshold/":          next.Threshold() < old.Threshold(),
+		"max_runs/":           next.MaxRuns > old.MaxRuns,
+		"alert_share/":        b.propagate.AlertShare > a.propagate.AlertShare,
+		"max_accounts/":       b.propagate.MaxAccounts > a.propagate.MaxAccounts,
+		"mean_score/":         b.MeanScore < a.MeanScore,
+		"leave_out/":          a.propagate.LeaveOut != nil && !slices.Equal(a.propagate.LeaveOut, b.propagate.LeaveOut),
 	}
 	for _, name := range []string{"erin", "fred"} {
 		was, is := slices.Contains(old.members, name), slices.Contains(next.members, name)
-		all["members/gain/"+name] = is && !was
+		all["members/adds/"+name] = is && !was
 		all["members/lose/"+name] = was && !is
 	}
 	for _, code := range chainCodes {

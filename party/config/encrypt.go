@@ -23,7 +23,7 @@ func checkPassphrase(passphrase []byte) error {
 		return errors.New("the passphrase is empty")
 	}
 	if len(passphrase) > maxPassphrase {
-		return fmt.Errorf("the passphrase has more than %d bytes", maxPassphrase)
+		return fmt.Errorf("the passphrase is longer than %d bytes", maxPassphrase)
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func TestDecryptErrors(t *testing.T) {
 	_, err = decrypt("f", data, []byte("Pass"))
 	wantError(t, err, "f: wrong passphrase")
 	_, err = decrypt("f", data, bytes.Repeat([]byte("x"), maxPassphrase+1))
-	wantError(t, err, "f: the passphrase has more than 1024 bytes")
+	wantError(t, err, "f: the passphrase is longer than 1024 bytes")
 	_, err = encrypt(nil, nil, quickWork)
 	wantError(t, err, "the passphrase is empty")
 }

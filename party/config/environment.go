@@ -81,7 +81,7 @@ func parseContext(path string, data []byte) (natsSettings, error) {
 		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 			path = fmt.Sprint(path, ":", 1+bytes.Count(data[:syntax.Offset], []byte("\n")))
 		}
-		return nil, fmt.Errorf("NATS_CONTEXT: %s: invalid context file: write it again with nats context add", path)
+		return nil, fmt.Errorf("NATS_CONTEXT: %s: invalid context file: recreate it with nats context add", path)
 	}
 	values := map[string]string{
 		"url": c.URL, "user": c.User, "password": c.Password, "token": c.Token, "creds": c.Creds, "nkey": c.NKey,

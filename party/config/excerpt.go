@@ -48,7 +48,7 @@ func (e Excerpt) Terms(c *Consortium) (Terms, error) {
 		return Terms{}, err
 	}
 	if m.Roster != c.roster.Digest() || !IsMonth(m.Covers) || e.StartBy < 0 || e.StartBy > schema.MaxDeadline {
-		return Terms{}, errors.New("these are not the terms of a month of this consortium")
+		return Terms{}, errors.New("the month's terms are invalid or belong to another consortium")
 	}
 	s := sessionOf(m)
 	s.Ceilings = e.Ceilings

@@ -68,9 +68,9 @@ func open(doc *document, data []byte, keys []string) *mapping {
 	switch version := int(m.count("version", 1<<31-1)); {
 	case doc.err != nil || version == fileVersion:
 	case doc.newest == 0:
-		m.refuse("version", fmt.Sprintf("%d is unknown: this program reads version %d", version, fileVersion))
+		m.refuse("version", fmt.Sprintf("%d is not supported: this release reads version %d", version, fileVersion))
 	case version < fileVersion || version > int(doc.newest):
-		m.refuse("version", fmt.Sprintf("%d is unknown: this program reads version %d to %d",
+		m.refuse("version", fmt.Sprintf("%d is not supported: this release reads versions %d to %d",
 			version, fileVersion, doc.newest))
 	}
 	if other != nil && (doc.err == nil || !m.has("version")) {
@@ -90,9 +90,9 @@ func (d *document) mapping(name string, node ast.Node, keys []string) *mapping {
 		at := entry.Key.GetToken()
 		switch _, twice := m.fields[key]; {
 		case !slices.Contains(keys, key) && d.secret:
-			d.fail(at, "this key is unknown: the keys here are "+strings.Join(keys, ", "))
+			d.fail(at, "this key is unknown: valid keys are "+strings.Join(keys, ", "))
 		case !slices.Contains(keys, key):
-			d.fail(at, fmt.Sprintf("%s%.40s is unknown: the keys here are %s",
+			d.fail(at, fmt.Sprintf("%s%.40s is unknown: valid keys are %s",
 				m.prefix, schema.Printable(key), strings.Join(keys, ", ")))
 		case twice:
 			d.fail(at, m.prefix+key+" appears twice: remove one")

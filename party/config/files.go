@@ -37,14 +37,14 @@ func (p *Party) LatestDataDir() (string, error) {
 	}
 	months, err := files.Months()
 	if err != nil {
-		return "", fmt.Errorf("no month has a folder %s: %w", p.Data, err)
+		return "", fmt.Errorf("cannot list the data folders %s: %w", p.Data, err)
 	}
 	for _, month := range slices.Backward(months) {
 		if dir := files.DataDir(month); store.Exists(dir) {
 			return dir, nil
 		}
 	}
-	return "", fmt.Errorf("no month has a folder %s: make one, such as %s", p.Data, files.DataDir("2026-11"))
+	return "", fmt.Errorf("no month's data folder matches %s: create one, such as %s", p.Data, files.DataDir("2026-11"))
 }
 
 // Results returns the folders with the data and the results of a month's latest finished run. month
@@ -52,13 +52,14 @@ func (p *Party) LatestDataDir() (string, error) {
 func (p *Party) Results(month string) (data, scores string, err error) {
 	_, named := cutMonth("@"+month, time.Now())
 	if named == "" {
-		return "", "", fmt.Errorf("%.40q is no month: write it as in 2026-11, or last", month)
+		return "", "", fmt.Errorf("invalid month %.40q: expected YYYY-MM or last", month)
 	}
 	if p.Data == "" || p.Scores == "" {
-		return "", "", fmt.Errorf("the configuration of %s lacks data or scores: use that of a member", p.Name)
+		return "", "", fmt.Errorf("the configuration of %s must set data and scores: "+
+			"use a member's configuration", p.Name)
 	}
 	if forgotten, _ := p.Forgotten(); forgotten.Has(named) { // a damaged record hides no result
-		return "", "", fmt.Errorf("%s has deleted %s with riskprop forget: name a kept month", p.Name, named)
+		return "", "", fmt.Errorf("%s has deleted %s with riskprop forget: choose another month", p.Name, named)
 	}
 	files, m := p.Store(), store.Month(named)
 	run, err := files.CurrentRun(m)
@@ -66,8 +67,8 @@ func (p *Party) Results(month string) (data, scores string, err error) {
 	case err != nil:
 		return "", "", err
 	case run.Dir == "" && store.Exists(files.LocalDir(m)):
-		return "", "", fmt.Errorf("%s has no finished run of %s: for its local report, replace --month by "+
-			"--data %s --scores %s", p.Name, m, files.DataDir(m), files.LocalDir(m))
+		return "", "", fmt.Errorf("%s has no finished run of %s: for its local report, "+
+			"replace --month with --data %s --scores %s", p.Name, m, files.DataDir(m), files.LocalDir(m))
 	case run.Dir == "":
 		return "", "", fmt.Errorf("%s has no finished run of %s in %s: name another month, "+
 			"or run riskprop monthly --month %[2]s", p.Name, m, p.Scores)

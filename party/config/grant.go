@@ -70,7 +70,7 @@ func parseGrant(file string, data []byte, roster *schema.Roster) (Grant, error) 
 		g.Keys, err = party.ParseSessionKeys(keys, roster)
 	}
 	if err != nil {
-		m.refuse("keys", "these are not the keys of a session of this consortium")
+		m.refuse("keys", "invalid session keys for this consortium")
 	}
 	return g, m.verdict(nil)
 }

@@ -54,7 +54,7 @@ func TestGrantRefuses(t *testing.T) {
 	}
 	for old, c := range map[string][2]string{
 		"name: alice": {"name: dora", "not a member"}, "kind: propagate": {"kind: other", "choose one of"}, "kind: propagate\n": {"", "kind"},
-		keys: {keys[2:], "not the keys of a session"}, "roster: ": {"roster: 00", "64 lower-case"}, "session: run": {"session: a.b", "session"},
+		keys: {keys[2:], "invalid session keys"}, "roster: ": {"roster: 00", "64 lower-case"}, "session: run": {"session: a.b", "session"},
 	} {
 		_, err := parseGrant("g", []byte(strings.Replace(text, old, c[0], 1)), roster)
 		wantError(t, err, c[1])

@@ -38,11 +38,11 @@ func NewIdentity(name string, role Role, random io.Reader) (*Identity, error) {
 		return nil, err
 	}
 	if role != Member && role != Auditor && role != Operator {
-		return nil, fmt.Errorf("role %.20q: choose one of %s, %s, %s", role, Member, Auditor, Operator)
+		return nil, fmt.Errorf("invalid role %.20q: expected %s, %s or %s", role, Member, Auditor, Operator)
 	}
 	id := &Identity{Name: name, Role: role, seed: new([32]byte)}
 	if _, err := io.ReadFull(random, id.seed[:]); err != nil {
-		return nil, fmt.Errorf("draw a seed: %w", err)
+		return nil, fmt.Errorf("generate a seed: %w", err)
 	}
 	if err := id.checkSeed(); err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (id *Identity) Renew() {
 // zero seed. It also fails if Go would refuse to derive the keys.
 func (id *Identity) checkSeed() error {
 	if id.seed == nil || *id.seed == [32]byte{} {
-		return errors.New("the identity has no seed: it was wiped, or was never drawn")
+		return errors.New("the identity has no seed: it was wiped or never generated")
 	}
 	if id.Role == Member && fips140.Enforced() {
 		return errors.New("GODEBUG=fips140=only forbids X25519, which riskprop needs: use fips140=on")
@@ -184,7 +184,7 @@ func parseIdentity(file string, data []byte) (*Identity, error) {
 	}
 	*id.seed = m.hex32("seed")
 	if *id.seed == [32]byte{} {
-		m.refuse("seed", "these are only zeros: a seed must be secret")
+		m.refuse("seed", "must be a random secret, not all zeros")
 	}
 	if err := cmp.Or(m.verdict(nil), id.checkSeed()); err != nil {
 		id.Wipe()
@@ -232,7 +232,7 @@ func CreateIdentity(path, name string, role Role, passphrase []byte) (Public, er
 // only if the file is encrypted, and overwrites the result after use.
 func ReadIdentity(path string, passphrase func() ([]byte, error)) (*Identity, error) {
 	if strings.HasSuffix(path, ".pub.yaml") { // it may have any mode, which is no reason to replace the secret
-		return nil, fmt.Errorf("%s: this is the public file of a party: name its identity.yaml", path)
+		return nil, fmt.Errorf("%s: this is a party's public file: use its identity.yaml instead", path)
 	}
 	data, err := readFile(path, checkPrivate)
 	if err != nil {

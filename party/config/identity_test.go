@@ -143,7 +143,7 @@ func TestEncryptedIdentityErrors(t *testing.T) {
 	wantError(t, err, path+" is encrypted: no terminal")
 	wantError(t, WriteIdentity(filepath.Join(folder, "new"), id, []byte{}), "new: the passphrase is empty")
 	_, err = ReadIdentity("alice/alice.pub.yaml", nil)
-	wantError(t, err, "this is the public file of a party: name its identity.yaml")
+	wantError(t, err, "this is a party's public file: use its identity.yaml instead")
 	wantFiles(t, folder, "identity.age")
 }
 
@@ -194,7 +194,7 @@ func TestNewIdentityErrors(t *testing.T) {
 	_, err := NewIdentity("all", Member, endless{})
 	wantError(t, err, `"all" is reserved`)
 	_, err = NewIdentity("alice", "boss", endless{})
-	wantError(t, err, `role "boss"`, "member, auditor, operator")
+	wantError(t, err, `role "boss"`, "member, auditor or operator")
 	_, err = NewIdentity("alice", Member, broken{})
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Error(err)
@@ -297,7 +297,7 @@ func TestDamagedIdentity(t *testing.T) {
 func TestParseIdentityErrors(t *testing.T) {
 	good := string(testIdentity(t, "alice", Member).marshal())
 	for _, c := range []struct{ from, to, want string }{
-		{"version: 1", "version: 2", "id.yaml:1:10: version: 2 is unknown: this program reads version 1"},
+		{"version: 1", "version: 2", "id.yaml:1:10: version: 2 is not supported: this release reads version 1"},
 		{"version: 1\n", "", "id.yaml: version is missing"},
 		{"name: alice", "name: al ice", "id.yaml:2:7: name: this value is not valid"},
 		{"name: alice\n", "", "id.yaml: name is missing"},
@@ -306,7 +306,7 @@ func TestParseIdentityErrors(t *testing.T) {
 		{"seed: 5e", "seed: 5E", "id.yaml:4:7: seed: this must be 64 lower-case hexadecimal digits"},
 		{"seed: 5e", "seed: ", "id.yaml:4:7: seed: this must be 64"},
 		{"seed: 5e", "seed: 5e5e", "id.yaml:4:7: seed: this must be 64"},
-		{"seed: 5e", "sead: 5e", "id.yaml:4:1: this key is unknown: the keys here are version, name, role, access, seed"},
+		{"seed: 5e", "sead: 5e", "id.yaml:4:1: this key is unknown: valid keys are version, name, role, access, seed"},
 		{"role: member", "role: member\nrole: member", "id.yaml:4:1: role appears twice"},
 	} {
 		if !strings.Contains(good, c.from) {
@@ -316,7 +316,7 @@ func TestParseIdentityErrors(t *testing.T) {
 		wantError(t, err, c.want)
 	}
 	_, err := parseIdentity("id.yaml", []byte("version: 1\nname: alice\nrole: member\nseed: "+strings.Repeat("0", 64)))
-	wantError(t, err, "id.yaml:4:7: seed: these are only zeros")
+	wantError(t, err, "id.yaml:4:7: seed: must be a random secret, not all zeros")
 }
 
 // TestRenew checks that a renewed identity has another nkey and the same other keys, also after it was

@@ -51,8 +51,8 @@ func invitationHead(version int) string {
 	return fmt.Sprintf("%s, version %d\n", invitationKind, version)
 }
 
-var version2Summary = []string{"a failed attempt starts again by itself, max_runs is 1 unless the template sets it, " +
-	"and riskprop 0.3.0 cannot take part"}
+var version2Summary = []string{"a failed attempt is retried automatically, " +
+	"max_runs is 1 unless the template sets it, and riskprop 0.3.0 cannot take part"}
 
 // Invitation has everything that the parties of a consortium share, and has shared. It only grows:
 // a change appends an edition. The zero value has none yet, and serves for [Invitation.Amend].
@@ -105,8 +105,8 @@ func LoadInvitation(path, fingerprint string) (*Invitation, error) {
 	groups := strings.FieldsFunc(fingerprint, separates)
 	want, err := hex.DecodeString(strings.Join(groups, ""))
 	if err != nil || len(want) != fingerprintSize && len(want) != sha256.Size {
-		return nil, errors.New("a fingerprint has 32 hexadecimal digits, and a full digest 64: " +
-			"check them with the operator")
+		return nil, errors.New("invalid invitation fingerprint: expected 32 hexadecimal digits, " +
+			"or 64 for the full fingerprint; check it with the operator")
 	}
 	data, err := readPublic(path)
 	if err != nil {
@@ -122,8 +122,8 @@ func LoadInvitation(path, fingerprint string) (*Invitation, error) {
 		}
 	}
 	// The error does not show the right one, which would only be copied.
-	return nil, fmt.Errorf("%s does not have this fingerprint: check its %d digits with the operator. "+
-		"If they are right, the file is an older edition or was changed: get it again as an attachment",
+	return nil, fmt.Errorf("%s does not match this fingerprint: check the %d digits with the operator; "+
+		"if they are correct, the file is another edition or was modified, so ask for it again as an attachment",
 		path, 2*len(want))
 }
 
@@ -153,7 +153,7 @@ func parseInvitation(file string, data []byte, sources map[string]string) (*Invi
 		return nil, errNoInvitation(file)
 	}
 	if len(v.text) > maxInvitation {
-		return nil, fmt.Errorf("%s would have more than %d bytes: list fewer bank codes", file, maxInvitation)
+		return nil, fmt.Errorf("%s would exceed %d bytes: list fewer bank codes", file, maxInvitation)
 	}
 	var from string
 	for i, part := range archive.Files {
@@ -169,7 +169,8 @@ func parseInvitation(file string, data []byte, sources map[string]string) (*Invi
 			from = strings.TrimPrefix(month, anyMonth)
 			v.months = append(v.months, from)
 		case i == 0:
-			return nil, fmt.Errorf("%s: no edition begins here: use the file as riskprop invite wrote it", source)
+			return nil, fmt.Errorf("%s: expected the start of an edition: "+
+				"use the file as riskprop invite wrote it", source)
 		default:
 			s := section{name: part.Name, from: from, edition: len(v.months), data: part.Data}
 			if err := s.parse(source); err != nil {
@@ -179,7 +180,7 @@ func parseInvitation(file string, data []byte, sources map[string]string) (*Invi
 		}
 	}
 	if v.months == nil {
-		return nil, fmt.Errorf("%s is cut off: get the file again", file)
+		return nil, fmt.Errorf("%s is truncated: get the file again", file)
 	}
 	slices.Sort(v.months)
 	for _, month := range slices.Compact(slices.Clone(v.months)) {
@@ -252,8 +253,9 @@ func checkTemplate(file string, data []byte) error {
 			return err
 		}
 		if !s.propagate.OwnKey() || s.propagate.Covers != month || !strings.Contains(s.ID, month) {
-			return fmt.Errorf("%s: write version: 3, covers: MONTH, and a session such as run-MONTH "+
-				"(a single run needs no invitation: see docs/nats.md#one-run-between-three-organisations)", file)
+			return fmt.Errorf("%s: a session template needs version: 3, covers: MONTH and a session name such as "+
+				"run-MONTH (a single run needs no invitation: "+
+				"see docs/nats.md#one-run-between-three-organisations)", file)
 		}
 	}
 	return nil
@@ -266,8 +268,8 @@ func (t terms) check() error {
 	}
 	for _, name := range slices.Sorted(maps.Values(t[codesSection].codes.banks)) {
 		if !t.has(name) {
-			return fmt.Errorf("a bank code is for %s, which is not a member: correct the file of --codes, "+
-				"or give its public file too", name)
+			return fmt.Errorf("a bank code is assigned to %s, which is not a member: correct the --codes file, "+
+				"or add that bank's public file", name)
 		}
 	}
 	s, err := t.session(sampleMonth)
@@ -288,7 +290,7 @@ func (t terms) consortium() *Consortium { return t[consortiumSection].consortium
 func (t terms) has(member string) bool { return slices.Contains(t.consortium().roster.Names(), member) }
 
 func (t terms) session(month string) (*Session, error) {
-	return parseMonthly("the invitation's session", t[sessionSection].data, month)
+	return parseMonthly("the invitation's session template", t[sessionSection].data, month)
 }
 
 // sample returns the session of sampleMonth.
@@ -313,7 +315,7 @@ func (t terms) manifestOf(s *Session) schema.PropagateManifest {
 func (v *Invitation) Month(month string) (*Session, *Consortium, error) {
 	_, named := cutMonth("@"+month, time.Now())
 	if named == "" {
-		return nil, nil, fmt.Errorf("%.40q is no month: write it as in 2026-11", month)
+		return nil, nil, fmt.Errorf("invalid month %.40q: expected YYYY-MM", month)
 	}
 	s, err := v.terms(max(named, v.months[0])).session(named)
 	return s, v.terms(named).consortium(), err

@@ -130,7 +130,7 @@ func parseKeyShare(file string, data []byte) (KeyShare, error) {
 func (k *KeyShare) complete(roster *schema.Roster) error {
 	if digest := roster.Digest(); digest != k.Manifest.Roster {
 		return errors.New("roster: the share is from another consortium: " +
-			"name the file of that one in the configuration (consortium)")
+			"set consortium in the configuration to that consortium's file")
 	}
 	member, found := roster.Index(k.Name)
 	if !found {
@@ -150,7 +150,7 @@ func (k *KeyShare) complete(roster *schema.Roster) error {
 	}
 	k.Key = key
 	if keygen.KeyID(key, roster) != k.ID {
-		return errors.New("key: this is not the id of the key: the file was changed")
+		return errors.New("key: the id does not match the key: the file was modified")
 	}
 	if !key.HasShare(member+1, k.Share) {
 		return fmt.Errorf("share: this is not the share of %s", k.Name)

@@ -89,14 +89,14 @@ func TestReadKeyShareErrors(t *testing.T) {
 		}
 	}
 	for _, x := range []struct{ from, to, want string }{
-		{"version: 1", "version: 2", ":1:10: version: 2 is unknown"},
+		{"version: 1", "version: 2", ":1:10: version: 2 is not supported"},
 		{"name: alice", "name: dora", "name: the share belongs to dora, which is not a member of the consortium"},
 		{"name: alice", "name: a b", ":2:7: name: this value is not valid"},
 		{"session: keys-2026", "session: k.k", ":3:10: session: this value is not valid"},
 		{"key_bits: 256", "key_bits: 512", "n: this number has 256 bits, but key_bits is 512"},
 		{"key_bits: 256", "key_bits: 257", "key_bits is 257"},
 		{"threshold: 1", "threshold: 2", "threshold 2 with 3 members"},
-		{"kappa: 40", "kappa: 41", "key: this is not the id of the key"},
+		{"kappa: 40", "kappa: 41", "key: the id does not match the key"},
 		{"kappa: 40", "kappa: 10", "kappa 10 is not between"},
 		{"deadline: ", "deadline: x", ":10:11: deadline: this must be a time"},
 		{"key: ", "key: 0", ":11:6: key: this must be 64"},
@@ -127,7 +127,7 @@ func TestReadKeyShareErrors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	refused(good, other.Roster(), "another consortium: name the file of that one")
+	refused(good, other.Roster(), "another consortium: set consortium in the configuration")
 
 	_, err = ReadKeyShare(path, []byte("wrong"), c.Roster())
 	wantError(t, err, path+": wrong passphrase")

@@ -11,11 +11,11 @@ import (
 var kinds = []struct{ key, what string }{
 	{"seed", "the SECRET identity of a party, with which anybody can act in its name: if it has left its owner, " +
 		"destroy this copy and tell the owner, who needs a new identity (riskprop init)"},
-	{"identity", "the configuration of a party, for --config"},
-	{"kind", "the description of a session, for --session"},
-	{"members", "the file of a consortium, for consortium in a party's configuration"},
-	{"nkey", "the public file of a party, for riskprop consortium"},
-	{"transactions", "a description of tables, for --map"},
+	{"identity", "a party's configuration, for --config"},
+	{"kind", "a session file, for --session"},
+	{"members", "a consortium file, for the key consortium in a party's configuration"},
+	{"nkey", "a party's public file, for riskprop consortium"},
+	{"transactions", "a mapping, for --map"},
 }
 
 // checkKind returns an error that says what a file is, if it is not the one with the given keys.

@@ -165,7 +165,7 @@ func (m *mapping) labelFormat(f *ledger.JournalFormat) {
 		m.texts(meaning, maxLabelWords, func(word string) error {
 			word = ledger.FoldWord(word)
 			if other := f.Words[word]; other != "" && other != meaning {
-				return fmt.Errorf("this word means %s already: remove it from one list", other)
+				return fmt.Errorf("this word already means %s: remove it from one list", other)
 			}
 			f.Words[word] = meaning
 			return nil
@@ -182,7 +182,7 @@ func (m *mapping) labelLayout() string {
 	}
 	layout, err := dateLayout(layout)
 	if err != nil {
-		m.refuse("layout", "this must be unix, or the form of a day or month, such as DD.MM.YYYY or MMM-YY")
+		m.refuse("layout", "this must be unix, or a date or month format such as DD.MM.YYYY or MMM-YY")
 	}
 	return layout
 }

@@ -38,8 +38,8 @@ func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Jou
 	rows, last, _ := bytes.Cut(text, []byte{0})
 	var reply struct{ Warnings, Problems []string }
 	if err := cmp.Or(child.Wait(), unread, json.Unmarshal(last, &reply)); err != nil {
-		return nil, fmt.Errorf("%s failed while reading %s (%w): check that it is of this release, and that "+
-			"the labels have at most %d MiB as text", child.Path, path, err, maxLabelsFile>>20)
+		return nil, fmt.Errorf("%s failed while reading %s (%w): check that the program is from this release, "+
+			"and that the labels are at most %d MiB as text", child.Path, path, err, maxLabelsFile>>20)
 	}
 	f.Encoding = "utf-8"
 	j := &ledger.Journal{Name: path, Format: f}

@@ -36,7 +36,7 @@ func (m *mapping) login(p *Party) {
 		func(key string) bool { return !m.has(key) })
 	switch {
 	case len(given) > 1:
-		m.refuse(given[1], "there is "+given[0]+" as well: remove one")
+		m.refuse(given[1], "conflicts with "+given[0]+": remove one")
 	case p.User != "" && p.PasswordFile == "":
 		m.refuse("user", "add password_file")
 	case p.User == "" && p.PasswordFile != "":
@@ -145,7 +145,7 @@ func readSecret(setting, path string) (string, error) {
 		line = line[:end]
 	}
 	if len(line) == 0 || bytes.ContainsFunc(line, isControl) {
-		return "", fmt.Errorf("%s:1: write the password or token in the first line, and save the file as UTF-8", path)
+		return "", fmt.Errorf("%s:1: write the password or token on the first line, and save the file as UTF-8", path)
 	}
 	return string(line), nil
 }
@@ -160,6 +160,6 @@ func readSecretFile(setting, path string) ([]byte, error) {
 
 // errNoSecretFile does not quote the path, which may be the secret itself.
 func errNoSecretFile(setting string) error {
-	return fmt.Errorf("%s names no existing file: write the path of the file with the secret; "+
-		"in a configuration, a relative path starts from its folder", setting)
+	return fmt.Errorf("%s: file not found: set it to the path of the file that contains the secret (paths in a "+
+		"configuration are relative to its folder)", setting)
 }

@@ -51,7 +51,7 @@ func (s *section) parseLog(source string) error {
 	s.log = m.text("log")
 	m.check("log", checkLog(expandLog(s.log, sampleMonth)))
 	if isPeriodic(s.log) && s.from < firstPeriod {
-		m.refuse("log", "a log for each period needs a first month, from "+firstPeriod+" on: name it with --from")
+		m.refuse("log", "a log for each period needs a first month, from "+firstPeriod+" on: set it with --from")
 	}
 	s.summary = []string{s.log}
 	if isPeriodic(s.log) {

@@ -41,7 +41,7 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 		useNeighbourhood(p)
 		p.Periods = m.count32Or("periods", 1)
 		if p.Periods != 1 {
-			m.refuse("periods", "the method neighbourhood takes one period: remove the line")
+			m.refuse("periods", "the method neighbourhood supports only one period: remove the line")
 		}
 		m.exclude("the method neighbourhood has no such parameter: remove the line",
 			"iterations", "delta", "rules", "outside")
@@ -53,7 +53,7 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 		if p.AlertShare == 0 {
 			m.refuse("alert_share", "there would be no alerts: write a share above 0, such as 0.02")
 		}
-		m.exclude("alert_share takes its place: remove the line", "noise", "open_share")
+		m.exclude("cannot be combined with alert_share: remove the line", "noise", "open_share")
 	}
 	if m.has("min_amount") {
 		var amount fixed.Amount
@@ -68,7 +68,7 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 		share := m.share("open_share")
 		p.OpenShare = share % schema.ShareUnit
 		if share == 0 {
-			m.refuse("open_share", "nothing would be opened: write a share above 0, such as 0.25")
+			m.refuse("open_share", "no scores would be released: write a share above 0, such as 0.25")
 		} else if p.OpenShare > 0 && !p.Neighbourhood {
 			m.refuse("open_share", "this needs method: neighbourhood; remove the line, or use min_sources")
 		}
@@ -85,7 +85,7 @@ func setMinAmount(p *schema.PropagateManifest, amount fixed.Amount) error {
 
 func setNoise(p *schema.PropagateManifest, sigma float64) error {
 	if !(sigma >= 0 && sigma <= 1) {
-		return errors.New("noise is a standard deviation from 0 to 1, such as 0.05")
+		return errors.New("noise must be a standard deviation from 0 to 1, such as 0.05")
 	}
 	p.Noise = fixed.Millionths(sigma)
 	return nil
@@ -96,22 +96,22 @@ func (p Parameters) setMethod(m *schema.PropagateManifest) error {
 	switch p.Method {
 	case "", schema.Flow:
 		if p.HubLimit > 0 {
-			return errors.New("the method flow has no hub limit: leave it out, or choose the method neighbourhood")
+			return errors.New("the method flow has no hub limit: omit it, or choose the method neighbourhood")
 		}
 	case schema.Neighbourhood:
 		if len(p.Delta) > 0 || p.ReferenceRules || p.IgnoreOutside {
-			return errors.New("the method neighbourhood has no delta, iterations, rules or outside: leave them out")
+			return errors.New("the method neighbourhood has no delta, iterations, rules or outside: omit them")
 		}
 		useNeighbourhood(m)
 	default:
 		return errors.New("unknown method: choose flow or neighbourhood")
 	}
 	if !(p.OpenShare >= 0 && p.OpenShare <= 1) {
-		return errors.New("the open share is above 0 and at most 1, such as 0.25")
+		return errors.New("the open share must be above 0 and at most 1, such as 0.25")
 	}
 	m.OpenShare = fixed.Millionths(p.OpenShare) % schema.ShareUnit
 	if !(p.AlertShare >= 0 && p.AlertShare <= 1) {
-		return errors.New("the alert share is above 0 and at most 1, such as 0.02")
+		return errors.New("the alert share must be above 0 and at most 1, such as 0.02")
 	}
 	if p.AlertShare > 0 {
 		p.useOwnKey(m)

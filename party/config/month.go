@@ -46,9 +46,9 @@ func LoadSession(path string) (*Session, error) {
 func parseMonthly(file string, data []byte, month string) (*Session, error) {
 	switch repeated := regexp.MustCompile(`(?m)^session:.*` + monthly).Match(data); {
 	case repeated && month == "":
-		return nil, fmt.Errorf("%s is for every month: name one, as in %s@2026-11 or %s@last", file, file, file)
+		return nil, fmt.Errorf("%s needs a month, as in %s@2026-11 or %s@last", file, file, file)
 	case !repeated && month != "":
-		return nil, fmt.Errorf("%s: the name of a session that is repeated every month must contain the word %s",
+		return nil, fmt.Errorf("%s: a month was given, so the session name must contain the placeholder %s",
 			file, monthly)
 	}
 	return ParseSession(file, bytes.ReplaceAll(data, []byte(monthly), []byte(month)))
@@ -57,10 +57,10 @@ func parseMonthly(file string, data []byte, month string) (*Session, error) {
 // meant says what somebody may have meant by the path of a session's file that is not there.
 func meant(path string) string {
 	if at := strings.LastIndex(path, "@"); at >= 0 && store.Exists(path[:at]) {
-		return fmt.Sprintf(": the month is written as in %s@2026-11 or %s@last", path[:at], path[:at])
+		return fmt.Sprintf(": specify the month as in %s@2026-11 or %s@last", path[:at], path[:at])
 	}
 	if file := path + ".yaml"; store.Exists(file) {
-		return ": name the session's file, " + file
+		return ": use the full file name, " + file
 	}
 	return ""
 }

@@ -23,14 +23,14 @@ func TestMonthly(t *testing.T) {
 		t.Error(err)
 	}
 	_, err = LoadSession("run.yaml")
-	wantError(t, err, "run.yaml is for every month: name one, as in run.yaml@2026-11 or run.yaml@last")
+	wantError(t, err, "run.yaml needs a month, as in run.yaml@2026-11 or run.yaml@last")
 	writeFile(t, "once.yaml", propagateText, 0o644)
 	_, err = LoadSession("once.yaml@2026-11")
-	wantError(t, err, "once.yaml: the name of a session that is repeated every month must contain the word MONTH")
+	wantError(t, err, "once.yaml: a month was given, so the session name must contain the placeholder MONTH")
 	_, err = LoadSession("once.yaml@2026-13")
-	wantError(t, err, "cannot read: open once.yaml@2026-13", "the month is written as in once.yaml@2026-11 or once.yaml@last")
+	wantError(t, err, "cannot read: open once.yaml@2026-13", "specify the month as in once.yaml@2026-11 or once.yaml@last")
 	_, err = LoadSession("once")
-	wantError(t, err, "cannot read: open once", "name the session's file, once.yaml")
+	wantError(t, err, "cannot read: open once", "use the full file name, once.yaml")
 }
 
 func TestLastMonth(t *testing.T) {

@@ -47,7 +47,7 @@ func (m *mapping) monthly() *Monthly {
 // invited reads the field invitation of a party, which supplies the consortium, and the defaults
 // of servers, log and ca.
 func (m *mapping) invited(p *Party) {
-	m.exclude("the invitation has the consortium: remove the line", "consortium")
+	m.exclude("the invitation already defines the consortium: remove the line", "consortium")
 	m.exclude("the invitation decides this for all parties: remove the line", "shared_account")
 	p.Consortium = m.path("invitation")
 	if m.doc.err != nil {
@@ -55,7 +55,8 @@ func (m *mapping) invited(p *Party) {
 	}
 	v, err := Load(p.Consortium, ParseInvitation)
 	if err != nil {
-		m.refuse("invitation", err.Error()+"; copy the last invitation that this party accepted there")
+		m.refuse("invitation", err.Error()+"; restore this file from a copy of the last invitation that this "+
+			"party accepted")
 		return
 	}
 	t := v.terms(lastMonth)

@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -18,11 +17,11 @@ import (
 func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 	from = cmp.Or(from, dates.Month(time.Now()))
 	if !IsMonth(from) {
-		return nil, errors.New("--from is a month, such as 2026-12")
+		return nil, fmt.Errorf("invalid --from %.40q: expected YYYY-MM", from)
 	}
 	if p != v.latest(p.Name) && slices.Contains(v.listed(), p) {
-		return nil, fmt.Errorf("this public file of %s was replaced, and may have leaked: name the new one. "+
-			"To go back to it all the same, give the public files of all parties", p.Name)
+		return nil, fmt.Errorf("this public file of %s was replaced, and its identity may be compromised: "+
+			"use the new one, or pass the public files of all parties to revert to it", p.Name)
 	}
 	var editions []txtar.File
 	var previous *Consortium

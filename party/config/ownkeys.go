@@ -40,8 +40,8 @@ func (r Review) checkEditions(v *Invitation) error {
 			if earlier {
 				where = "a section " + earlierSection
 			}
-			return fmt.Errorf("%s gives %s keys that are not known as its own (%s): do not use the invitation, "+
-				"and tell the other members; if you did make that identity, name its public file with --former",
+			return fmt.Errorf("%s gives %s unrecognised keys (%s): do not use the invitation, "+
+				"and tell the other members; if you did create that identity, pass its public file with --former",
 				where, r.Self.Name, listed.summary())
 		}
 	}
@@ -71,9 +71,9 @@ func (r Review) checkMonths(v *Invitation) error {
 			from = cmp.Or(span.From, from)
 		}
 		if !allowed {
-			return fmt.Errorf("%s, %s has keys that are not those of its identity (%s): if they were never yours, "+
-				"tell the other members; otherwise the operator must invite with the present public files and "+
-				"--from %s", span.Phrase(), name, listed.summary(), from)
+			return fmt.Errorf("%s, %s has keys that do not match its identity (%s): if they were never yours, tell "+
+				"the other members; otherwise the operator must invite with the current public files "+
+				"and --from %s", span.Phrase(), name, listed.summary(), from)
 		}
 	}
 	return nil
@@ -88,8 +88,8 @@ func (c *comparison) ownKeys() {
 	switch {
 	case listed == c.Self:
 	case c.Accepted == nil && !slices.Contains(c.Former, listed):
-		c.warn("own_keys", "%s has other keys (%s), and join cannot know whether they were yours: unless you have "+
-			"replaced such an identity, somebody else can act as %s, so tell the other members",
+		c.warn("own_keys", "%s has different keys (%s), and join cannot know whether they were yours: "+
+			"unless you have replaced such an identity, somebody else can act as %s, so tell the other members",
 			name, listed.summary(), name)
 	case !listed.sameKeys(c.Self) && (listed != before || !c.span.Over(c.Now)):
 		c.warn("own_keys", "%s has the keys of a former identity: whoever holds that can take part as %s", name, name)
@@ -102,7 +102,7 @@ func (r Review) unusedKeys(v *Invitation) (warnings []TermWarning) {
 	if r.Accepted != nil {
 		known = append(known, r.Accepted.listed()...)
 	}
-	const text = "audits also trust a former roster in which %s has other keys (%s): %s"
+	const text = "audits also trust an earlier member list in which %s has different keys (%s): %s"
 	for _, p := range v.unused() {
 		switch {
 		case slices.Contains(known, p):

@@ -85,13 +85,13 @@ func (p Parameters) Rules() ledger.Rules {
 func (p Parameters) Keygen(banks int) (schema.KeygenManifest, error) {
 	m := defaultKeygen()
 	if banks < schema.MinMembers || banks > schema.MaxMembers {
-		return m, fmt.Errorf("there are %d banks, but a consortium has %d to %d",
-			banks, schema.MinMembers, schema.MaxMembers)
+		return m, fmt.Errorf("a consortium must have between %d and %d banks, got %d",
+			schema.MinMembers, schema.MaxMembers, banks)
 	}
 	bits, threshold := cmp.Or(p.KeyBits, DefaultKeyBits), cmp.Or(p.Threshold, (banks-1)/2)
 	m.KeyBits, m.Threshold = uint32(bits), uint32(threshold)
 	if int(m.KeyBits) != bits || int(m.Threshold) != threshold {
-		return m, fmt.Errorf("key bits %d or threshold %d: this is out of range", bits, threshold)
+		return m, fmt.Errorf("key size %d or threshold %d is out of range", bits, threshold)
 	}
 	return m, m.Validate(banks)
 }
@@ -117,7 +117,7 @@ func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 	}
 	for _, d := range p.Deltas() {
 		if !(d >= 0 && d < 1) {
-			return m, fmt.Errorf("delta is %v: choose 0 to below 1", d)
+			return m, fmt.Errorf("delta must be at least 0 and less than 1, got %v", d)
 		}
 		m.Delta = append(m.Delta, fixed.Delta(d, int(m.WeightBits)))
 	}
@@ -134,8 +134,8 @@ func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 	}
 	if _, err := packing.PerCiphertext(bits); err != nil {
 		// PerCiphertext advises to change the bits of a weight, which is no parameter here.
-		return m, fmt.Errorf("%s make scores of %d bits, too long for a key of %d: "+
-			"use a longer key, or fewer iterations or periods%s",
+		return m, fmt.Errorf("with %s, scores need %d bits, too many for a %d-bit key: use a longer key, "+
+			"or fewer iterations or periods%s",
 			human.Iterations(m.Iterations(), periods), packing.SlotBits(), bits, advice)
 	}
 	return m, nil

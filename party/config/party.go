@@ -115,7 +115,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	if p.Servers == nil || m.has("servers") {
 		p.Servers, p.AllowNonTLS = m.servers()
 	} else {
-		m.exclude("this applies to the servers in this file: list them, or remove the line", "allow_non_tls")
+		m.exclude("applies only to servers listed in this file: add servers, or remove the line", "allow_non_tls")
 	}
 	p.Log = m.textOr("log", p.Log)
 	if m.has("monthly") {
@@ -150,7 +150,7 @@ func (m *mapping) servers() (servers []string, allowNonTLS bool) {
 	allowNonTLS = m.flag("allow_non_tls")
 	servers = m.texts("servers", maxServers, func(text string) error { return CheckServer(text, allowNonTLS) })
 	if slices.ContainsFunc(servers, func(s string) bool { return websocket(s) != websocket(servers[0]) }) {
-		m.refuse("servers", "write wss:// for all servers or for none")
+		m.refuse("servers", "use wss:// for all servers or for none")
 	}
 	return servers, allowNonTLS
 }
@@ -174,7 +174,7 @@ func (m *mapping) passphrase() Passphrase {
 	if m.has("passphrase_command") {
 		p.Command = m.texts("passphrase_command", maxArguments, func(string) error { return nil })
 		if p.File != "" {
-			m.refuse("passphrase_command", "there is passphrase_file as well: remove one")
+			m.refuse("passphrase_command", "conflicts with passphrase_file: remove one")
 		}
 	}
 	return p
@@ -231,9 +231,10 @@ func checkServer(text string) error {
 	case err == nil && address.Scheme == "wss":
 		return nil
 	case strings.Contains(text, "@"):
-		return errors.New("an address is not secret: remove the login from it, and see docs/nats.md for logins")
+		return errors.New("the address must not contain a login, since it is not kept secret: " +
+			"see docs/nats.md for logins")
 	case strings.HasPrefix(text, "ws://"):
-		return errors.New("this must be wss://, since WebSockets need TLS, or the address of the server's NATS port")
+		return errors.New("WebSockets need TLS: use wss://, or the address of the server's NATS port")
 	case err != nil || address.Path != "":
 		return errors.New(form)
 	case address.Scheme == "tls", address.Scheme == "nats" && loopback(address.Hostname()):

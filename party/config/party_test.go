@@ -73,7 +73,7 @@ func TestParsePartyErrors(t *testing.T) {
 		{"identity: alice/identity.yaml\n", "", "p.yaml: identity is missing"},
 		{"consortium: ../consortium.yaml\n", "", "p.yaml: consortium is missing"},
 		{"servers: [", "cluster: [",
-			"p.yaml:6:1: cluster is unknown: the keys here are version, name, identity, passphrase_file,"},
+			"p.yaml:6:1: cluster is unknown: valid keys are version, name, identity, passphrase_file,"},
 		{"servers: [tls://127.0.0.1:4222", "servers: [tls://127.0.0.1",
 			"p.yaml:6:11: servers[0]: this must be a server's address such as tls://nats-1.example.com:4222"},
 		{"servers: [tls://127.0.0.1:4222", "servers: [127.0.0.1:4222",
@@ -82,16 +82,16 @@ func TestParsePartyErrors(t *testing.T) {
 		{"servers: [tls://127.0.0.1:4222", "servers: [tls://:4222", "p.yaml:6:11: servers[0]: this must be"},
 		{"servers: [tls://127.0.0.1:4222", "servers: [tls://a:70000", "p.yaml:6:11: servers[0]: this must be"},
 		{"servers: [tls://127.0.0.1:4222", "servers: [tls://a:b@h:4222",
-			"p.yaml:6:11: servers[0]: an address is not secret"},
+			"p.yaml:6:11: servers[0]: the address must not contain a login"},
 		{"servers: [tls://127.0.0.1:4222", "servers: ['tls://h:4222?a=b'", "p.yaml:6:11: servers[0]: this must be"},
 		{"servers: [tls://127.0.0.1:4222", "servers: [http://h:4222", "p.yaml:6:11: servers[0]: this must be"},
 		{"nats://localhost:4222", "nats://example.com:4222",
 			"servers[3]: a connection to another machine needs TLS: write tls:// instead of nats://"},
 		{"nats://localhost:4222", "nats://10.0.0.1:4222", "servers[3]: a connection to another machine needs TLS"},
-		{"nats://localhost:4222", "wss://h", "servers: write wss:// for all"},
-		{"nats://localhost:4222", "ws://h:80", "servers[3]: this must be"},
+		{"nats://localhost:4222", "wss://h", "servers: use wss:// for all"},
+		{"nats://localhost:4222", "ws://h:80", "servers[3]: WebSockets need TLS"},
 		{"nats://localhost:4222", "wss://h:70000", "servers[3]: this must be"},
-		{"nats://localhost:4222", "wss://a:b@h", "servers[3]: an address is not secret"},
+		{"nats://localhost:4222", "wss://a:b@h", "servers[3]: the address must not contain a login"},
 		{"nats://localhost:4222", "{a: b}", "servers[3]: this must be a single value"},
 		{"ca: ca.pem", "ca: ''", "p.yaml:7:5: ca: the value is empty"},
 		{"  - http://127.0.0.1:8222", "  - http://127.0.0.1:8222/jsz",
@@ -132,15 +132,15 @@ func TestLoad(t *testing.T) {
 	writeFile(t, "secret.yaml", string(testIdentity(t, "alice", Member).marshal()), 0o644)
 	writeFile(t, "encrypted", "-----BEGIN AGE ENCRYPTED FILE-----\n", 0o644)
 	for file, want := range map[string]string{
-		"party.yaml":      "party.yaml: this is the configuration of a party, for --config",
-		"consortium.yaml": "consortium.yaml: this is the file of a consortium, ",
-		"session.yaml":    "session.yaml: this is the description of a session, for --session",
+		"party.yaml":      "party.yaml: this is a party's configuration, for --config",
+		"consortium.yaml": "consortium.yaml: this is a consortium file, ",
+		"session.yaml":    "session.yaml: this is a session file, for --session",
 		"secret.yaml":     "secret.yaml: this is the SECRET identity of a party",
-		"encrypted":       "encrypted: this is an encrypted file: an identity, a key share or a grant",
+		"encrypted":       "encrypted: this is an encrypted file (an identity, a key share or a grant",
 	} {
 		_, err = Load(file, ParsePublic)
 		wantError(t, err, want)
 	}
 	_, err = LoadSession("party.yaml")
-	wantError(t, err, "party.yaml: this is the configuration of a party")
+	wantError(t, err, "party.yaml: this is a party's configuration")
 }

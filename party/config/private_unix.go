@@ -27,7 +27,6 @@ func checkMode(mode fs.FileMode, handed bool) error {
 	if handed && mode&0o037 == 0 || mode&0o077 == 0 {
 		return nil
 	}
-	return fmt.Errorf("mode %04o gives other users access to this secret: chmod 600 the file "+
-		"(for a secret of Kubernetes, set defaultMode: 0400), "+
-		"and replace the secret if somebody may have read it", mode)
+	return fmt.Errorf("mode %04o gives other users access to this secret: chmod 600 the file (for a Kubernetes "+
+		"secret, set defaultMode: 0400), and replace the secret if somebody may have read it", mode)
 }

@@ -53,7 +53,7 @@ func (m *mapping) role(key string) Role {
 // checkNKey returns an error if a text is not the public nkey of a user.
 func checkNKey(nkey string) error {
 	if len(nkey) != 56 || !nkeys.IsValidPublicUserKey(nkey) {
-		return errors.New("this must be the nkey of a user: U, then 55 capital letters and digits")
+		return errors.New("this must be a user nkey: U followed by 55 capital letters and digits")
 	}
 	return nil
 }

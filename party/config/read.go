@@ -65,7 +65,7 @@ func readOpen(file *os.File, limit int, check func(os.FileInfo) error) ([]byte, 
 	case !info.Mode().IsRegular() && info.Mode().Type() != os.ModeNamedPipe:
 		return nil, errors.New("this is not a regular file")
 	case info.Size() > int64(limit):
-		return nil, fmt.Errorf("the file has %d bytes: at most %d are allowed", info.Size(), limit)
+		return nil, fmt.Errorf("the file is too large: %d bytes, limit %d", info.Size(), limit)
 	}
 	if check != nil {
 		if err := check(info); err != nil {
@@ -96,7 +96,7 @@ func readAll(r io.Reader, limit int) ([]byte, error) {
 		case err != nil:
 			return buffer[:n], err
 		case n > limit:
-			return buffer, fmt.Errorf("there are more than %d bytes", limit)
+			return buffer, fmt.Errorf("input exceeds %d bytes", limit)
 		}
 	}
 }
@@ -111,7 +111,7 @@ func readJWT(path string) (string, error) {
 	jwt := jwtPattern.Find(data)
 	if jwt == nil {
 		return "", fmt.Errorf("%s: there is no JWT in this file, or it is not UTF-8 text: "+
-			"get it from those who operate the servers", path)
+			"get it from the servers' administrator", path)
 	}
 	return string(jwt), nil
 }

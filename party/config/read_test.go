@@ -27,7 +27,7 @@ func TestReadErrors(t *testing.T) {
 	for name, fragment := range map[string]string{
 		"missing": "cannot read: open " + at("missing"),
 		"dir":     at("dir") + ": this is not a regular file",
-		"long":    at("long") + ": the file has 65537 bytes: at most 65536 are allowed",
+		"long":    at("long") + ": the file is too large: 65537 bytes, limit 65536",
 	} {
 		_, err := Load(at(name), ParseParty)
 		wantError(t, err, fragment)
@@ -79,7 +79,7 @@ func TestPassphrase(t *testing.T) {
 	}
 	for text, fragment := range map[string]string{
 		"": "the passphrase is empty", "\nsecond": "the passphrase is empty",
-		strings.Repeat("x", maxPassphrase+1): "more than 1024 bytes",
+		strings.Repeat("x", maxPassphrase+1): "longer than 1024 bytes",
 	} {
 		writeFile(t, path, text, 0o600)
 		_, err := Passphrase{File: path}.Read(t.Context())
@@ -97,7 +97,7 @@ func TestPassphraseFromElsewhere(t *testing.T) {
 		{[]string{"printf", ""}, "", "the output of printf: the passphrase is empty"},
 		{[]string{"false"}, "", "passphrase_command: false: exit status 1"},
 		{[]string{"no such program"}, "", "passphrase_command: "},
-		{[]string{"yes"}, "", "passphrase_command: yes: there are more than 65536 bytes"},
+		{[]string{"yes"}, "", "passphrase_command: yes: input exceeds 65536 bytes"},
 	} {
 		got, err := Passphrase{Command: c.command}.Read(t.Context())
 		if string(got) != c.want || (err == nil) != (c.fail == "") {
@@ -156,7 +156,7 @@ func TestReadAll(t *testing.T) {
 		t.Errorf("%q, %v", data, err)
 	}
 	_, err = readAll(endless{}, 4)
-	wantError(t, err, "more than 4 bytes")
+	wantError(t, err, "exceeds 4 bytes")
 	data, err = readAll(io.MultiReader(strings.NewReader("ab"), broken{}), 4)
 	if string(data) != "ab" || !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("%q, %v", data, err)

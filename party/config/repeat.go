@@ -26,8 +26,8 @@ const (
 func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 	if a.From != "" || a.Version != 0 || a.Earlier != nil || a.Servers != nil || a.Log != "" || a.CA != "" ||
 		a.SharedAccount != nil || a.AllowNonTLS {
-		return nil, errors.New("--repeat changes one month alone, and takes only public files, --session and " +
-			"--codes for it: make the other changes in another call")
+		return nil, errors.New("--repeat can change only one month's public files, --session and --codes: " +
+			"run invite separately for other changes")
 	}
 	month, err := v.repeatable(a.Repeat, now)
 	if err != nil {
@@ -48,7 +48,7 @@ func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 	if a.Session == "" {
 		changed = append(changed, txtar.File{Name: sessionSection, Data: v.terms(month)[sessionSection].data})
 	}
-	source := cmp.Or(a.Session, "the invitation's session")
+	source := cmp.Or(a.Session, "the invitation's session template")
 	template := templateIn(changed)
 	template.Data, err = v.repeatTemplate(source, template.Data, month, now)
 	if err != nil {
@@ -63,11 +63,11 @@ func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 func (v *Invitation) repeatable(text string, now time.Time) (string, error) {
 	rest, month := cutMonth("@"+text, now)
 	if v.text == nil {
-		return "", errors.New("there is no invitation yet, and so no month to repeat: leave out --repeat")
+		return "", errors.New("there is no invitation yet, so no month to repeat: omit --repeat")
 	}
 	first := max(v.months[0], dates.Month(now.AddDate(-repeatYears, 0, 0)))
 	if rest != "" || month < first || month > dates.Month(now) {
-		return "", fmt.Errorf("--repeat %.40q: name a month that has begun, from %s on", text, first)
+		return "", fmt.Errorf("invalid --repeat %.40q: expected a month from %s to the current one", text, first)
 	}
 	return month, nil
 }

@@ -154,7 +154,7 @@ func TestReviewOfAnotherMembersUnusedKeys(t *testing.T) {
 			}
 		}
 		if months, unused := amended(t, editions...).OtherKeys(bob); months != nil || !unused {
-			t.Errorf("case %d: bob has other keys in %v, unused: %t", i, months, unused)
+			t.Errorf("case %d: bob has different keys in %v, unused: %t", i, months, unused)
 		}
 	}
 }
@@ -490,5 +490,5 @@ func TestReviewWarnsOfAFirstCurrency(t *testing.T) {
 func TestContinuationBeginsWithAnEdition(t *testing.T) {
 	accepted := amended(t, founding(t))
 	offered := &Invitation{text: append(accepted.Marshal(), "-- from here\n-- from 2030-07 --\n"...)}
-	wantError(t, offered.continues(accepted), "does not continue")
+	wantError(t, offered.continues(accepted), "is not based on")
 }

@@ -14,13 +14,13 @@ func CheckMeanScore(mean float64) error {
 	if mean >= 0.0001 && mean <= 0.5 {
 		return nil
 	}
-	return errors.New("write a number from 0.0001 to 0.5, such as 0.01")
+	return errors.New("must be between 0.0001 and 0.5, such as 0.01")
 }
 
 // meanScore reads the field mean_score.
 func (m *mapping) meanScore(s *Session) {
 	if !s.propagate.Neighbourhood {
-		m.refuse("mean_score", "only the method neighbourhood takes scaled scores: remove the line")
+		m.refuse("mean_score", "only the method neighbourhood uses scaled scores: remove the line")
 	}
 	s.MeanScore = float64(m.share("mean_score")) / schema.ShareUnit
 	m.check("mean_score", CheckMeanScore(s.MeanScore))
@@ -41,14 +41,14 @@ func (s *Session) ScaleWarnings(l *ledger.Ledger) []string {
 	if agreed == 0 || sum > reported && sum*tolerance >= agreed && sum-reported <= agreed*tolerance {
 		return nil
 	}
-	return []string{fmt.Sprintf("the initial scores of %s do not have the session's mean_score, which can spoil "+
+	return []string{fmt.Sprintf("the initial scores of %s do not have the session's mean_score, which can distort "+
 		"the ranking at every bank: scale them with riskprop learn --mean-score %v", l.Bank, s.MeanScore)}
 }
 
 // scale warns if the common scale ends.
 func (c *monthComparison) scale() {
 	if c.old.MeanScore > 0 && c.next.MeanScore == 0 && c.next.propagate.Neighbourhood {
-		c.warn("mean_score", "mean_score is removed: one member's high scores can spoil the others' rankings, "+
+		c.warn("mean_score", "mean_score is removed: one member's high scores can distort the others' rankings, "+
 			"and under reports: visible every old report is sent as a score of 1")
 	}
 }

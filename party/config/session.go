@@ -165,7 +165,8 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 		p.KeySession = ""
 		p.KeyBits, p.Threshold = m.keySize()
 	} else {
-		m.exclude("in a propagation this needs version: 3 and no key_session: write that, or remove the line",
+		m.exclude("in a propagation this needs version: 3 and no key_session: change those settings, "+
+			"or remove the line",
 			"alert_share", "key_bits", "threshold")
 		p.KeySession = m.session("key_session")
 	}
@@ -254,7 +255,7 @@ func (m *mapping) iterations(listed int) int {
 	n := int(m.count("iterations", schema.MaxIterations))
 	switch {
 	case n == 0:
-		m.refuse("iterations", fmt.Sprintf("choose 1 to %d", schema.MaxIterations))
+		m.refuse("iterations", fmt.Sprintf("must be between 1 and %d", schema.MaxIterations))
 	case listed > 0 && n != listed:
 		m.refuse("iterations", fmt.Sprintf("this is %d, but the list under delta has length %d: "+
 			"correct one of them, or remove this line", n, listed))
@@ -288,8 +289,8 @@ func (s *Session) Notice() string {
 	if s.Version != schema.ManifestVersion {
 		return ""
 	}
-	return "This session file has version: 1 (protocol 4). With version: 2 (protocol 5), a fee or a late booking " +
-		"no longer drops all payments between two accounts; keys serve both."
+	return "This session file has version: 1 (protocol 4). With version: 2 (protocol 5), " +
+		"a fee or a late booking no longer drops all payments between two accounts; existing keys work with both."
 }
 
 // checkDecimal returns an error if a text is not a decimal fraction.

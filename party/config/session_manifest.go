@@ -41,7 +41,8 @@ func (s *Session) KeySession() string {
 // Propagation returns the parameters of a propagation, without the key.
 func (s *Session) Propagation() (schema.PropagateManifest, error) {
 	if s.Kind != schema.Propagate {
-		return schema.PropagateManifest{}, fmt.Errorf("%s: this session makes a key: name the file of a propagation",
+		return schema.PropagateManifest{}, fmt.Errorf("%s: this is a key generation session: "+
+			"use a session file with kind: propagate",
 			s.file)
 	}
 	manifest := s.propagate
@@ -76,7 +77,7 @@ func (s *Session) check(kind string) error {
 	case s.keygen.Version == 0 && s.propagate.Version == 0:
 		return errors.New("a config.Session literal has no parameters: use Parameters.Session or config.LoadSession")
 	case s.Kind != kind:
-		return fmt.Errorf("%s: this session is of kind %s: one of kind %s is needed", s.file, s.Kind, kind)
+		return fmt.Errorf("%s: session kind is %s, expected %s", s.file, s.Kind, kind)
 	case s.Version != version: // the rollback guard depends on Version
 		return errors.New("the session's Version or Kind was changed: set them in the session file")
 	case s.Grace < 0:

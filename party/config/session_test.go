@@ -84,7 +84,7 @@ func TestKeygenSession(t *testing.T) {
 			t.Errorf("%+v", s)
 		}
 		_, err = s.PropagateManifest(c, [32]byte{})
-		wantError(t, err, "keygen.yaml: this session is of kind keygen: one of kind propagate is needed")
+		wantError(t, err, "keygen.yaml: session kind is keygen, expected propagate")
 	}
 }
 
@@ -142,7 +142,7 @@ func TestPropagateSession(t *testing.T) {
 		t.Errorf("the second manifest is %+v, %v", again, err)
 	}
 	_, err = s.KeygenManifest(c)
-	wantError(t, err, "run.yaml: this session is of kind propagate: one of kind keygen is needed")
+	wantError(t, err, "run.yaml: session kind is propagate, expected keygen")
 
 	s, err = ParseSession("run.yaml", []byte(
 		"version: 1\nkind: propagate\nsession: r\nkey_session: k\nperiods: 1\n"+
@@ -231,7 +231,7 @@ func TestParseSessionErrors(t *testing.T) {
 		{keygenText, "session: keys-2026\n", "", "s.yaml: session is missing"},
 		{keygenText, "session: keys-2026", "session: keys.2026", `s.yaml:3:10: session: session "keys.2026"`},
 		{keygenText, "deadline: ", "dead: ",
-			"s.yaml:4:1: dead is unknown: the keys here are version, kind, session, deadline, key_bits"},
+			"s.yaml:4:1: dead is unknown: valid keys are version, kind, session, deadline, key_bits"},
 		{keygenText, "+01:00", "", "s.yaml:4:11: deadline: " + place},
 		{keygenText, "+01:00", ".5+01:00", "s.yaml:4:11: deadline: " + place},
 		{keygenText, "2026-12-31T19:00:00+01:00", "2026-12-31", "s.yaml:4:11: deadline: " + place},
@@ -250,7 +250,7 @@ func TestParseSessionErrors(t *testing.T) {
 		{propagateText, "periods: 3\n", "", "s.yaml: periods is missing"},
 		{propagateText, "periods: 3", "periods: 0", "s.yaml: periods 0 is not between 1 and 10000"},
 		{propagateText, "iterations: 2\n", "", "s.yaml: iterations is missing"},
-		{propagateText, "iterations: 2", "iterations: 0", "s.yaml:7:13: iterations: choose 1 to 1000"},
+		{propagateText, "iterations: 2", "iterations: 0", "s.yaml:7:13: iterations: must be between 1 and 1000"},
 		{propagateText, "iterations: 2", "iterations: 1001",
 			"s.yaml:7:13: iterations: this must be a whole number from 0 to 1000"},
 		{propagateText, "{a: 0.5, b: 1}", "[0.5, 0.4, 0.3]",
@@ -267,7 +267,7 @@ func TestParseSessionErrors(t *testing.T) {
 		{propagateText, "{a: 0.5, b: 1}", "{a: 0.5}", "delta.b is missing"},
 		{propagateText, "{a: 0.5, b: 1}", "{a: 0.5, b: x}", "s.yaml:8:20: delta.b: not a decimal number"},
 		{propagateText, "{a: 0.5, b: 1}", "{a: 0.5, b: 1, c: 2}",
-			"s.yaml:8:23: delta.c is unknown: the keys here are a, b"},
+			"s.yaml:8:23: delta.c is unknown: valid keys are a, b"},
 		{propagateText, "delta: {a: 0.5, b: 1}\n", "", "s.yaml: delta is missing"},
 		{propagateText, "score_bits: 30", "score_bits: 7", "s.yaml: score_bits 7 is not between"},
 		{propagateText, "weight_bits: 35", "weight_bits: 63", "s.yaml: weight_bits 63 is not between"},

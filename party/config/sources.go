@@ -59,7 +59,7 @@ func (m *mapping) checkSourceTimes(described *Map) {
 			m.refuse("time", needsDates)
 		}
 		if s.Time.ExportZone != nil && described.Time.Zone == nil {
-			m.refuse("time", "a source has an export_zone, so name the consortium's time zone, too: time.zone")
+			m.refuse("time", "a source has an export_zone, so set time.zone to the consortium's time zone")
 		}
 	}
 }

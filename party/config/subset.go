@@ -26,7 +26,8 @@ func (t Terms) Without(absent schema.Members) (*Consortium, error) {
 		return t.Consortium, nil
 	}
 	if absent.Len() > t.Spare() || !absent.Within(len(t.Consortium.Members)) {
-		return nil, fmt.Errorf("the terms of %s allow %d of its members to be absent, and not these %d banks",
+		return nil, fmt.Errorf("the terms of %s do not allow this set of absent banks: "+
+			"at most %d of the members may be absent, got %d",
 			t.Month, t.Spare(), absent.Len())
 	}
 	return t.Subset(absent)

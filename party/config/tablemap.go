@@ -185,7 +185,7 @@ func (m *mapping) mapRows(described *Map) {
 	c := m.mapTransactions()
 	described.Transactions = c
 	if (c.SourceBank == "") != (c.DestinationBank == "") {
-		m.refuse("transactions", "name the columns of both banks, source_bank and destination_bank, or of none")
+		m.refuse("transactions", "set both source_bank and destination_bank, or neither")
 	}
 	m.mapBookings(described)
 	if text, _ := plain(m.fields["cash"]); text == "all" {
@@ -198,7 +198,7 @@ func (m *mapping) mapRows(described *Map) {
 		described.CashIn, described.CashOut = cash.set("in"), cash.set("out")
 		described.CashFromSource = cash.choice("account", "destination", "source") == "source"
 		if described.Transactions.Kind == "" {
-			m.refuse("cash", "name the column with the kinds of transactions, too: transactions.kind")
+			m.refuse("cash", "also set transactions.kind to the transaction type column")
 		}
 	}
 }
@@ -213,7 +213,7 @@ func (m *mapping) mapTransactions() TransactionColumns {
 		Label: t.textOr("label", ""), Count: t.textOr("count", ""), TimeOfDay: t.textOr("time_of_day", ""),
 	}
 	if c.Time == "" {
-		t.exclude("name the column with the date, too: transactions.time", "time_of_day")
+		t.exclude("also set transactions.time to the date column", "time_of_day")
 	}
 	c.ID, c.IDPart = t.idColumns()
 	parties := t.has("source") || t.has("destination")
@@ -261,8 +261,7 @@ func (m *mapping) mapBookings(described *Map) {
 	if m.has("negative") {
 		described.Negative = Negative(m.choice("negative", "reversal", "debit", "credit"))
 		if described.Negative == NegativeReversal && c.Account != "" && c.Source+c.Debit+c.Direction == "" {
-			m.refuse("negative", "the sign is all that tells a debit from a credit here: "+
-				"mark reversals under reversals")
+			m.refuse("negative", "only the sign distinguishes debits from credits here: mark reversals under reversals")
 		}
 	}
 	if m.has("direction") {
@@ -274,7 +273,7 @@ func (m *mapping) mapBookings(described *Map) {
 			}
 		}
 		if c.Direction == "" {
-			m.refuse("direction", "name the column with these values, too: transactions.direction")
+			m.refuse("direction", "also set transactions.direction to the column with these values")
 		}
 	}
 	described.Only = m.conditions("only")
@@ -314,8 +313,8 @@ func (m *mapping) mapMoney(described *Map) {
 		slices.ContainsFunc(described.Sources, func(s Source) bool { return s.Currency != "" })
 	for _, rate := range described.Rates {
 		if rate != OneRate && !stated && !described.maps(func(c TransactionColumns) string { return c.Currency }) {
-			m.refuse("rates", "name the column with the currencies, too: transactions.currency; "+
-				"without one, write that of the amounts under currency")
+			m.refuse("rates", "also set transactions.currency to the currency column or, if there is none, "+
+				"set currency to the currency of all amounts")
 		}
 	}
 	described.ScoreConstant = 1000
@@ -323,7 +322,7 @@ func (m *mapping) mapMoney(described *Map) {
 		score := m.mapping("score", "constant")
 		x, err := fixed.ParseDecimal(score.text("constant"))
 		if err == nil && x <= 0 {
-			err = errors.New("this is greater than 0")
+			err = errors.New("this must be greater than 0")
 		}
 		score.check("constant", err)
 		described.ScoreConstant = x

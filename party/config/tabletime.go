@@ -37,8 +37,8 @@ func (m *mapping) mapTime(described *Map) {
 	t := &described.Time
 	if !m.has("time") && described.Sources == nil {
 		if described.Transactions.Time != "" && m.doc.err == nil {
-			m.doc.err = fmt.Errorf("%s: time is missing: say how the times in column %s are written, "+
-				"such as time: {layout: YYYY-MM-DD, period: 7d}", m.doc.file, described.Transactions.Time)
+			m.doc.err = fmt.Errorf("%s: time is missing: specify the time format of column %s, such as time: "+
+				"{layout: YYYY-MM-DD, period: 7d}", m.doc.file, described.Transactions.Time)
 		}
 		return
 	}
@@ -56,11 +56,11 @@ func (m *mapping) mapTime(described *Map) {
 	f.check("period", t.setPeriod(f.text("period")))
 	t.Start, t.End = f.mapDate("start", t), f.mapDate("end", t)
 	if !t.End.IsZero() && t.End.Before(t.Start) {
-		f.refuse("end", "this is before time.start: write the last day that counts")
+		f.refuse("end", "this is before time.start: set it to the last day to include")
 	}
 	t.Zone, t.ExportZone = f.mapZone("zone", t), f.mapZone("export_zone", t)
 	if t.ExportZone != nil && t.Zone == nil {
-		f.refuse("export_zone", "name the consortium's time zone, too: time.zone")
+		f.refuse("export_zone", "also set time.zone to the consortium's time zone")
 	}
 	var err error
 	t.Margin, err = strconv.Atoi(strings.TrimSuffix(f.textOr("margin", strconv.Itoa(defaultMargin)), "d"))
@@ -73,7 +73,7 @@ func (m *mapping) mapTime(described *Map) {
 func (m *mapping) mapTimeLayout(f *mapping, described *Map) bool {
 	t := &described.Time
 	if described.Transactions.Time == "" {
-		m.refuse("time", "name the column with the times, too: transactions.time")
+		m.refuse("time", "also set transactions.time to the time column")
 	}
 	layout := f.text("layout")
 	switch layout {
@@ -106,7 +106,7 @@ func (m *mapping) mapDate(key string, t *Time) time.Time {
 	}
 	date, err := time.Parse("2006-1-2", strings.ReplaceAll(m.text(key), "/", "-"))
 	if err != nil || t.Unit > 0 {
-		m.refuse(key, "this must be a date such as 2026-10-01, and is only for times that are dates")
+		m.refuse(key, "this must be a date such as 2026-10-01, and requires a date format in time.layout")
 	}
 	return date
 }
@@ -124,7 +124,7 @@ func (m *mapping) mapZone(key string, t *Time) *time.Location {
 	zone, err := time.LoadLocation(name)
 	if err != nil || name == "Local" || t.Unit > 0 {
 		m.refuse(key, "this must be a time zone such as Europe/Amsterdam, UTC or +01:00, "+
-			"and is only for times that are dates")
+			"and requires a date format in time.layout")
 	}
 	return zone
 }
@@ -141,7 +141,7 @@ func dateLayout(layout string) (string, error) {
 	found := layoutForm.FindStringSubmatch(strings.Replace(layout, "MON", "MMM", 1))
 	if found == nil ||
 		!strings.Contains(found[1], "Y") || !strings.Contains(found[1], "M") || !strings.Contains(found[1], "D") {
-		return "", errors.New("this must be days, hours, periods, unix, or the form of a date made of YYYY or YY, " +
+		return "", errors.New("this must be days, hours, periods, unix, or a date format made of YYYY or YY, " +
 			"MM or MMM, and DD, such as YYYY-MM-DD or DD-MMM-YY; for a spreadsheet's day numbers, write serial")
 	}
 	return strings.TrimRight(found[1], "-/.,: "), nil
@@ -154,7 +154,7 @@ func (t *Time) setPeriod(text string) error {
 		t.OnePeriod = true
 	case "month":
 		if t.Unit > 0 {
-			return errors.New("a number of days or hours has no month: write 30d, for example")
+			return errors.New("month requires calendar dates, not day or hour numbers: use a length such as 30d")
 		}
 	default:
 		days, err := strconv.Atoi(strings.TrimSuffix(text, "d"))

@@ -62,9 +62,10 @@ func (m *mapping) monthTerms(s *Session) {
 		m.ceilings(s)
 	}
 	if !s.propagate.OwnKey() {
-		m.exclude("this needs version: 3: write that, or remove the line", "start_by")
+		m.exclude("this needs version: 3: change the version, or remove the line", "start_by")
 		if s.Ceilings != nil {
-			m.refuse("max_accounts", "a number for each member needs version: 3: write that, or one number for all")
+			m.refuse("max_accounts", "a number for each member needs version: 3: change the version, "+
+				"or use one number for all")
 		}
 	}
 	if m.has("mean_score") {
@@ -74,8 +75,8 @@ func (m *mapping) monthTerms(s *Session) {
 		s.StartBy = m.deadline("start_by")
 	}
 	if !s.Deadline.IsZero() && !s.StartBy.Add(s.Grace).Before(s.Deadline) {
-		s.Warnings = append(s.Warnings, s.file+": start_by and one grace leave no time before the deadline, "+
-			"so monthly never goes on without a bank: choose an earlier start_by, or remove the line")
+		s.Warnings = append(s.Warnings, s.file+": start_by plus the grace period leaves no time before the deadline, "+
+			"so monthly can never proceed without a late bank: choose an earlier start_by, or remove the line")
 	}
 }
 
@@ -123,8 +124,8 @@ var attemptSuffix = regexp.MustCompile(`-try[0-9]+$`)
 func checkAttempts(id string) error {
 	const longest = schema.MaxSession - len("-try9999")
 	if len(id) > longest || attemptSuffix.MatchString(id) {
-		return fmt.Errorf("the session %s leaves no room for the number of an attempt: in the template, choose a "+
-			"name that has at most %d characters with its month, and does not end in -try and a number", id, longest)
+		return fmt.Errorf("cannot append an attempt number to the session name %s: in the session template, use a "+
+			"name of at most %d characters, including the month, that does not end in -try and a number", id, longest)
 	}
 	return nil
 }

@@ -25,23 +25,23 @@ func safeguards(a, b schema.PropagateManifest) map[string]safeguard {
 		"threshold": {b.Threshold < a.Threshold,
 			fmt.Sprintf("any %d members can decrypt together", b.Threshold+1)},
 		"key_bits":    {b.KeyBits < a.KeyBits, "the key is easier to break"},
-		"randomizer":  {a.FullRandomizer && !b.FullRandomizer, "encryption rests on a further assumption"},
+		"randomizer":  {a.FullRandomizer && !b.FullRandomizer, "encryption relies on an additional assumption"},
 		"alert_share": {raised(a.AlertShare, b.AlertShare), "each bank gets more joint scores"},
 		"open_share":  {raised(a.OpenShare, b.OpenShare), "more accounts can get a joint score"},
 		"max_runs":    {raised(a.MaxRuns, b.MaxRuns), "a month can run more often, and each run discloses more"},
 		"max_edges":   {b.MaxEdges > a.MaxEdges, "a bank can make another hold more data"},
 		"noise":       {b.Noise < a.Noise, "the scores that leave a bank are more exact"},
 		"min_amount":  {b.MinAmount < a.MinAmount, "smaller payments carry a score"},
-		"min_sources": {max(b.MinSources, 1) < a.MinSources, "scores with fewer foreign sources are opened"},
+		"min_sources": {max(b.MinSources, 1) < a.MinSources, "scores with fewer foreign sources are released"},
 		"disclosure.max_single_source": {
 			a.LimitDisclosure && (!b.LimitDisclosure || b.MaxSingleSource > a.MaxSingleSource),
 			"more scores may reveal that of a single foreign account"},
 		"mismatch": {a.FailOnMismatch && !b.FailOnMismatch, "a false amount no longer stops the session"},
 		"max_unmatched": {a.LimitUnmatched && (!b.LimitUnmatched || b.MaxUnmatched > a.MaxUnmatched),
-			"scores are sent to a bank whose data fit less well"},
-		"leave_out": {len(without(a.LeaveOut, b.LeaveOut)) > 0, "further kinds of payment carry a score"},
+			"scores are sent to a bank with more unmatched payments"},
+		"leave_out": {len(without(a.LeaveOut, b.LeaveOut)) > 0, "more kinds of payment carry a score"},
 		"method":    {b.Neighbourhood && !a.Neighbourhood, "the scores of payees leave the bank too"},
-		"grace":     {b.Grace < a.Grace, "the others go on sooner without a slow bank"},
+		"grace":     {b.Grace < a.Grace, "the others proceed sooner without a slow bank"},
 
 		// These have their own checks, in the methods repetition, deadline, members and ceilings.
 		"session": {}, "deadline": {}, "roster": {}, "max_accounts": {},
@@ -90,7 +90,7 @@ func (c *comparison) run() []TermWarning {
 		return c.warnings
 	}
 	if !c.wasParty {
-		c.warn("members", "%s becomes a party, so that further months can run with it: read all their terms",
+		c.warn("members", "%s becomes a party, so it takes part in additional months: read all their terms",
 			c.Self.Name)
 	}
 	c.ownKeys()
@@ -162,7 +162,7 @@ func (c *monthComparison) deadline() {
 		c.warn("deadline", "the deadline had passed, and the month reopens: unless it has run, monthly can send "+
 			"scores for it")
 	case due && (c.isNew() || c.old.Deadline.IsZero()):
-		c.warn("deadline", "the deadline is still to come: unless the month has run, monthly sends scores for it, "+
+		c.warn("deadline", "the deadline has not passed: unless the month has run, monthly sends scores for it, "+
 			"even if its export was meant as history")
 	case raised(c.old.propagate.Deadline, c.next.propagate.Deadline):
 		c.warn("deadline", "the deadline is later, or removed: a month's session stays open for longer")
@@ -176,12 +176,12 @@ func (c *monthComparison) repetition() {
 	}
 	past := c.month < dates.Month(c.Now)
 	if past && c.old.ID != c.next.ID {
-		c.warn("session", "the session has another name: a month that has run can run again and disclose more, "+
+		c.warn("session", "the session is renamed: a month that has run can run again and disclose more, "+
 			"or go back to an earlier result")
 	}
 	if c.before.log(c.month) != c.after.log(c.month) && (past || c.after[logSection].log == "") {
-		c.warn("log", "the log changes from %s to %s: max_runs counts the runs on the old one only by each bank's "+
-			"own files, and under riskprop 0.3.0 not at all", c.before.logName(), c.after.logName())
+		c.warn("log", "the log changes from %s to %s: runs on the old log count towards max_runs only through each "+
+			"bank's own files, and under riskprop 0.3.0 not at all", c.before.logName(), c.after.logName())
 	}
 }
 
@@ -201,11 +201,11 @@ func (c *comparison) repeated() {
 	case after == before:
 		return
 	case after == "":
-		c.warn("repeat_undone", "the repeat %s is undone: if it is still needed, the operator runs "+
-			"riskprop invite --repeat %s again", before, month)
+		c.warn("repeat_undone", "the repeat %s is undone: if it is still needed, "+
+			"the operator must run riskprop invite --repeat %s again", before, month)
 	default:
-		c.warn("repeat", "the month is repeated as %s: a further run can open other accounts, lets banks average "+
-			"out noise, and shows them the effect of every change in the data or the members", after)
+		c.warn("repeat", "the month is repeated as %s: another run can release other accounts' scores, "+
+			"lets banks average out noise, and shows them the effect of every change in the data or the members", after)
 	}
 	c.warnings[len(c.warnings)-1].Until = month
 }
@@ -221,8 +221,8 @@ func (c *comparison) parties() {
 			c.warn(string(p.Role), "the %s %s has a new login, which can read the log: confirm it with %s",
 				p.Role, p.Name, p.Name)
 		case found && !p.sameKeys(old):
-			c.warn("keys", "%s has other keys: confirm with %s, not through the operator, that it has replaced "+
-				"its identity", p.Name, p.Name)
+			c.warn("keys", "%s has different keys: confirm with %s, not through the operator, "+
+				"that it has replaced its identity", p.Name, p.Name)
 		}
 	}
 }
@@ -231,11 +231,12 @@ func (c *comparison) parties() {
 func (c *comparison) members() {
 	before, after := c.before.consortium().roster.Names(), c.after.consortium().roster.Names()
 	if added := without(after, append(before, c.Self.Name)); len(added) > 0 {
-		c.warn("members", "the members gain %s, and any %d members can decrypt together: confirm the full digest "+
-			"with each new bank, not through the operator", human.List(added), c.after.manifest().Threshold+1)
+		c.warn("members", "the consortium adds %s, and any %d members can decrypt together: confirm the full "+
+			"fingerprint with each new bank, "+
+			"not through the operator", human.List(added), c.after.manifest().Threshold+1)
 	}
 	if gone := without(before, after); len(gone) > 0 {
-		c.warn("members", "the members lose %s: confirm that with each bank that leaves", human.List(gone))
+		c.warn("members", "the consortium loses %s: confirm that with each bank that leaves", human.List(gone))
 	}
 }
 
@@ -243,7 +244,7 @@ func (c *comparison) members() {
 func (c *comparison) codes() {
 	was, is := c.before[codesSection].codes, c.after[codesSection].codes
 	if is.currency != was.currency {
-		c.warn("currency", "the currency changes from %s to %s, and with it what min_amount is worth",
+		c.warn("currency", "the currency changes from %s to %s, which changes the value of min_amount",
 			cmp.Or(was.currency, "any"), cmp.Or(is.currency, "any"))
 	}
 	editions := [2]int{c.before[codesSection].edition, c.after[codesSection].edition}
@@ -324,7 +325,7 @@ func (c *comparison) servers() {
 		c.warn("shared_account", "%s; for real data, give each party an account", SharedAccountRisk)
 	}
 	if s.allowNonTLS {
-		c.warn("allow_non_tls", "connections need no TLS: anyone on the network can read a password or token, "+
-			"copy the records, and act as the server")
+		c.warn("allow_non_tls", "connections without TLS are allowed: "+
+			"anyone on the network can read a password or token, copy the records, and act as the server")
 	}
 }

@@ -35,7 +35,8 @@ type limits struct {
 
 var (
 	fileLimits = limits{bytes: maxFile, tokens: maxTokens}
-	mapLimits  = limits{512 << 10, 4*maxPairs + 2000, fmt.Sprintf(": a mapping lists at most %d bank codes", maxPairs)}
+	mapLimits  = limits{512 << 10, 4*maxPairs + 2000, fmt.Sprintf(": a mapping can list at most "+
+		"%d bank codes", maxPairs)}
 )
 
 // errSyntax is the text for every syntax error. The library's own texts quote the file, which may
@@ -51,8 +52,8 @@ func parseYAML(file string, data []byte, limit limits) (*ast.MappingNode, error)
 	}
 	data = bytes.TrimPrefix(data, []byte("\ufeff"))
 	if isEncrypted(data) {
-		return nil, fmt.Errorf("%s: this is an encrypted file: "+
-			"an identity, a key share or a grant, and so a secret", file)
+		return nil, fmt.Errorf("%s: this is an encrypted file (an identity, a key share or a grant): "+
+			"keep it secret", file)
 	}
 	if isInvitation(data) {
 		return nil, fmt.Errorf("%s: this is an invitation, for riskprop join", file)
@@ -118,7 +119,7 @@ func checkTokens(file string, tokens token.Tokens, limit limits) error {
 		}
 		count++
 		if count > limit.tokens {
-			return errorAt(file, t, "there is too much text"+limit.hint)
+			return errorAt(file, t, "too many YAML elements"+limit.hint)
 		}
 		if why := unsupported(t.Type); why != "" {
 			return errorAt(file, t, why)
@@ -142,7 +143,8 @@ func checkTokens(file string, tokens token.Tokens, limit limits) error {
 			if limit == mapLimits && key != nil &&
 				(len(key.Value) > maxKey || nested <= 0 && key.Position.Column > maxIndent+1) {
 				return errorAt(file, key,
-					fmt.Sprintf("a key has at most %d bytes and is indented by at most %d spaces", maxKey, maxIndent))
+					fmt.Sprintf("a key must be at most %d bytes long and indented by at "+
+						"most %d spaces", maxKey, maxIndent))
 			}
 		case token.SequenceEntryType:
 			if t.Position.Line == entryLine {
@@ -165,11 +167,11 @@ func unsupported(t token.Type) string {
 	case token.DirectiveType:
 		return "directives are not supported: remove the line"
 	case token.LiteralType, token.FoldedType:
-		return "text of several lines is not supported: write it in one line"
+		return "multi-line text is not supported: write it on one line"
 	case token.MappingKeyType:
 		return "\"? key\" is not supported: write \"key: value\""
 	case token.DocumentEndType:
-		return "a mark at the end of the document is not supported: remove the line"
+		return "an end-of-document marker is not supported: remove the line"
 	}
 	return ""
 }

@@ -16,9 +16,9 @@ func TestYAMLErrors(t *testing.T) {
 		"- version: 1":                    "p.yaml:1:1: this must be a mapping",
 		"{}":                              "p.yaml:1:1: the file must be a mapping with the keys version, name, ",
 		"name: alice":                     "p.yaml: version is missing",
-		"version: 7":                      "p.yaml:1:10: version: 7 is unknown: this program reads version 1",
-		"nmae: alice\nversion: 7":         "p.yaml:2:10: version: 7 is unknown",
-		"nmae: alice\nversion: 1":         "p.yaml:1:1: nmae is unknown: the keys here are version, name, identity, ",
+		"version: 7":                      "p.yaml:1:10: version: 7 is not supported: this release reads version 1",
+		"nmae: alice\nversion: 7":         "p.yaml:2:10: version: 7 is not supported",
+		"nmae: alice\nversion: 1":         "p.yaml:1:1: nmae is unknown: valid keys are version, name, identity, ",
 		"nmae: alice":                     "p.yaml:1:1: nmae is unknown",
 		"version: '1'\nversion: 1":        "p.yaml:2:1: version appears twice: remove one",
 		"version: one":                    "p.yaml:1:10: version: this must be a whole number",
@@ -38,8 +38,8 @@ func TestYAMLErrors(t *testing.T) {
 		"version: 1\nname:\n  a: b":       "p.yaml:3:4: name: this must be a single value",
 		"version: 1\nname: \"a\\tb\"":     "p.yaml:2:7: name: the value contains invisible characters",
 		"version: 1\nname: \"a\\u200bb\"": "p.yaml:2:7: name: the value contains invisible characters",
-		"version: 1\nname: |\n  alice":    "p.yaml:2:7: text of several lines is not supported",
-		"version: 1\nname: >\n  alice":    "p.yaml:2:7: text of several lines is not supported",
+		"version: 1\nname: |\n  alice":    "p.yaml:2:7: multi-line text is not supported",
+		"version: 1\nname: >\n  alice":    "p.yaml:2:7: multi-line text is not supported",
 		"version: 1\nname: !!str alice":   "p.yaml:2:7: tags are not supported",
 		"version: 1\nname: &a alice":      "p.yaml:2:7: anchors, aliases and merged mappings are not supported",
 		"version: 1\nname: *a":            "p.yaml:2:7: anchors, aliases",
@@ -47,7 +47,7 @@ func TestYAMLErrors(t *testing.T) {
 		"version: 1\n? name\n: alice":     "p.yaml:2:1: \"? key\" is not supported",
 		"%YAML 1.2\n---\nversion: 1":      "p.yaml:1:1: directives are not supported",
 		"version: 1\n---\nversion: 1":     "p.yaml:2:1: a second document begins here",
-		"version: 1\n...\n":               "p.yaml:2:1: a mark at the end of the document",
+		"version: 1\n...\n":               "p.yaml:2:1: an end-of-document marker",
 		"version: 1\n--- \n":              "p.yaml:2:1: a second document begins here",
 		"version: 1\n name: alice":        "p.yaml:1:10: this is not valid YAML: check the indentation",
 		"version: 1\n\tname: alice":       "p.yaml:2:1: this is not valid YAML",
@@ -91,8 +91,8 @@ func TestYAMLLimits(t *testing.T) {
 	many := strings.Repeat("a: b\n", maxFile/5)
 	for text, fragment := range map[string]string{
 		strings.Repeat("#", maxFile+1): "p.yaml: the file is longer than 65536 bytes",
-		many:                           ": there is too much text",
-		head + "[" + strings.Repeat("1,", maxTokens) + "1]":        "p.yaml:2:8194: there is too much text",
+		many:                           ": too many YAML elements",
+		head + "[" + strings.Repeat("1,", maxTokens) + "1]":        "p.yaml:2:8194: too many YAML elements",
 		head + strings.Repeat("[", 30000):                          "p.yaml:2:11: there are too many nested brackets",
 		head + strings.Repeat("[", 30000) + strings.Repeat("]", 9): "p.yaml:2:11: there are too many nested brackets",
 		head + strings.Repeat("{a: ", 10000):                       "p.yaml:2:23: there are too many nested brackets",
@@ -125,7 +125,7 @@ func TestYAMLForms(t *testing.T) {
 	} {
 		got, err := ParsePublic("p.yaml", []byte(form))
 		if strings.HasPrefix(form, "nkey") {
-			wantError(t, err, "text of several lines")
+			wantError(t, err, "multi-line text")
 		} else if err != nil || got != want {
 			t.Errorf("%q is read as %+v, %v", form, got, err)
 		}
