@@ -188,6 +188,9 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		u.Say("Wrote %s", out.Path("<bank>", analysis.UnmatchedFile))
 		u.Say("Wrote %s and %s", out.Path("<bank>", analysis.CasesFile), analysis.GraphFile)
 	} else {
+		if data == "" {
+			showChain(u, in.Ledgers, job.Parameters)
+		}
 		showFindings(u, in.Banks(), outcome, report)
 		u.Say("Wrote %s", out.Path("<bank>", config.ScoresFile))
 	}

@@ -51,7 +51,7 @@ type Seconds struct {
 // showInput says what is computed, and for plain how much data the banks have.
 func showInput(u *ui.UI, in *folders.Input, plaintext bool) {
 	if !plaintext {
-		u.Say("%d banks propagate risk through %s; none of them shows its data to another.\n", len(in.Ledgers), in.Name)
+		u.Say("%d banks propagate risk through %s without pooling their data.", len(in.Ledgers), in.Name)
 		return
 	}
 	u.Say("Risk of %d banks in %s, propagated in the clear on their pooled data.\n", len(in.Ledgers), in.Name)

@@ -1,0 +1,84 @@
+package demo
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+)
+
+// iterationsShown is the number of iterations that fit into 80 columns.
+const iterationsShown = 7
+
+// showChain shows how risk travels along the laundering chain of the built-in example. The banks
+// never decrypt intermediate scores, so it recomputes them from the pooled data.
+func showChain(u *ui.UI, ledgers []*ledger.Ledger, p config.Parameters) {
+	var accounts []ledger.Account // in the order of [plain.Network.Steps]
+	for _, l := range ledgers {
+		accounts = append(accounts, l.Accounts...)
+	}
+	header, steps := scoreColumns(ledgers, p.Deltas())
+	t := new(human.Table)
+	t.Add(header...)
+	for i, at := range followMoney(ledgers, accounts) {
+		a := accounts[at]
+		row := []string{"→ " + a.ID, fmt.Sprintf("%.2f", a.Score)}
+		if i == 0 {
+			row[0] = a.ID + ", a money mule"
+		}
+		for _, values := range steps {
+			row = append(row, fmt.Sprintf("%.2f", values[at]))
+		}
+		t.Add(row...)
+	}
+	u.Text("\nRisk follows the money (a plaintext illustration that no bank sees):\n" + t.String())
+}
+
+// scoreColumns returns the table's header, and the scores of all accounts for each of its columns
+// after the initial one.
+func scoreColumns(ledgers []*ledger.Ledger, delta []float64) (header []string, columns [][]float64) {
+	network := plain.Join(ledgers)
+	if ledgers[0].Rules.Neighbourhood { // its intermediate values are not scores
+		var final []float64
+		for _, bank := range network.Propagate(delta, 1) {
+			for _, s := range bank.Scores {
+				final = append(final, s.Final)
+			}
+		}
+		return []string{"score", "start", "end"}, [][]float64{final}
+	}
+	header = []string{"first period, by iteration", "start"}
+	for scores := range network.Steps(delta[:min(len(delta), iterationsShown)], 1) {
+		columns = append(columns, slices.Clone(scores))
+		header = append(header, fmt.Sprint(len(columns)))
+	}
+	return header, columns
+}
+
+// followMoney starts at the riskiest account, and follows the largest payment of the first period
+// until it returns to an earlier account. It returns indexes into accounts, whose ids must be unique.
+func followMoney(ledgers []*ledger.Ledger, accounts []ledger.Account) (chain []int) {
+	largest := make(map[string]ledger.Edge) // by payer
+	for _, l := range ledgers {
+		for i := range l.Len() {
+			e := l.Entry(i)
+			if e.Period == 0 && e.Source != e.Destination && e.Amount.Float() > largest[e.Source.ID].Amount.Float() {
+				largest[e.Source.ID] = e
+			}
+		}
+	}
+	id := slices.MaxFunc(accounts, func(a, b ledger.Account) int { return cmp.Compare(a.Score, b.Score) }).ID
+	for {
+		at := slices.IndexFunc(accounts, func(a ledger.Account) bool { return a.ID == id })
+		if at < 0 || slices.Contains(chain, at) {
+			return chain
+		}
+		chain = append(chain, at)
+		id = largest[id].Destination.ID
+	}
+}

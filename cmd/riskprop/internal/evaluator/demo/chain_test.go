@@ -1,0 +1,42 @@
+package demo_test
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+)
+
+var chainTable = regexp.MustCompile(`(?s)Risk follows the money.*?\n\n`)
+
+// The demo fits a terminal of 80 by 24 together with the prompt, and the README has its table.
+func TestChainInReadme(t *testing.T) {
+	readme, err := os.ReadFile("../../../../../README.md")
+	clitest.Check(t, err)
+	clitest.ChdirTemp(t)
+	got := clitest.Run(t, "demo", "--key-bits=512", "--evidence=demo.rplog").Stdout
+	if table := chainTable.FindString(got); table == "" || !strings.Contains(string(readme), table) {
+		t.Errorf("the README does not have the table of\n%s", got)
+	}
+	if strings.Count(got, "\n") > 23 || regexp.MustCompile(`.{81}`).MatchString(got) {
+		t.Errorf("more than one screen:\n%s", got)
+	}
+}
+
+func TestChainFollowsParameters(t *testing.T) {
+	clitest.ChdirTemp(t)
+	clitest.Run(t, "gen", "--out=data", "--accounts=30", "--transactions=60", "--periods=1")
+	for flags, want := range map[string]string{
+		// The mule starts at 0.95, and is this account's only major payer.
+		"--iterations=1 --delta=0.4": `NL-BOB-0008 +0\.00  0\.38\n`,
+		"--method=neighbourhood":     `start +end\n(.* 0\.\d\d  [01]\.\d\d\n){4}`,
+		"--iterations=1 --data=data": `^$`, // only the built-in example may be shown
+	} {
+		got := clitest.Run(t, strings.Fields("demo --key-bits=512 "+flags)...)
+		if got.Status != 0 || !regexp.MustCompile(want).MatchString(chainTable.FindString(got.Stdout)) {
+			t.Errorf("%s: %+v", flags, got)
+		}
+	}
+}
