@@ -158,3 +158,7 @@ func (b *book) widelyUsed(account uint32) bool {
 	_, found := slices.BinarySearch(b.wide, account)
 	return found
 }
+
+func (b *book) widelyUsedEndpoint(e ledger.Endpoint) bool {
+	return slices.ContainsFunc(b.wide, func(account uint32) bool { return b.Endpoints[account] == e })
+}

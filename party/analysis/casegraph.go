@@ -28,8 +28,9 @@ const (
 )
 
 // chooseBoxes returns those of all counterparties that get a box in the graph. The groups that the
-// case is about take turns, so that none crowds out another. Room that is left goes by amount.
-func (c *Case) chooseBoxes(all []Contact) []Contact {
+// case is about take turns, so that none crowds out another. Room that is left goes by amount. The
+// largest of the counterparties in the headline always gets a box.
+func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 	byEndpoint := make(map[ledger.Endpoint]*Contact, len(all))
 	for i := range all {
 		byEndpoint[all[i].Endpoint] = &all[i]
@@ -38,7 +39,12 @@ func (c *Case) chooseBoxes(all []Contact) []Contact {
 	payers := largestParties(slices.Concat(c.Money.Payers, c.Money.MinorPayers), minorRest*turnover)
 	payees := largestParties(slices.Concat(c.Money.Payees, c.Money.MinorPayees), minorRest*turnover)
 	largest := interleave(nil, 2*drawnLargest, payers, payees)
-	var reported, joining, others []ledger.Endpoint
+	var headed, reported, joining, others []ledger.Endpoint
+	for _, p := range all {
+		if inHeadline[p.Endpoint] {
+			headed = append(headed, p.Endpoint)
+		}
+	}
 	for _, p := range c.Counterparties {
 		switch {
 		case p.reported():
@@ -49,12 +55,12 @@ func (c *Case) chooseBoxes(all []Contact) []Contact {
 			others = append(others, p.Endpoint)
 		}
 	}
-	for _, group := range [][]ledger.Endpoint{largest, reported, joining, others} {
+	for _, group := range [][]ledger.Endpoint{headed, largest, reported, joining, others} {
 		slices.SortStableFunc(group, func(a, b ledger.Endpoint) int {
 			return cmp.Compare(byEndpoint[b].Flow().Amount, byEndpoint[a].Flow().Amount)
 		})
 	}
-	groups := [][]ledger.Endpoint{largest[:min(len(largest), drawnLargest)], reported, joining}
+	groups := [][]ledger.Endpoint{headed[:min(len(headed), 1)], largest[:min(len(largest), drawnLargest)], reported, joining}
 	for _, inquiry := range c.Ask {
 		var asked []ledger.Endpoint
 		for _, id := range htmlreport.First(inquiry.Accounts) {
@@ -65,7 +71,7 @@ func (c *Case) chooseBoxes(all []Contact) []Contact {
 	crowding := min(len(c.Alerts), drawnAlerts) / 3
 	chosen := interleave(nil, drawnContacts-crowding, groups...)
 	chosen = interleave(chosen, usualContacts-crowding, payers, payees)
-	chosen = interleave(chosen, usualContacts-crowding, others)
+	chosen = interleave(chosen, usualContacts-crowding, headed, others)
 
 	list := make([]Contact, len(chosen))
 	for i, e := range chosen {
@@ -127,7 +133,8 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 		if p.Ask {
 			class, detail = class+" asked", "ask "+p.Bank
 		}
-		if p.routine() && !p.Own.linked() && !p.Ask {
+		common := r.inBackground(c.Case, p)
+		if common {
 			class, detail = class+" common", p.Bank+" · common"
 		} else if p.Payer.Alerts+p.Payee.Alerts > 1 && p.role() != roleBoth && p.Own == nil {
 			detail = prose.Roughly(p.Flow().Amount) + " · " + detail
@@ -137,9 +144,19 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 			anchor = c.Anchor("links", 0)
 		}
 		nodes[p.Endpoint] = htmlreport.NewNode(class, anchor, p.ID, detail)
+		nodes[p.Endpoint].Faded = common
 	}
 	return htmlreport.Draw(htmlreport.Network{Alerts: alerts, Nodes: nodes, Flows: c.Money.Flows,
 		Turnover: c.Turnover(), PaymentsAnchor: c.Anchor("payments", 0)})
+}
+
+// inBackground reports whether a contact is an employer, a shop or the like that has no other role
+// in the case. The page de-emphasizes such a contact.
+func (r *Result) inBackground(c *Case, p Contact) bool {
+	if p.Own.linked() || p.Ask || r.work().grounds[c.Alerts[0].ID].others[p.Endpoint] {
+		return false
+	}
+	return p.routine() || r.book().widelyUsedEndpoint(p.Endpoint)
 }
 
 // standing is the second line in the node of an own account.

@@ -20,7 +20,7 @@ type Case struct {
 	Alerts         []Entry        // the open ones first, then by rank
 	Counterparties []Contact      // payers and payees that matter, then links and accounts to ask about
 	Money          cases.Case     // its field Alerts does not refer to the one above
-	Fact           string         // the strongest one of the first alert, such as "withdrew 9,000 in cash"
+	Fact           string         // the reason for the first alert, such as "withdrew 9,000 in cash"
 	Reason         string         // why the alerts are together, and what has raised the score of the first
 	Ask            []Inquiry      // by bank
 	Statuses       map[Status]int // of the alerts
@@ -205,7 +205,7 @@ func (w *casework) describe(r *Result) {
 		c.Fact = w.grounds[c.Alerts[0].ID].claim
 		c.Reason = w.caseReason(c)
 		c.Ask = r.inquiries(c.Counterparties)
-		c.boxes = c.chooseBoxes(all)
+		c.boxes = c.chooseBoxes(all, w.grounds[c.Alerts[0].ID].others)
 	})
 	for _, c := range w.cases {
 		for _, p := range c.Counterparties {

@@ -120,7 +120,7 @@ func (r *Result) explainNeighbourhood(a Account) string {
 	text := t.String() + fmt.Sprintf("\nA weight grows with the square root of the amount. "+
 		"Scores that never left %s add %.4f to g.",
 		r.Run.Bank, inside)
-	rest := "comes from other banks"
+	rest := "comes through other banks"
 	switch {
 	case a.Withheld || math.Abs(a.G-inside) < 0.00005:
 		return text + "\n"

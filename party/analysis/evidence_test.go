@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -19,7 +20,7 @@ func TestCasesAreTrueOfThePayments(t *testing.T) {
 	t.Parallel()
 	things := []string{"own funds", "cash", "unnamed accounts", "one account", "a single name", "some accounts",
 		"all accounts", "many banks", "others", "payments between them", "shared payer", "shared payee",
-		"shared go-between", "more left", "no more left", "link to another case", "link within a case",
+		"shared go-between", "shared contact", "more left", "no more left", "link to another case", "link within a case",
 		"link to a reported customer that is no alert", "withheld alert", "closed alert", "lead"}
 	eachTrial(t, 42, things, func(t *testing.T, x trial) {
 		if x.random.IntN(3) == 0 {
@@ -240,7 +241,7 @@ func TestMoreLeftThanCameIn(t *testing.T) {
 
 var (
 	groupingLine = regexp.MustCompile(`^These (\d+) accounts are linked by ([^.]+)\.`)
-	groupingPart = regexp.MustCompile(`^(?:(payments between them)|(\d+) (shared (?:payer|payee|go-between))s?)$`)
+	groupingPart = regexp.MustCompile(`^(?:(payments between them)|(\d+) (shared (?:payer|payee|go-between|contact))s?)$`)
 )
 
 // checkGrouping checks that the sentence counts the counterparties that cases.csv marks as links,
@@ -296,6 +297,8 @@ func (f caseFile) checkGrouping(t *testing.T) {
 			want["shared payer"]++
 		case f.in.from(other) == nil:
 			want["shared payee"]++
+		case allBefore(f.in.from(other), f.out.to(other)):
+			want["shared contact"]++
 		default:
 			want["shared go-between"]++
 		}
@@ -316,6 +319,19 @@ func (f caseFile) checkGrouping(t *testing.T) {
 			t.Errorf("%s: %q does not link %v", f.name, m[0], alert)
 		}
 	}
+}
+
+// allBefore reports whether all rows of a precede all rows of b. It compares the dated rows, or the
+// periods if neither list has any.
+func allBefore(a, b bookings) bool {
+	dated := func(p booking) bool { return !math.IsNaN(p.day) }
+	time := func(p booking) int { return p.period }
+	if slices.ContainsFunc(slices.Concat(a, b), dated) {
+		a, b = a.where(dated), b.where(dated)
+		time = func(p booking) int { return int(p.day) }
+	}
+	byTime := func(p, q booking) int { return time(p) - time(q) }
+	return a != nil && b != nil && byTime(slices.MaxFunc(a, byTime), slices.MinFunc(b, byTime)) < 0
 }
 
 // caseOf returns the case in which an account is an alert, or 0.

@@ -24,10 +24,11 @@ func (r *Result) Find(id string) (Account, bool) {
 
 // Explain says in words what has raised a score, and what the score consists of.
 func (r *Result) Explain(a Account) string {
-	text := r.explainScore(a) + "\n"
+	text := r.rankLine(a) + "\n" + r.mainSource(a) + "\n"
 	for _, reason := range r.Reasons(a) {
 		text += "- " + reason + "\n"
 	}
+	text += r.explainScore(a)
 	for _, remark := range r.remarks(a) {
 		text += "\n" + remark + "\n"
 	}
@@ -37,18 +38,25 @@ func (r *Result) Explain(a Account) string {
 	return text + "\n" + r.explainIncome(a) + "\n" + r.explainPayments(a)
 }
 
-// explainScore gives the score of an account, its rank and its parts.
-func (r *Result) explainScore(a Account) string {
+// rankLine gives the score and the rank of an account.
+func (r *Result) rankLine(a Account) string {
 	text := fmt.Sprintf("%s: %.4f before", human.Printable(a.ID), a.Initial)
 	if a.Withheld {
 		return text + fmt.Sprintf(". The final score is withheld, "+
 			"since it could reveal that of an account at another bank. "+
 			"Alone, it ranks %s of %d with %.4f.\n", ordinal(a.RankAlone, len(r.Accounts)), len(r.Accounts), a.Alone())
 	}
-	text += fmt.Sprintf(", %.4f after. It %s.\n", a.Final, r.ranks(a))
+	return text + fmt.Sprintf(", %.4f after. It %s.\n", a.Final, r.ranks(a))
+}
+
+// explainScore gives the formula and the parts of a score, unless it is withheld.
+func (r *Result) explainScore(a Account) (text string) {
+	if a.Withheld {
+		return ""
+	}
 	self, own := "retained from its initial score", "from other accounts of "
 	if a.neighbourhood {
-		text += fmt.Sprintf("Its initial score q = %.4f and the risk of its neighbourhood g = %.4f "+
+		text += fmt.Sprintf("\nIts initial score q = %.4f and the risk of its neighbourhood g = %.4f "+
 			"give the priority %s. A higher priority means a higher score and rank.\n", a.Initial, a.G, priority(a))
 		if r.hubReason(a) != "" {
 			factor := r.network.hubs.Factor(int(a.number))
@@ -60,7 +68,11 @@ func (r *Result) explainScore(a Account) string {
 	t, parts := &human.Table{Left: []int{1, 2}}, apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks)
 	t.Add(parts[0], self)
 	t.Add(parts[1], own+r.Run.Bank)
-	if !a.Local {
+	switch {
+	case a.Local:
+	case a.neighbourhood && a.aloneRest >= 0.00005:
+		t.Add(parts[2], "through other banks, including risk of "+r.Run.Bank+"'s customers that comes back")
+	default:
 		t.Add(parts[2], "from other banks, directly or through accounts of "+r.Run.Bank)
 	}
 	t.Add(number(a.Final, 4), "total")
@@ -103,9 +115,8 @@ func (r *Result) remarks(a Account) (list []string) {
 		list = append(list, "Only one account at another bank has paid it, whose score this one may reveal.")
 	}
 	if a.neighbourhood && a.Basis() == ledger.BasisJoint && r.Run.Noise == 0 && a.aloneRest >= 0.00005 {
-		list = append(list, fmt.Sprintf("Alone it is %.4f. Scores of %s also return through accounts at other banks: "+
-			"the part from other banks includes them, and the score alone has an estimate, which can be too high.",
-			a.Alone(), r.Run.Bank))
+		list = append(list, fmt.Sprintf("Its score alone is %.4f. That can exceed the joint score: alone, %s "+
+			"has to estimate how much of its customers' risk comes back through other banks.", a.Alone(), r.Run.Bank))
 	}
 	if r.Run.Noise > 0 && a.Basis() == ledger.BasisJoint {
 		list = append(list, fmt.Sprintf("Noise (σ = %v) blurs whatever comes from other banks, "+

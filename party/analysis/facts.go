@@ -57,6 +57,7 @@ type fact struct {
 	claim    string // for a heading: it has no subject
 	sentence string
 	rows     []ledger.Payment // those that the sentence cites
+	others   endpoints        // the counterparties, if the fact sums the payments with them
 	strong   bool             // it has much of the account's money, or is a count far above the typical one
 	weighed  bool             // the model has raised the score for it
 }
@@ -124,7 +125,7 @@ func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
 			start = "It "
 		}
 		sentence := start + claim + " (typical here: " + usual + ")" + r.cite(k, account, f.rows) + "."
-		list = slices.Insert(list, at, fact{k, claim, sentence, f.rows, isStrong, weighed})
+		list = slices.Insert(list, at, fact{k, claim, sentence, f.rows, nil, isStrong, weighed})
 	}
 	return list
 }

@@ -29,8 +29,13 @@ func (c *Case) grouping() string {
 		links = append(links, "payments between them")
 	}
 	roles := make(map[string]int)
+	var unrelated []string
 	for _, p := range c.Counterparties {
-		if p.Joins() {
+		switch {
+		case !p.Joins():
+		case p.role() == roleBoth && p.Payer.Flow.When.Before(p.Payee.Flow.When):
+			unrelated = append(unrelated, human.Printable(p.ID))
+		default:
 			roles[p.role()]++
 		}
 	}
@@ -39,7 +44,12 @@ func (c *Case) grouping() string {
 			links = append(links, human.Count(roles[noun[0]], "shared "+noun[1]))
 		}
 	}
-	return fmt.Sprintf("These %d accounts are linked by %s.", len(c.Alerts), human.List(links))
+	caveat := ""
+	if unrelated != nil {
+		links = append(links, human.Count(len(unrelated), "shared contact"))
+		caveat = " " + human.List(unrelated) + " paid them before being paid by them, so that link may be a coincidence."
+	}
+	return fmt.Sprintf("These %d accounts are linked by %s.%s", len(c.Alerts), human.List(links), caveat)
 }
 
 // shortfall says if much more left the case than came in, or is empty.
@@ -63,7 +73,8 @@ func (w *casework) caseReason(c *Case) string {
 
 // grounds are what all files say about an alert.
 type grounds struct {
-	claim   string // of its strongest fact
+	claim   string    // see [headline]
+	others  endpoints // the counterparties of the first fact
 	reasons []string
 	when    cases.Span // of its payments
 }
@@ -74,16 +85,12 @@ func (r *Result) grounds(a Account) *grounds {
 	for _, i := range b.rows.Of(b.number(a.ID)) {
 		all.Add(b.flow(b.List[i]))
 	}
-	g := &grounds{reasons: r.reasons(a, facts), when: all.When}
-	if len(facts) > 0 {
-		g.claim = facts[0].claim
-	}
-	return g
+	return &grounds{claim: headline(facts), others: facts[0].others, reasons: r.reasons(a, facts), when: all.When}
 }
 
-// Reasons says in sentences why an account deserves a look: the facts of its payments, the
-// strongest first, and what the other banks have added. Behaviour that the model has not weighed is
-// marked as unusual.
+// Reasons says in sentences why an account deserves a look: the main cause of its score, further
+// facts of its payments, and what the other banks have added. Behaviour that the model has not
+// weighed is marked as unusual.
 func (r *Result) Reasons(a Account) []string { return r.reasons(a, r.facts(a)) }
 
 func (r *Result) reasons(a Account, facts []fact) (list []string) {
@@ -99,11 +106,9 @@ func (r *Result) reasons(a Account, facts []fact) (list []string) {
 	case causes[a.ID] != nil && !weighed:
 		list = append(list, "The bank's model weighed other behaviour, which reasons.csv lists.")
 	case causes[a.ID] == nil && a.Initial > 0 && a.Self >= a.working()/4:
-		origin := "without a reason"
-		if len(causes) == 0 {
-			origin = "which reflects its share of cash unless the bank or a model supplied it"
+		if initial := r.initialFact(a).sentence; !slices.Contains(list, initial) {
+			list = append(list, initial)
 		}
-		list = append(list, fmt.Sprintf("The bank's data gave it an initial score of %.2f, %s.", a.Initial, origin))
 	}
 	if lowered := r.hubReason(a); lowered != "" {
 		list = append(list, lowered)
@@ -111,8 +116,8 @@ func (r *Result) reasons(a Account, facts []fact) (list []string) {
 	return append(list, r.foreignReason(a, facts)...)
 }
 
-// facts returns those of an account, the strong ones first. If nothing stands out, its largest row
-// is the only one.
+// facts returns at least one fact about an account. The first is the reason for its score: behaviour
+// that the model has weighed, or else [Result.mainFact]. The strong ones follow.
 func (r *Result) facts(a Account) (list []fact) {
 	r.prepareFacts()
 	account := r.book().number(a.ID)
@@ -127,16 +132,11 @@ func (r *Result) facts(a Account) (list []fact) {
 	}
 	list = slices.Insert(list, at, r.reportedFact(a, account)...)
 	list = append(strongFirst(list), r.neighbourFact(a, account)...)
-	if len(list) > 0 || !r.book().active(account) {
+	if len(list) > 0 && list[0].weighed && (list[0].strong || a.largestPart() == initialPart) {
 		return list
 	}
-	row := slices.MaxFunc(r.book().of(account), byAmount)
-	claim := "paid "
-	if row.To == account {
-		claim = "received "
-	}
-	claim += prose.Roughly(row.Amount) + " " + r.leg(account, row)
-	return []fact{{claim: claim, sentence: "It " + claim + ".", rows: []ledger.Payment{row}}}
+	main := r.mainFact(a, account)
+	return append([]fact{main}, without(list, func(f fact) bool { return f.claim == main.claim })...)
 }
 
 // repeats reports whether a fact adds nothing to an earlier one.
@@ -223,7 +223,7 @@ func (r *Result) dealings(a Account, others endpoints, who string) fact {
 		words = append(words, "paid "+prose.Roughly(paid)+" to")
 	}
 	claim := human.List(words) + " " + who
-	return fact{claim: claim, sentence: "It " + claim + b.during(rows...) + ".", rows: rows,
+	return fact{claim: claim, sentence: "It " + claim + b.during(rows...) + ".", rows: rows, others: others,
 		strong: max(received, paid) >= significant*a.Turnover()}
 }
 
@@ -297,7 +297,10 @@ func (r *Result) foreignReason(a Account, stated []fact) []string {
 	}
 	if s := r.sources(r.book().number(a.ID)).foreign; s.strength > significant*a.Turnover() {
 		other := r.origin(a, s)
-		if f := r.dealings(a, endpoints{other: true}, r.name(other)); !slices.ContainsFunc(stated, f.citedBy) {
+		f := r.dealings(a, endpoints{other: true}, r.name(other))
+		named := len(stated[0].others) == 1 && stated[0].others[other]
+		cited := slices.ContainsFunc(stated, func(earlier fact) bool { return earlier.others == nil && f.citedBy(earlier) })
+		if !named && !cited && !r.book().widelyUsedEndpoint(other) {
 			text += " " + f.sentence
 		}
 	}

@@ -174,7 +174,7 @@ func TestReasonsAreTrueOfThePayments(t *testing.T) {
 	t.Parallel()
 	things := []string{"unusual", "three facts", "reported", "initial score", "reported neighbour", "scored neighbour",
 		"withheld", "not opened", "added nothing", "raised rank", "raised score", "noise", "foreign account",
-		"several reported", "largest row", "other behaviour"}
+		"several reported", "one sender", "several senders", "other behaviour"}
 	for _, s := range factSentences {
 		things = append(things, s.behaviour)
 	}
@@ -191,9 +191,11 @@ func TestReasonsAreTrueOfThePayments(t *testing.T) {
 		}
 		for _, c := range x.Cases() {
 			reasons := strings.Join(x.Reasons(c.Alerts[0].Account), "\n")
-			first, _, _ := strings.Cut(strings.TrimPrefix(reasons, "It is reported.\n"), "\n")
-			if c.Fact == "" || !strings.Contains(first, c.Fact) {
-				t.Errorf("the heading has %q, and the first fact is %q", c.Fact, first)
+			facts := strings.Split(strings.TrimPrefix(reasons, "It is reported.\n"), "\n")
+			for i, claim := range strings.Split(c.Fact, "; ") {
+				if claim == "" || !strings.Contains(facts[i], claim) {
+					t.Errorf("the heading has %q, and the facts are %q", c.Fact, facts)
+				}
 			}
 		}
 		for _, a := range x.Accounts {
@@ -216,12 +218,13 @@ const dealingsPattern = `It (?:received (\S+) from)?(?: and )?(?:paid (\S+) to)?
 const timePattern = `((?: (?:on|in|between) [^,.]+)?)`
 
 var (
-	initialSentence   = regexp.MustCompile(`^The bank's data gave it an initial score of (\S+), (?:without|which) .*\.$`)
+	initialSentence   = regexp.MustCompile(`^It has an initial score of (\S+), from the bank's (data|model)\.$`)
 	neighbourSentence = regexp.MustCompile(`^` + dealingsPattern +
 		`(?:the (?:reported )?customer (\w+)(?: \(score (\S+)\))?|(\d+) reported customers)` + timePattern + `\.$`)
-	largestSentence = regexp.MustCompile(`^It (?:received|paid) (\S+) (.*)\.$`)
-	exampleEnding   = regexp.MustCompile(`^\. For example, (\S+) came in (.*), and (\S+) went out (.*)$`)
-	raisedSentence  = regexp.MustCompile(`^The other banks(, or their noise,)? raised ` +
+	sendersSentence = regexp.MustCompile(`^` + dealingsPattern +
+		`(?:(\w+)(?: at (\w+))?|(\d+) accounts at (\w+(?: and \w+)?))` + timePattern + `\.$`)
+	exampleEnding  = regexp.MustCompile(`^\. For example, (\S+) came in (.*), and (\S+) went out (.*)$`)
+	raisedSentence = regexp.MustCompile(`^The other banks(, or their noise,)? raised ` +
 		`(?:it from (\w+) to (\w+) in the ranking|its score, but not its rank)\.` +
 		`(?: ` + dealingsPattern + `(\w+) at (\w+)` + timePattern + `\.)?$`)
 )
@@ -241,12 +244,13 @@ func (e explained) check(t *testing.T) {
 		list = list[1:]
 		e.seen["reported"]++
 	}
-	if len(list) > 0 && initialSentence.MatchString(list[len(list)-1]) {
-		wantFigure(t, where, captured(initialSentence, list[len(list)-1]), e.scores[e.account.ID])
-		if e.lines != nil {
+	if at := slices.IndexFunc(list, initialSentence.MatchString); at >= 0 {
+		m := initialSentence.FindStringSubmatch(list[at])
+		wantFigure(t, where, m[1], e.scores[e.account.ID])
+		if (e.lines != nil) != (m[2] == "model") {
 			t.Errorf("%s: the model has the reasons %v", where, e.lines)
 		}
-		list = list[:len(list)-1]
+		list = slices.Delete(list, at, at+1)
 		e.seen["initial score"]++
 	}
 	if slices.Contains(list, "The bank's model weighed other behaviour, which reasons.csv lists.") && e.lines != nil {
@@ -254,14 +258,13 @@ func (e explained) check(t *testing.T) {
 		e.seen["other behaviour"]++
 	}
 	facts := 0
-	for _, text := range list {
-		dealings, largest := neighbourSentence.FindStringSubmatch(text), largestSentence.FindStringSubmatch(text)
+	for i, text := range list {
+		dealings, senders := neighbourSentence.FindStringSubmatch(text), sendersSentence.FindStringSubmatch(text)
 		switch {
 		case dealings != nil:
 			e.checkNeighbour(t, where, dealings)
-		case largest != nil && len(list) == 1 && !strings.Contains(text, "typical"):
-			e.cited(t, where, largest[1], largest[2])
-			e.seen["largest row"]++
+		case senders != nil && i == 0:
+			e.checkSenders(t, where, senders)
 		default:
 			e.checkFact(t, where, text)
 			facts++
@@ -421,6 +424,14 @@ func (e explained) trivial(behaviour string) float64 {
 // checkDealings checks the sums that the account received from some others and paid to them.
 func (e explained) checkDealings(t *testing.T, where, received, paid, when string, others ...ledger.Endpoint) {
 	t.Helper()
+	if e.checkSums(t, where, received, paid, when, others...).sum() < e.account.Turnover()/200 {
+		t.Errorf("%s: the sum is petty", where)
+	}
+}
+
+// checkSums is checkDealings for sums of any size. It returns their rows.
+func (e explained) checkSums(t *testing.T, where, received, paid, when string, others ...ledger.Endpoint) bookings {
+	t.Helper()
 	self := customer(e.account.ID)
 	var rows bookings
 	for _, other := range others {
@@ -435,9 +446,7 @@ func (e explained) checkDealings(t *testing.T, where, received, paid, when strin
 	if received == "" && !e.Run.Rules.Neighbourhood && !reported {
 		t.Errorf("%s: with flow, a payee adds nothing", where)
 	}
-	if rows.sum() < e.account.Turnover()/200 {
-		t.Errorf("%s: the sum is petty", where)
-	}
+	return rows
 }
 
 // shownScore is the joint score or, if that is withheld, the one alone.
@@ -662,7 +671,7 @@ func TestFactsOfSchemes(t *testing.T) {
 		}
 	}
 	smurf, _ := r.Find("smurf")
-	if got := r.Reasons(smurf)[0]; !strings.Contains(got, "30 payments of 9,500 to 9,529") {
+	if got := r.Reasons(smurf)[1]; !strings.Contains(got, "30 payments of 9,500 to 9,529") {
 		t.Errorf("%q hides the structuring", got)
 	}
 }

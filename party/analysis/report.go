@@ -44,6 +44,7 @@ type caseView struct {
 	Reported          []string     // the reported customers that the alerts deal with, the largest sum first
 	ReportedSum       float64      // of the payments with them
 	Gain              int          // the most places by which the other banks have raised an alert
+	Gainer            string       // the id of that alert
 	Links             []linkView   // the largest first
 	Payments          []cases.Flow // single ones, in the order of time
 	MoreLinks, Rows   int          // links that are not listed; all rows of the case
@@ -100,7 +101,9 @@ func (r *Result) view(c *Case, shorten int) caseView {
 	var alerts []uint32
 	for _, a := range c.Alerts {
 		alerts = append(alerts, r.book().number(a.ID))
-		v.Gain = max(v.Gain, r.gain(a.Account))
+		if gain := r.gain(a.Account); gain > v.Gain {
+			v.Gain, v.Gainer = gain, a.ID
+		}
 	}
 	rows := r.book().of(alerts...)
 	v.Rows = len(rows)
@@ -224,7 +227,8 @@ func (r *Result) render(p reportView) []byte {
 
 		"stem": r.stem, "command": r.requestCommand,
 		"earlierReport": r.earlierReport, "reportedEarlier": r.reportedEarlier,
-		"graph": r.graph, "arithmetic": r.explainScore,
+		"graph": r.graph, "inBackground": r.inBackground,
+		"mainSource": r.mainSource, "rankLine": r.rankLine, "arithmetic": r.explainScore,
 		"linked": (*Entry).linked, "outsider": r.Run.outsider,
 		"earned": r.earnedView, "alone": r.placeAlone,
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,

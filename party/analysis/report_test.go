@@ -169,7 +169,7 @@ func thirty(t *testing.T, score func(i int) ledger.Score) *Result {
 // sees none of them.
 func TestUnseenAmongZeros(t *testing.T) {
 	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{0: {Initial: 1, Final: 1}, 29: {Final: 0.5}}[i] })
-	if jointOnly(r) != 1 || r.Story() != "a29 ranks 2nd of 30 with the others, last alone" {
+	if jointOnly(r) != 1 || r.Story() != "a29 rises from last to 2nd of 30 when the banks work together" {
 		t.Errorf("%d unseen; %s", jointOnly(r), r.ranks(r.Accounts[1]))
 	}
 }

@@ -68,10 +68,16 @@ func nameOf(parties []cases.Party) string {
 	for _, p := range parties {
 		banks = append(banks, p.Bank)
 	}
+	return accountsAt(banks)
+}
+
+// accountsAt counts some accounts, given the bank of each.
+func accountsAt(banks []string) string {
+	accounts := prose.Count(len(banks), "account")
 	slices.Sort(banks)
 	banks = slices.Compact(banks)
 	if len(banks) > 2 {
 		banks = []string{prose.Count(len(banks), "bank")}
 	}
-	return prose.Count(len(parties), "account") + " at " + human.List(banks)
+	return accounts + " at " + human.List(banks)
 }

@@ -63,9 +63,11 @@ func (r *Result) ranks(a Account) string {
 	case a.Local:
 		return fmt.Sprintf("ranks %s of %d by its score alone", joint, opened)
 	case a.Rank == r.placeAlone(a):
-		return fmt.Sprintf("ranks %s of %d, with the others as alone", joint, opened)
+		return fmt.Sprintf("ranks %s of %d, both jointly and alone", joint, opened)
+	case a.Rank < r.placeAlone(a):
+		return fmt.Sprintf("rises from %s to %s of %d when the banks work together", alone, joint, opened)
 	}
-	return fmt.Sprintf("ranks %s of %d with the others, %s alone", joint, opened, alone)
+	return fmt.Sprintf("falls from %s to %s of %d when the banks work together", alone, joint, opened)
 }
 
 // ordinal returns a rank in words: 1st, 2nd and so on, and last.

@@ -44,7 +44,7 @@ func TestStory(t *testing.T) {
 		a.MainBank != "alice" || !(math.Abs(a.MainShare-0.95) <= 0.01) || a.OtherBanks < 0.99*a.Final {
 		t.Errorf("%+v", a)
 	}
-	if got := r.Story(); got != "NL-BOB-0008 ranks 2nd of 40 with the others, last alone" {
+	if got := r.Story(); got != "NL-BOB-0008 rises from last to 2nd of 40 when the banks work together" {
 		t.Error(got)
 	}
 }

@@ -71,6 +71,9 @@ func (s Span) join(o Span) Span {
 	return Span{s.unit, min(s.first, o.first), max(s.last, o.last)}
 }
 
+// Before reports whether s ends before o begins. It is false if their times cannot be compared.
+func (s Span) Before(o Span) bool { return s.unit == o.unit && s.last < o.first }
+
 // First returns the time of the first payment, such as "2026-11-03", "day 12" or "period 0". It is
 // empty if the data have no times.
 func (s Span) First() string { return s.unit.format(s.first) }

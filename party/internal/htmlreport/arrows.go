@@ -14,6 +14,7 @@ type arrow struct {
 	Path, Head string
 	Width      float64
 	Title      string
+	Faded      bool
 
 	amount, time string // the lines of its label
 	route        []layered.Point

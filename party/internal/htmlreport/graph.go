@@ -45,6 +45,7 @@ type Node struct {
 	Class, Link  string
 	Name, Detail string // the two lines
 	Title        string // the name in full, if it is cut
+	Faded        bool   // its arrows are thin and pale, whatever their amounts
 
 	sum bool // the node stands for cash, or for an alert's further payers or payees
 }
@@ -53,6 +54,18 @@ type Node struct {
 type link struct {
 	from, to *Node
 	cases.Flow
+}
+
+func (l link) faded() bool { return l.from.Faded || l.to.Faded }
+
+// scale returns the largest amount among the links that are not faded, or 0.
+func scale(links []link) (amount float64) {
+	for _, l := range links {
+		if !l.faded() {
+			amount = max(amount, l.Amount)
+		}
+	}
+	return amount
 }
 
 // Draw lays out a network without its minor flows, and sets the positions of its nodes.
@@ -82,11 +95,17 @@ func Draw(network Network) Graph {
 	for i, p := range layout.Nodes {
 		g.Nodes[i].Point = layered.Point{X: p.X, Y: math.Round(p.Y)}
 	}
+	widest := scale(drawn)
 	for i, l := range drawn {
-		a := newArrow(layout.Routes[i], bendOf(edges[i], edges), 1+5*l.Amount/drawn[0].Amount)
+		width, time := 1.0, ""
+		if !l.faded() {
+			width, time = 1+5*l.Amount/widest, shortSpan(l.When)
+		}
+		a := newArrow(layout.Routes[i], bendOf(edges[i], edges), width)
+		a.Faded = l.faded()
 		title := fmt.Sprintf("%s in %s, %s", prose.Money(l.Amount), human.Count(l.Count, "payment"), l.When)
 		a.Title = strings.TrimSuffix(title, ", ")
-		a.amount, a.time = prose.Roughly(l.Amount), shortSpan(l.When)
+		a.amount, a.time = prose.Roughly(l.Amount), time
 		g.Arrows = append(g.Arrows, a)
 	}
 	g.Labels = placeLabels(g.Arrows, g.Down)
@@ -106,8 +125,9 @@ func (network Network) major(links []link) (drawn []link, omitted float64) {
 		}
 		return n
 	}
+	largest := scale(links)
 	for _, l := range links {
-		least := 0.05 * links[0].Amount
+		least := 0.05 * largest
 		essential := isAlert(l.from) && !pays[l.from] || isAlert(l.to) && !receives[l.to]
 		switch {
 		case l.from.sum, l.to.sum:

@@ -16,8 +16,9 @@ const characterWidth, lineHeight = 7.2, 13 // in pixels
 // label is a line of text on an arrow. Its centre is in the coordinates of the page.
 type label struct {
 	layered.Point
-	Text string
-	Time bool // it is the line below the amount
+	Text  string
+	Time  bool // it is the line below the amount
+	Faded bool
 }
 
 func (l label) covers(other label) bool {
@@ -73,7 +74,7 @@ func (a arrow) linesAt(p spot, down bool, placed []label) (lines []label) {
 		p.X, p.Y = p.Y, p.X
 	}
 	for i, text := range []string{a.amount, a.time} {
-		line := label{layered.Point{X: p.X, Y: p.Y + lineHeight*float64(i)}, text, i > 0}
+		line := label{layered.Point{X: p.X, Y: p.Y + lineHeight*float64(i)}, text, i > 0, a.Faded}
 		reach := characterWidth * float64(utf8.RuneCountInString(text)) / 2
 		if down {
 			reach = lineHeight * (float64(i) + 0.5)

@@ -124,7 +124,7 @@ func HasModelScores(dir string) bool { return store.Exists(filepath.Join(dir, co
 
 // copyPrepared copies the files that prepare has written.
 func copyPrepared(from, to string) error {
-	accounts := filepath.Join(from, unscaledFile)
+	accounts := filepath.Join(from, store.UnscaledFile)
 	if !store.Exists(accounts) {
 		accounts = filepath.Join(from, config.AccountsFile)
 	}

@@ -23,9 +23,6 @@ import (
 	"riskprop/schema"
 )
 
-// unscaledFile keeps the mapping's scores beside the scaled ones, for a repeat without the export.
-const unscaledFile = "unscaled.csv"
-
 // scorer computes the initial scores for one build of a month's data.
 type scorer struct {
 	Options
@@ -98,7 +95,7 @@ func (s *scorer) writeScores(dir string, accounts, reasons []byte) (err error) {
 	}
 	out := disk.Output{Dir: dir, Private: true}
 	if reasons == nil {
-		err = out.Write(copyOf(out.Path(config.AccountsFile), unscaledFile))
+		err = out.Write(copyOf(out.Path(config.AccountsFile), store.UnscaledFile))
 	} else {
 		err = out.Write(disk.File{Path: config.ReasonsFile, Data: reasons})
 	}

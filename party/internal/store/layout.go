@@ -10,6 +10,9 @@ import (
 	"riskprop/bus/disk"
 )
 
+// UnscaledFile keeps the mapping's scores beside the scaled ones, for a repeat without the export.
+const UnscaledFile = "unscaled.csv"
+
 // layout lists the files that riskprop writes into one kind of folder. They are deleted from the
 // last to the first, so that the record still identifies the folder after a kill.
 type layout []string
@@ -24,7 +27,7 @@ var (
 	// PreparedFiles are those that prepare writes, as far as the export has their content.
 	PreparedFiles = []string{"accounts.csv", "transactions.csv", "margin.csv", "adjacent.csv", "totals.json"}
 
-	dataLayout  = slices.Concat(layout{recordFile}, PreparedFiles, layout{"reasons.csv", "unscaled.csv", cacheFolder})
+	dataLayout  = slices.Concat(layout{recordFile}, PreparedFiles, layout{"reasons.csv", UnscaledFile, cacheFolder})
 	cacheLayout = layout{"ledger", "features"}
 	runLayout   = layout{runFile, scoresFile, "scores-unranked.csv", "unmatched.csv", "alerts.json", "earned.json",
 		"cases.csv", "cases.graphml", "report.html"}

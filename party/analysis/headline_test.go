@@ -1,0 +1,149 @@
+package analysis_test
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/internal/store"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+	"riskprop/schema"
+)
+
+func atPeer(id string) ledger.Endpoint { return ledger.Endpoint{Bank: consortium[1], ID: id} }
+
+// salaried returns a bank whose customers c0 to c119 have no risk, and all get the same salary.
+func salaried(employer ledger.Endpoint) *books {
+	b := newBooks()
+	for i := range 120 {
+		c := customer(fmt.Sprint("c", i))
+		b.scores[c.ID] = 0
+		b.pay(employer, c, 3000)
+	}
+	return b
+}
+
+// withPeer returns the joint result with a second bank, where only the account risky has a score.
+func (b *books) withPeer(t *testing.T, method, risky string) *analysis.Result {
+	t.Helper()
+	peer, p := newBooks(), config.Parameters{Method: method}
+	peer.rows = b.rows
+	peer.scores = map[string]float64{"payroll": 0, "x": 0, "y": 0}
+	peer.scores[risky] = 1
+	l := b.ledger(t, home, p.Rules())
+	joint := plain.Propagate([]*ledger.Ledger{l, peer.ledger(t, consortium[1], p.Rules())}, p.Deltas(), 1)[0]
+	m, err := p.Propagate(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return analysis.Joint(m, consortium, l, joint.Matching, joint.Scores)
+}
+
+func TestSalaryIsNoHeadline(t *testing.T) {
+	t.Parallel()
+	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
+		for _, employer := range []ledger.Endpoint{{Bank: "far", ID: "payroll"}, atPeer("payroll")} {
+			b := salaried(employer)
+			b.pay(atPeer("x"), customer("c7"), 600)
+			r := b.withPeer(t, method, "x")
+			c := r.Cases()[0]
+			if c.Fact != "received 600 from x at "+consortium[1] || strings.Contains(c.Reason, "payroll") {
+				t.Errorf("%s, %v: headline %q, reason %q", method, employer, c.Fact, c.Reason)
+			}
+			page := publish(t, r).page.find(".case")[0]
+			if faded := page.find(".faded"); len(faded) != 1 || !strings.HasPrefix(faded[0].text(), "3,000") {
+				t.Errorf("%s, %v: %d elements are faded, want the salary's arrow", method, employer, len(faded))
+			}
+		}
+	}
+}
+
+// The headline uses only the bank's own payments, and does not single out the risky counterparty.
+func TestHeadlineDoesNotGuess(t *testing.T) {
+	t.Parallel()
+	b := salaried(atPeer("payroll"))
+	b.pay(atPeer("x"), customer("c7"), 600)
+	b.pay(atPeer("y"), customer("c7"), 900)
+	for _, risky := range []string{"x", "y"} {
+		got := b.withPeer(t, schema.Flow, risky).Cases()[0].Fact
+		if want := "received 1,500 from 2 accounts at " + consortium[1]; got != want {
+			t.Errorf("%s: %q, want %q", risky, got, want)
+		}
+	}
+}
+
+func TestGainNamesItsAlert(t *testing.T) {
+	t.Parallel()
+	b := salaried(atPeer("payroll"))
+	b.scores["first"] = 1
+	b.pay(atPeer("x"), customer("c7"), 9000)
+	b.pay(customer("c7"), customer("first"), 9000)
+	b.pay(cashDesk, customer("first"), 90_000)
+	page := publish(t, b.withPeer(t, schema.Flow, "x")).page
+	heading, gain := page.find(".heading")[0].text(), page.find(".gain")[0].text()
+	if !strings.HasPrefix(heading, "first has an initial score of 1.00") || gain != "c7 +119 places" {
+		t.Errorf("heading %q, gain %q", heading, gain)
+	}
+}
+
+func TestScaledInitialScore(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{store.UnscaledFile, "other.csv"} {
+		r := standingOut().alone(t)
+		r.Folder = t.TempDir()
+		putFile(t, r.Folder, file, nil)
+		if reason := r.Cases()[0].Reason; strings.Contains(reason, "after scaling") != (file == store.UnscaledFile) {
+			t.Errorf("with %s: %q", file, reason)
+		}
+	}
+}
+
+// A score that the joint run has lowered is not credited to the other banks.
+func TestReturningRisk(t *testing.T) {
+	t.Parallel()
+	b := salaried(ledger.Endpoint{Bank: "far", ID: "payroll"})
+	b.scores["c1"] = 1
+	b.pay(customer("c1"), atPeer("x"), 600)
+	b.pay(atPeer("x"), customer("c7"), 600)
+	b.pay(atPeer("x"), atPeer("y"), 600)
+	r := b.withPeer(t, schema.Neighbourhood, "idle")
+	a, _ := r.Find("c7")
+	text := r.Explain(a)
+	if a.Final >= a.Alone() || a.OtherBanks == 0 || strings.Contains(text, "from other banks") {
+		t.Errorf("%+v:\n%s", a, text)
+	}
+	if order := []int{0, strings.Index(text, r.Reasons(a)[0]), strings.Index(text, "q = ")}; !slices.IsSorted(order) {
+		t.Errorf("the reasons do not precede the formula:\n%s", text)
+	}
+}
+
+// checkSenders checks a sentence about the payments behind the largest part of a score.
+func (e explained) checkSenders(t *testing.T, where string, m []string) {
+	t.Helper()
+	if m[3] != "" {
+		e.checkSums(t, where, m[1], m[2], m[7], ledger.Endpoint{ID: m[3], Bank: cmp.Or(m[4], home)})
+		e.seen["one sender"]++
+		return
+	}
+	self, banks := customer(e.account.ID), strings.Split(m[6], " and ")
+	rows := e.rows.to(self)
+	if e.Run.Rules.Neighbourhood {
+		rows = append(rows, e.rows.from(self).reversed()...)
+	}
+	rows = rows.where(func(p booking) bool { return p.from != self && slices.Contains(banks, p.from.Bank) })
+	others := slices.Collect(maps.Keys(rows.byPayer()))
+	switch count, _ := strconv.Atoi(m[5]); {
+	case count > len(others):
+		t.Errorf("%s: it deals only with %v", where, others)
+	case count == len(others): // otherwise some are unconfirmed, unscored or widely used
+		e.checkSums(t, where, m[1], m[2], m[7], others...)
+		e.seen["several senders"]++
+	}
+}
