@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/alecthomas/kong"
 
@@ -35,7 +36,7 @@ func describeConfig(k *kong.Kong) error {
 	return nil
 }
 
-const configHelp = " A folder stands for its " + defaultConfig + ". Environment: " + configVariable + "."
+const configHelp = " Given a folder, uses its " + defaultConfig + ". Environment: " + configVariable + "."
 
 func decodeConfig(c *kong.DecodeContext, target reflect.Value) error {
 	var path string
@@ -127,14 +128,20 @@ func impliedSession(c *kong.Context) (string, error) {
 // right.
 type configError struct{ error }
 
-// adviseConfig adds the remedy to an error about a missing default configuration.
+// adviseConfig adds a remedy to an error about a missing configuration or consortium file of the
+// default name, unless the error already ends with one.
 func adviseConfig(err error) error {
 	failed, ok := errors.AsType[*fs.PathError](err)
-	if !ok || filepath.Base(failed.Path) != defaultConfig || !errors.Is(failed, fs.ErrNotExist) {
+	if !ok || !errors.Is(failed, fs.ErrNotExist) || !strings.HasSuffix(err.Error(), failed.Error()) {
 		return err
 	}
-	if failed.Path != defaultConfig {
-		return fmt.Errorf("%w: name the folder of one party, or its configuration", err)
+	switch name := filepath.Base(failed.Path); {
+	case failed.Path == defaultConfig:
+		return fmt.Errorf("%w: add -c FOLDER, with the folder that riskprop init created", err)
+	case name == defaultConfig:
+		return fmt.Errorf("%w: pass one party's folder or configuration file to --config", err)
+	case name == "consortium.yaml":
+		return fmt.Errorf("%w: get this file from the operator, or accept an invitation with riskprop join", err)
 	}
-	return fmt.Errorf("%w: change to the folder that riskprop init has written, or name the file with --config", err)
+	return err
 }

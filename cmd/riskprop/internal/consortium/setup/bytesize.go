@@ -20,5 +20,5 @@ func (s *byteSize) UnmarshalText(text []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%.40q is not a size: write a positive number and a unit, such as 90GB, 1.5TB or 100GiB", text)
+	return fmt.Errorf("invalid size %.40q: expected a positive number and a unit, such as 90GB, 1.5TB or 100GiB", text)
 }

@@ -2,6 +2,8 @@ package setup_test
 
 import (
 	"os"
+	"regexp"
+	"strings"
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli"
@@ -45,5 +47,29 @@ func TestInitConfiguration(t *testing.T) {
 		if err != nil || p.Name != name || p.Identity != role+"/identity.yaml" || (p.Data != "") != (role == "member") {
 			t.Errorf("%s: %+v, %v", role, p, err)
 		}
+	}
+}
+
+// Outside a party's folder, join gives one remedy. With that remedy, it begins with the main terms.
+func TestJoinWithoutConfig(t *testing.T) {
+	t.Chdir(t.TempDir())
+	template := "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
+	if err := os.WriteFile("run.yaml", []byte(template), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	invite := []string{"invite", "-c", "op", "--session=run.yaml", "--server=tls://127.0.0.1:4222"}
+	for name, role := range map[string]string{"a": "member", "b": "member", "c": "member", "op": "operator"} {
+		clitest.MustRun(t, "init", name, "--role", role)
+		invite = append(invite, name+"/"+name+".pub.yaml")
+	}
+	fingerprint := regexp.MustCompile(`(?m)^[0-9a-f-]{39}$`).FindString(clitest.Run(t, invite...).Stdout)
+	join := []string{"join", "op/invitation.txt", "--fingerprint", fingerprint}
+	const remedy = "config.yaml: no such file or directory: add -c FOLDER, with the folder that riskprop init created\n"
+	if got := clitest.Run(t, join...); !strings.HasSuffix(got.Stderr, remedy) {
+		t.Errorf("without -c: %+v", got)
+	}
+	const summary = "Main terms in every month:\n  Banks: a, b and c."
+	if got := clitest.Run(t, append(join, "-c", "a")...); !strings.HasPrefix(got.Stdout, summary) {
+		t.Errorf("with -c: %+v", got)
 	}
 }

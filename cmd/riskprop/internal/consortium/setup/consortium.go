@@ -15,8 +15,8 @@ import (
 // ConsortiumOptions are those of the command consortium.
 type ConsortiumOptions struct {
 	Files       []string `arg:"" name:"file" help:"Public files of all parties, as riskprop init wrote them: 3 to 31 members, one operator, and at most one auditor."`
-	Threshold   *int     `placeholder:"T" help:"So many members together cannot decrypt, any one more can (default: as many as possible, just below half of them)."`
-	Fingerprint bool     `help:"Print the fingerprint of a consortium's file, which is then the only file, and nothing else."`
+	Threshold   *int     `placeholder:"T" help:"Any T+1 members can decrypt together, and T cannot (default: the maximum, just under half the members)."`
+	Fingerprint bool     `help:"Print only the fingerprint of the given consortium file."`
 	ui.Format
 }
 
@@ -24,9 +24,9 @@ type ConsortiumOptions struct {
 func (c *ConsortiumOptions) Validate() error {
 	switch {
 	case c.Fingerprint && (len(c.Files) != 1 || c.Threshold != nil):
-		return errors.New("--fingerprint takes one file, that of a consortium, and no threshold")
+		return errors.New("--fingerprint takes exactly one consortium file and no --threshold")
 	case c.Threshold != nil && *c.Threshold < 1:
-		return fmt.Errorf("--threshold is %d: choose at least 1", *c.Threshold)
+		return fmt.Errorf("--threshold must be at least 1, got %d", *c.Threshold)
 	}
 	return nil
 }
@@ -51,10 +51,23 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 		return err
 	}
 	u.Verbatim(strings.TrimSuffix(string(agreed.Marshal()), "\n"))
-	u.Note("fingerprint: %s", agreed.Fingerprint())
-	u.Note("every party compares it with the others by telephone (riskprop consortium --fingerprint FILE), " +
-		"before it uses the file")
+	warnOfSimilarNames(u, agreed.Roster().Names())
+	u.Note("consortium fingerprint: %s", agreed.Fingerprint())
+	u.Note("before using the file, " +
+		"all parties must compare this fingerprint by telephone (riskprop consortium --fingerprint FILE)")
 	return reportConsortium(u, agreed, agreed.Threshold)
+}
+
+// warnOfSimilarNames warns of members whose names differ only in case.
+func warnOfSimilarNames(u *ui.UI, members []string) {
+	for i, name := range members {
+		for _, other := range members[:i] {
+			if strings.EqualFold(name, other) {
+				u.Warn("the member names %s and %s differ only in case: check that they are two different banks",
+					other, name)
+			}
+		}
+	}
 }
 
 func reportConsortium(u *ui.UI, c *config.Consortium, threshold int) error {
@@ -77,7 +90,7 @@ func combine(paths []string, threshold int) (*config.Consortium, error) {
 		}
 		if first, twice := files[public.Name]; twice {
 			return nil, fmt.Errorf(
-				"%s and %s are both for %s: leave one out, or let one of the two parties choose another name",
+				"%s and %s are both for %s: omit one, or have one of the two parties choose another name",
 				first, file, public.Name)
 		}
 		files[public.Name] = file

@@ -75,7 +75,7 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := disk.CreateAll(dir, files); err != nil {
 		return err
 	}
-	u.Note("wrote %s, the secret of %s: give it to nobody, and keep a backup, since it cannot be restored",
+	u.Note("wrote %s, the secret identity of %s: never share it, and keep a backup, since it cannot be recreated",
 		secret, name)
 	consortium := filepath.Join(dir, "consortium.yaml")
 	switch {
@@ -159,7 +159,7 @@ func unused(dir string, names ...string) error {
 		case err == nil:
 			return fmt.Errorf("%s already exists and will not be overwritten: choose another folder", path)
 		case !errors.Is(err, fs.ErrNotExist):
-			return fmt.Errorf("cannot write into %s: %w", dir, err)
+			return fmt.Errorf("cannot write to %s: %w", dir, err)
 		}
 	}
 	return nil

@@ -16,17 +16,17 @@ import (
 
 // InviteOptions are those of the command invite.
 type InviteOptions struct {
-	Files    []string `arg:"" optional:"" name:"file" help:"Public files of all parties, the operator's too; or one alone, to replace that party's keys."`
+	Files    []string `arg:"" optional:"" name:"file" help:"Public files of all parties, including the operator; or a single file, to replace that party's keys."`
 	Config   string   `default:"config.yaml" placeholder:"FILE" help:"The operator's configuration (default: ${default})."`
-	Session  string   `placeholder:"FILE" help:"Template of the monthly session, such as neighbourhood.yaml."`
+	Session  string   `placeholder:"FILE" help:"Session template for each month, such as neighbourhood.yaml."`
 	Codes    string   `placeholder:"FILE" help:"The members' bank codes, time zone and currency, such as codes.yaml."`
 	Server   []string `placeholder:"URL" help:"Address of each server, such as tls://nats.example.com:4222."`
-	CA       string   `name:"ca" placeholder:"FILE" help:"The servers' CA; none, as at first, for a public one."`
-	Log      string   `placeholder:"NAME" help:"The log from --from on; at first RISK. RISK-YEAR or RISK-MONTH: one for each period."`
+	CA       string   `name:"ca" placeholder:"FILE" help:"The servers' CA, or none (the initial setting) for a public CA."`
+	Log      string   `placeholder:"NAME" help:"Log name, starting at --from (initially RISK). RISK-YEAR or RISK-MONTH gives one log per period."`
 	Earlier  []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
-	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current one; at first, any)."`
-	Repeat   string   `placeholder:"2026-11" help:"Let this month run once more; files that are given apply to it alone."`
-	Version  int      `name:"format" placeholder:"N" help:"Version of the invitation: at first 2, or 1 for riskprop 0.3.0."`
+	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current month; all months for a new invitation)."`
+	Repeat   string   `placeholder:"2026-11" help:"Allow one more run of this month; any files given apply only to it."`
+	Version  int      `name:"format" placeholder:"N" help:"Invitation version: initially 2, or 1 for riskprop 0.3.0."`
 	Accounts string   `placeholder:"DIR" help:"Also replace accounts.conf in this folder from server-config."`
 	DryRun   bool     `help:"Show what would change, and write nothing."`
 
@@ -37,7 +37,7 @@ type InviteOptions struct {
 
 // Run amends the operator's invitation, accepts it for the operator, and writes the copy to send.
 func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
-	p, err := loadParty(o.Config)
+	p, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,8 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	if operator := v.Consortium().Operator.Name; operator != p.Name {
-		return fmt.Errorf("%s is the configuration of %s: only the operator, %s, invites", o.Config, p.Name, operator)
+		return fmt.Errorf("%s is the configuration of %s: "+
+			"only the operator (%s) can invite", o.Config, p.Name, operator)
 	}
 	if err := o.checkLog(u, p, v); err != nil {
 		return err
@@ -103,8 +104,9 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := j.accept(); err != nil {
 		return err
 	}
-	u.Say("Wrote %s (edition %d), which has no secret. Send it to every party, and tell each the full digest or "+
-		"this fingerprint another way, such as by telephone:", j.report.Invitation, edition(v))
+	u.Say("Wrote %s (edition %d), which contains no secrets. Send it to every party, and give them the full "+
+		"fingerprint or this invitation fingerprint over another channel, "+
+		"such as by telephone:", j.report.Invitation, edition(v))
 	u.Answer("%s", v.Fingerprint())
 	if p.Invitation == nil || o.Repeat != "" {
 		u.Note("next, run riskprop log create")
@@ -112,7 +114,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if changed {
 		admit := "give the servers the accounts.conf that --accounts writes, send them SIGHUP,"
 		if *cmp.Or(o.SharedAccount, &p.SharedAccount) {
-			admit = "give new ones a login to the shared account, replace any that a former one knows,"
+			admit = "give new parties a login to the shared account, replace any login that a former party knows,"
 		}
 		u.Say("The parties have changed: %s and run riskprop log create.", admit)
 	}
@@ -151,8 +153,8 @@ func (o InviteOptions) amend(accepted *config.Invitation, a config.Amendment) (v
 	case len(o.Files) > 1 || accepted == nil:
 		a.Consortium, err = combine(o.Files, 0)
 	case o.Repeat != "":
-		err = errors.New("first invite with the public file alone, and then with --repeat, " +
-			"which takes each member's newest keys")
+		err = errors.New("cannot replace keys and repeat a month at once: invite with the public file alone, " +
+			"then with --repeat, which uses each member's newest keys")
 	default:
 		var public config.Public
 		if public, err = config.Load(o.Files[0], config.ParsePublic); err == nil {

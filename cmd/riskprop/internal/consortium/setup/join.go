@@ -27,8 +27,8 @@ import (
 
 // JoinOptions are those of the command join.
 type JoinOptions struct {
-	File        string   `arg:"" help:"The invitation, as the operator has sent it."`
-	Fingerprint string   `required:"" placeholder:"F" help:"Its fingerprint or full digest, told another way."`
+	File        string   `arg:"" help:"The invitation file from the operator."`
+	Fingerprint string   `required:"" placeholder:"F" help:"Invitation fingerprint, short or full, received over another channel."`
 	Config      string   `default:"config.yaml" placeholder:"FILE" help:"The party's configuration (default: ${default})."`
 	Former      []string `sep:"none" placeholder:"FILE" help:"Public file of a former identity of this party."`
 	DryRun      bool     `help:"Show what would change, and write nothing."`
@@ -41,7 +41,7 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	p, err := loadParty(o.Config)
+	p, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,8 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 			return err
 		}
 		if former.Name != p.Name {
-			return fmt.Errorf("%s is the public file of %s: give --former one of %s", file, former.Name, p.Name)
+			return fmt.Errorf("%s is the public file of %s: "+
+				"--former needs a public file of %s", file, former.Name, p.Name)
 		}
 		j.former = append(j.former, former)
 	}
@@ -65,21 +66,14 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := j.accept(); err != nil {
 		return err
 	}
-	u.Say("%s has joined edition %d. Every party must have the fingerprint %s.", p.Name, edition(v), v.Fingerprint())
+	u.Say("%s has joined edition %d. "+
+		"Every party must have the invitation fingerprint %s.", p.Name, edition(v), v.Fingerprint())
 	if j.party.Monthly != nil {
 		if err := j.startFiles(ctx); err != nil {
 			return err
 		}
 	}
 	return u.Report(j.report)
-}
-
-func loadParty(file string) (*config.Party, error) {
-	p, err := config.Load(file, config.ParseParty)
-	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("%w: run riskprop init first, and work in its folder or name the file with --config", err)
-	}
-	return p, err
 }
 
 // joining is a party that is given an invitation.
@@ -108,7 +102,7 @@ type joinReport struct {
 	Warnings   []config.TermWarning      `json:"warnings"`
 }
 
-// review shows the changes, the main terms and what gets weaker, unless the invitation is refused.
+// review shows the main terms, the changes and what gets weaker, unless the invitation is refused.
 func (j *joining) review(ctx context.Context) error {
 	changes, err := j.invitation.Changes(j.party.Invitation)
 	if err != nil {
@@ -126,7 +120,7 @@ func (j *joining) review(ctx context.Context) error {
 	v := j.invitation
 	review := config.Review{Self: id.Public(), Former: j.former, Accepted: j.party.Invitation, Now: time.Now()}
 	if review.Forgotten, err = j.party.Forgotten(); err != nil {
-		j.Warn("the forgotten months are not checked: %v", err)
+		j.Warn("cannot check for months deleted by riskprop forget: %v", err)
 	}
 	warnings, err := review.Check(v)
 	if err != nil {
@@ -139,16 +133,17 @@ func (j *joining) review(ctx context.Context) error {
 	if changes == nil {
 		changes = []string{"Nothing changes."}
 	}
-	j.Say("%s", strings.Join(changes, "\n"))
 	sayTerms(j.UI, v, j.party.Invitation)
+	j.Say("%s", strings.Join(changes, "\n"))
+	warnOfSimilarNames(j.UI, j.report.Members)
 	for _, w := range warnings {
 		j.Warn("%s, %s", w.Phrase(), w.Detail)
 	}
 	if own := j.party.Monthly; own != nil && !own.Learn && v.Learns() {
-		j.Note("The method neighbourhood finds most with a model of your past reports: for one, write learn: true "+
-			"and reports: hidden under monthly in %s. Until then, the scores of the mapping are used.", j.file)
+		j.Note("The method neighbourhood works best with a model of your past reports: to train one, set learn: true "+
+			"and reports: hidden under monthly in %s. Until then, the initial scores come from the mapping.", j.file)
 	}
-	j.Say("The full digest is %s.", v.Digest())
+	j.Say("The full fingerprint is %s. The invitation fingerprint is its first half.", v.Digest())
 	return nil
 }
 
@@ -171,7 +166,7 @@ func (j *joining) accept() error {
 	text, removed := j.complete(old)
 	_, handWritten := os.Stat(j.party.Consortium)
 	if j.party, err = config.ParseParty(j.file, text); err != nil {
-		return fmt.Errorf("the configuration cannot be completed: write each key on a line of its own (%w)", err)
+		return fmt.Errorf("cannot update the configuration: put each key on its own line (%w)", err)
 	}
 	if handWritten == nil {
 		j.Say("The invitation replaces these lines of %s:\n%s", j.file, bytes.TrimSpace(removed))
@@ -223,7 +218,7 @@ func (j *joining) startFiles(ctx context.Context) error {
 	entries, _ := os.ReadDir(m.Exports) // without a list there is no draft
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !config.IsMonth(e.Name()) })
 	if len(entries) == 0 {
-		j.Say("Put a month's export into a folder such as %s, and run this command again: it then drafts %s.",
+		j.Say("Put a month's export into a folder such as %s, and run this command again to draft %s.",
 			filepath.Join(m.Exports, dates.LastMonth(time.Now())), m.Mapping)
 		return nil
 	}
@@ -245,7 +240,7 @@ func (j *joining) startFiles(ctx context.Context) error {
 	if len(months) > 1 { // earlier months may have other layouts, or rare rows such as reversals
 		all, err := j.suggest(ctx, months...)
 		if err != nil {
-			j.Warn("the draft may lack the layouts of earlier months")
+			j.Warn("the draft may not cover the layouts of earlier months")
 		} else {
 			draft, from = all, m.Exports
 		}

@@ -36,7 +36,7 @@ func usersOf(consortium *config.Consortium, dir string) (serverconf.Config, erro
 // warnOfLeavers says how long the banks that leave need their logins. The invitation may be nil.
 func warnOfLeavers(u *ui.UI, v *config.Invitation) {
 	for _, leaver := range v.Leavers(time.Now()) {
-		u.Warn("%s leaves, but is a member of a month that is open until %s, so --accounts keeps any login that "+
+		u.Warn("%s is leaving, but is a member of a month that is open until %s, so --accounts keeps any login that "+
 			"it has: remove that afterwards, or see \"Expelling a bank\" in docs/operations.md",
 			leaver.Name, leaver.Until.UTC().Format(human.Time))
 	}
@@ -66,8 +66,8 @@ func renderAccounts(u *ui.UI, v *config.Invitation, dir string) (string, error) 
 			continue
 		}
 		users.Members = slices.DeleteFunc(users.Members, func(other serverconf.User) bool { return other == user })
-		u.Warn("%s is not in %s, and stays out: to admit it, run riskprop server-config --accounts conf "+
-			"with the invitation under --consortium", leaver.Name, accountsFile)
+		u.Warn("%s is not in %s, and was not added: to admit it, "+
+			"run riskprop server-config --accounts conf --consortium INVITATION", leaver.Name, accountsFile)
 	}
 	return users.RenderAccounts()
 }

@@ -29,23 +29,23 @@ import (
 
 // ServerOptions are those of the command server-config.
 type ServerOptions struct {
-	Publics     []string     `arg:"" optional:"" name:"file" help:"Public files of all parties whom the servers admit."`
-	Consortium  string       `placeholder:"FILE" help:"In their place, an invitation or a consortium file."`
+	Publics     []string     `arg:"" optional:"" name:"file" help:"Public files of all parties that may connect."`
+	Consortium  string       `placeholder:"FILE" help:"An invitation or consortium file, instead of the public files."`
 	Out         flags.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing. If it has a viewer.pub, that key gets a read-only login."`
 	Servers     int          `default:"1" help:"Number of servers: 1, or 3, of which one may fail."`
-	Host        []string     `default:"127.0.0.1" placeholder:"HOST" help:"Name or address under which a server is reached: one for each, or one for all, on ports that follow one another (default: ${default})."`
-	Listen      string       `placeholder:"ADDRESS" help:"Address that the servers listen on (default: the host where it is an address, all otherwise)."`
+	Host        []string     `default:"127.0.0.1" placeholder:"HOST" help:"Host name or address of each server, or one host for all, on consecutive ports (default: ${default})."`
+	Listen      string       `placeholder:"ADDRESS" help:"Address that the servers listen on (default: --host if it is an IP address, otherwise all interfaces)."`
 	Port        int          `default:"4222" help:"Port for the parties."`
 	RoutePort   int          `default:"6222" help:"Port for the other servers."`
 	MonitorPort int          `default:"8222" help:"Port for monitoring, on the loopback interface; 0: none."`
 	WSSPort     int          `name:"websocket-port" placeholder:"PORT" help:"Additional port for parties that use wss://, such as 443."`
 	MaxStore    byteSize     `placeholder:"SIZE" help:"Storage limit of each server, such as 90GB (default: 75% of the free space)."`
 	Home        string       `placeholder:"DIR" help:"Where the servers find the files and keep their store (default: the folder of --out)."`
-	DevCA       bool         `name:"dev-ca" help:"Make certificates for a year, and a CA for nothing else: for development."`
-	TLSCert     string       `name:"tls-cert" placeholder:"FILE" help:"The certificate that each server shows to the parties, as it finds it, in --home if the path is relative: for a server (serverAuth), with its name, and followed by the CA's intermediate ones."`
-	TLSKey      string       `name:"tls-key" placeholder:"FILE" help:"Its key, as they find it."`
-	CA          string       `name:"ca" placeholder:"FILE" help:"The CA that has issued it, as the servers find it; not needed for a public one."`
-	Accounts    string       `enum:",conf,nsc" default:"" placeholder:"conf|nsc" help:"For servers that others operate: write only the accounts, to be included in their configuration (conf) or made by the tool nsc (nsc)."`
+	DevCA       bool         `name:"dev-ca" help:"Generate a CA and one-year certificates, for development only."`
+	TLSCert     string       `name:"tls-cert" placeholder:"FILE" help:"Path of the TLS certificate on each server, relative to --home. It must allow serverAuth, match the host name and include any intermediate certificates."`
+	TLSKey      string       `name:"tls-key" placeholder:"FILE" help:"Path of the certificate's key on each server."`
+	CA          string       `name:"ca" placeholder:"FILE" help:"Path of the issuing CA on each server; not needed for a public CA."`
+	Accounts    string       `enum:",conf,nsc" default:"" placeholder:"conf|nsc" help:"For servers that others operate: write only the accounts, as a file to include (conf) or an nsc script (nsc)."`
 	ui.Format
 }
 
@@ -92,27 +92,30 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	err = disk.CreateAll(string(c.Out), list)
-	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%w: if only members or keys have changed, add --accounts conf", err)
+	for _, f := range list {
+		if path := filepath.Join(string(c.Out), f.Path); disk.CheckNew(path) != nil {
+			return fmt.Errorf("%s already exists: to update only the parties and their keys, "+
+				"replace the server and certificate flags with --accounts conf", path)
+		}
 	}
-	if err != nil {
+	if err := disk.CreateAll(string(c.Out), list); err != nil {
 		return err
 	}
-	u.Say("Configuration of %s for the consortium %s:", human.Count(c.Servers, "server"), consortium.Fingerprint())
+	u.Say("Configuration of %s (consortium "+
+		"fingerprint %s):", human.Count(c.Servers, "server"), consortium.Fingerprint())
 	var paths []string
 	for _, f := range list {
 		path := filepath.Join(string(c.Out), f.Path)
 		paths = append(paths, path)
-		note := "for everybody"
+		note := "public"
 		if f.Mode == disk.Secret {
-			note = "secret, for this server alone"
+			note = "secret, for this server only"
 		}
 		u.Say("  %-30s %s", path, note)
 	}
 	another := ""
 	if c.Home == "" {
-		another = " With --home it is another folder."
+		another = " Use --home to change this folder."
 	}
 	u.Say("Each server looks for its files in %s, and keeps its store there.%s", home, another)
 	u.Say("Next, start each with riskprop server -c FILE or nats-server -c FILE, and give riskprop invite " +
@@ -137,11 +140,11 @@ func (c *ServerOptions) sayNext(u *ui.UI) {
 		u.Say("  ca: %s", c.CA)
 	}
 	if c.WSSPort != 0 {
-		u.Say("those behind a firewall that passes only HTTPS use these servers instead:")
+		u.Say("Parties behind a firewall that allows only HTTPS use these servers instead:")
 		u.Say("  servers: [%s]", strings.Join(c.websockets(), ", "))
 	}
 	if c.MonitorPort != 0 && u.Verbose() {
-		u.Say("On a server's own machine, this line in config.yaml lets riskprop doctor look at its disk:")
+		u.Say("On a server's own machine, this line in config.yaml lets riskprop doctor check its disk:")
 		u.Say("  monitor: [http://127.0.0.1:%d]", c.MonitorPort)
 	}
 	if c.DevCA {
@@ -185,10 +188,10 @@ func (c *ServerOptions) checkCertificate(u *ui.UI) error {
 // do.
 func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) error {
 	if c.DevCA || c.TLSCert != "" || c.TLSKey != "" || c.CA != "" {
-		return errors.New("--accounts writes only accounts: leave out the certificates")
+		return errors.New("--accounts writes only accounts: omit the certificate flags")
 	}
 	if c.WSSPort != 0 || c.MaxStore != 0 {
-		return errors.New("--accounts writes only accounts: leave out --websocket-port and --max-store")
+		return errors.New("--accounts writes only accounts: omit --websocket-port and --max-store")
 	}
 	users, err := usersOf(consortium, string(c.Out))
 	if err != nil {
@@ -211,7 +214,8 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 		return err
 	}
 	path := filepath.Join(string(c.Out), name)
-	u.Say("Accounts of the consortium %s: %s, for those who operate the servers.", consortium.Fingerprint(), path)
+	u.Say("Wrote the accounts (consortium fingerprint %s) to %s. "+
+		"Give it to the servers' administrator.", consortium.Fingerprint(), path)
 	u.Say("%s", guide)
 	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": []string{path}})
 }
@@ -268,7 +272,7 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, 
 func (c *ServerOptions) home() (string, error) {
 	home, err := filepath.Abs(cmp.Or(c.Home, string(c.Out)))
 	if err != nil {
-		return "", fmt.Errorf("where is %s: %w", c.Out, err)
+		return "", fmt.Errorf("cannot resolve the path %s: %w", c.Out, err)
 	}
 	return home, nil
 }
@@ -294,7 +298,7 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 	switch {
 	case c.DevCA && (c.TLSCert != "" || c.TLSKey != "" || c.CA != ""):
 		return serverconf.Config{},
-			errors.New("--dev-ca makes certificates: leave out --tls-cert, --tls-key and --ca, or --dev-ca")
+			errors.New("--dev-ca cannot be combined with --tls-cert, --tls-key or --ca")
 	case !c.DevCA && !given:
 		return serverconf.Config{},
 			errors.New("the servers need certificates: give --tls-cert and --tls-key, or --dev-ca for development")
@@ -302,7 +306,7 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 		return serverconf.Config{}, fmt.Errorf("%d hosts for %s: give --host once for each, or once for all",
 			len(c.Host), human.Count(c.Servers, "server"))
 	case c.Port == 0:
-		return serverconf.Config{}, errors.New("--port is 0: choose the port under which the parties find the server")
+		return serverconf.Config{}, errors.New("--port must not be 0: the parties need a fixed port")
 	}
 	home, err := c.home()
 	if err != nil {

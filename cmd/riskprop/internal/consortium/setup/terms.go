@@ -7,16 +7,19 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/tools/txtar"
+
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
+	"riskprop/schema"
 )
 
 const withoutCeilings = "the banks have no ceilings on their numbers of accounts, so a bank can get more joint " +
 	"scores by adding made-up accounts"
 
-// mainTerm is one of the main terms of some months, as the rest of a sentence that names them.
+// mainTerm is one entry of the summary of an invitation, with the months to which it applies.
 type mainTerm struct {
 	config.Months
 	text string
@@ -25,24 +28,67 @@ type mainTerm struct {
 // mainTerms says who can decrypt, who may be missing, and how many scores each bank can get.
 func mainTerms(v *config.Invitation) (terms []mainTerm) {
 	for _, t := range v.Thresholds() {
-		text := fmt.Sprintf("any %d of the members %s can decrypt together.", t.Threshold+1, human.List(t.Members))
+		text := fmt.Sprintf("banks: %s. Any %d of them can decrypt together.", human.List(t.Members), t.Threshold+1)
 		terms = append(terms, mainTerm{t.Months, text})
 	}
 	for _, a := range v.Absences() {
 		terms = append(terms, mainTerm{a.Months, strings.TrimPrefix(a.Describe(), a.Phrase()+", ") + "."})
 	}
+	terms = append(terms, releaseTerms(v)...)
 	for _, c := range v.Ceilings() {
 		text := "these ceilings apply:"
 		if len(c.Banks) == 0 {
 			text = withoutCeilings + "."
 		}
 		for _, b := range c.Banks {
-			text += fmt.Sprintf("\n  %-12s at most %s, and so %s in a run",
+			text += fmt.Sprintf("\n    %-12s at most %s, and so %s per run",
 				b.Name, human.Count(b.Accounts, "account"), human.Count(b.Scores, "joint score"))
 		}
 		terms = append(terms, mainTerm{c.Months, text})
 	}
 	return terms
+}
+
+// releaseTerms returns the share of scores released, with one entry for each change of that share.
+func releaseTerms(v *config.Invitation) (terms []mainTerm) {
+	starts := []string{v.Thresholds()[0].From} // first month of each edition; empty for an open start
+	for _, section := range txtar.Parse(v.Marshal()).Files {
+		if month := strings.TrimPrefix(section.Name, "from "); config.IsMonth(month) {
+			starts = append(starts, month)
+		}
+	}
+	slices.Sort(starts)
+	starts = slices.Compact(starts)
+	for i, from := range starts {
+		span := config.Months{From: from}
+		month := max(from, dates.Month(time.Now())) // the month of the span that is nearest to today
+		if i+1 < len(starts) {
+			span.Until = dates.AddMonths(starts[i+1], -1)
+			month = min(month, span.Until)
+		}
+		text := describeRelease(v, month)
+		if last := len(terms) - 1; last >= 0 && terms[last].text == text {
+			terms[last].Until = span.Until
+		} else {
+			terms = append(terms, mainTerm{span, text})
+		}
+	}
+	return terms
+}
+
+// describeRelease says for how many of its accounts a bank can get joint scores in month.
+func describeRelease(v *config.Invitation, month string) string {
+	session, _, err := v.Month(month)
+	if err != nil {
+		return "the session template is invalid for " + month + "."
+	}
+	m, _ := session.Propagation() // a template is always a propagation
+	share := cmp.Or(m.AlertShare, m.OpenShare)
+	if share == 0 {
+		return "each bank can get joint scores for all of its accounts."
+	}
+	return fmt.Sprintf("each bank gets joint scores for at most %g %% of its accounts (rounded up) per run.",
+		100*float64(share)/schema.ShareUnit)
 }
 
 // restates reports whether an accepted term says the same about all of t's months.
@@ -57,10 +103,17 @@ func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
 	if accepted != nil && !u.Verbose() {
 		known = mainTerms(accepted)
 	}
-	for _, t := range mainTerms(offered) {
-		if !slices.ContainsFunc(known, t.restates) {
-			u.Say("%s, %s", human.Capitalize(t.Phrase()), t.text)
+	terms := slices.DeleteFunc(mainTerms(offered), func(t mainTerm) bool {
+		return slices.ContainsFunc(known, t.restates)
+	})
+	slices.SortStableFunc(terms, func(a, b mainTerm) int {
+		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Until, b.Until))
+	})
+	for i, t := range terms {
+		if i == 0 || t.Months != terms[i-1].Months {
+			u.Say("Main terms %s:", t.Phrase())
 		}
+		u.Say("  %s", human.Capitalize(t.text))
 	}
 }
 
@@ -75,7 +128,8 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 	}
 	absences := v.Absences()
 	if last := absences[len(absences)-1]; last.Spare > 0 && !strings.Contains(last.StartBy, "MONTH") {
-		u.Warn("start_by is a fixed time, so later months wait only one grace for a bank: write it as 10d after MONTH")
+		u.Warn("start_by is a fixed time, so later months wait only one grace period for a bank: " +
+			"write it as 10d after MONTH")
 	}
 	if t.MaxRuns == 0 {
 		u.Warn("the template has no max_runs, so a month can run any number of times, and each run discloses more: " +
@@ -91,7 +145,7 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 	if m, _ := t.Session.Propagation(); m.Neighbourhood && t.Session.MeanScore == 0 {
 		remedy := "add mean_score: 0.01 to the template"
 		if t.Version < 2 {
-			remedy = "version 1 of the invitation leaves out mean_score; once no party runs riskprop 0.3.0, " +
+			remedy = "version 1 of the invitation omits mean_score; once no party runs riskprop 0.3.0, " +
 				"invite with --format 2 and a template that has it"
 		}
 		u.Warn("the banks' scores have no common scale, so joining may gain little, or do harm: %s", remedy)
@@ -100,7 +154,7 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 		return
 	}
 	if given, err := config.LoadSession(o.Session + "@" + t.Month); err == nil && !given.StartBy.IsZero() {
-		u.Warn("version 1 of the invitation leaves out start_by, so a month waits for every bank: " +
+		u.Warn("version 1 of the invitation omits start_by, so a month waits for every bank: " +
 			"once no party runs riskprop 0.3.0, invite with --format 2 and this --session")
 	}
 }
@@ -150,7 +204,7 @@ func (o InviteOptions) checkLog(u *ui.UI, p *config.Party, v *config.Invitation)
 	after, _ := v.Terms(last)
 	switch {
 	case o.Log != "" && t.Version == 1 && log != p.Log:
-		u.Warn("under version 1 of the invitation, a new log applies to open months too, whatever --from says: " +
+		u.Warn("under version 1 of the invitation, a new log applies to open months too, regardless of --from: " +
 			"have everybody join between two sessions, or first upgrade with --format 2")
 	case o.From == "" && before.Consortium != nil && after.Consortium != nil &&
 		before.Excerpt().Log != after.Excerpt().Log:
