@@ -99,7 +99,8 @@ func TestReasonThroughOwnBank(t *testing.T) {
 
 func TestArithmeticHasAllParts(t *testing.T) {
 	a := Account{Score: ledger.Score{Initial: 0.3, Final: 1}, Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45}
-	got := regexp.MustCompile(`\d\.\d+`).FindAllString(sample(t, "").explainScore(a), -1)
+	r := sample(t, "")
+	got := regexp.MustCompile(`\d\.\d+`).FindAllString(r.rankLine(a)+r.explainScore(a), -1)
 	if want := []string{"0.3000", "1.0000", "0.2000", "0.3500", "0.4500", "1.0000"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
