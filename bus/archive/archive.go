@@ -72,7 +72,7 @@ func checkDocuments(documents []Document) error {
 	for i, d := range documents {
 		switch {
 		case !documentName.MatchString(d.Name) || d.Name == headsFolder || d.Name == partsFolder:
-			return fmt.Errorf("a document cannot have the name %q", d.Name)
+			return fmt.Errorf("invalid document name %q", d.Name)
 		case len(d.Data) > maxDocument:
 			return fmt.Errorf("document %s has %d bytes, want at most %d", d.Name, len(d.Data), maxDocument)
 		case slices.ContainsFunc(documents[:i], func(other Document) bool { return other.Name == d.Name }):

@@ -88,7 +88,7 @@ func (c *contents) damaged(name string, err error) error {
 // addDocument takes d for the next entry, which ends at offset to, unless it must not be there.
 func (c *contents) addDocument(d Document, to int64) error {
 	if len(c.records) > 0 {
-		return errors.New("only records may follow a record")
+		return errors.New("unexpected document after the first record")
 	}
 	documents := append(c.documents, d)
 	if err := checkDocuments(documents); err != nil {
@@ -108,9 +108,9 @@ func (c *contents) checkRecord(r bus.Record) error {
 	}
 	switch head := bus.Match(bus.Heads, r.Subject); {
 	case !head && r.Seq != 0:
-		return fmt.Errorf("%s is a part, and has the number %d", r.Subject, r.Seq)
+		return fmt.Errorf("%s is a part, but has the sequence number %d", r.Subject, r.Seq)
 	case head && r.Seq == 0:
-		return fmt.Errorf("%s is a head, and has no number", r.Subject)
+		return fmt.Errorf("%s is a head, but has no sequence number", r.Subject)
 	case head && r.Seq <= c.last():
 		return fmt.Errorf("head %d (%s) comes after head %d", r.Seq, r.Subject, c.last())
 	}

@@ -161,23 +161,23 @@ func TestEntries(t *testing.T) {
 	}{
 		{"nothing", nil, "incomplete: it ends after head 0"},
 		{"no end", [][]byte{doc, first, second}, "incomplete: it ends after head 2"},
-		{"half an end", [][]byte{doc, end[:512]}, "entry 2: damaged: this is no entry"},
-		{"two ends", [][]byte{doc, end, end}, "entry 2: damaged: the file goes on after the end"},
-		{"a record after the end", [][]byte{doc, first, end, second}, "entry 3: damaged: the file goes on after the end"},
+		{"half an end", [][]byte{doc, end[:512]}, "entry 2: damaged: invalid tar entry"},
+		{"two ends", [][]byte{doc, end, end}, "entry 2: damaged: unexpected data after the end"},
+		{"a record after the end", [][]byte{doc, first, end, second}, "entry 3: damaged: unexpected data after the end"},
 		{"a record twice", [][]byte{first, first, end}, `entry 2 ("log/000000000001/` + a + `"): damaged: ` + a + ` occurs twice`},
 		{"a subject twice", [][]byte{first, file(t, "parts/"+a, "1"), end}, a + " occurs twice"},
 		{"a part twice", [][]byte{part, first, part, end}, "c occurs twice"},
-		{"a head among the parts", [][]byte{file(t, "parts/"+a, "1"), end}, a + " is a head, and has no number"},
-		{"a part among the heads", [][]byte{file(t, "log/000000000001/c", "1"), end}, "c is a part, and has the number 1"},
+		{"a head among the parts", [][]byte{file(t, "parts/"+a, "1"), end}, a + " is a head, but has no sequence number"},
+		{"a part among the heads", [][]byte{file(t, "log/000000000001/c", "1"), end}, "c is a part, but has the sequence number 1"},
 		{"heads exchanged", [][]byte{second, first, end}, "head 1 (" + a + ") comes after head 2"},
 		{"a number twice", [][]byte{first, file(t, "log/000000000001/"+b, "1"), end}, "head 1 (" + b + ") comes after head 1"},
 		{"a document twice", [][]byte{doc, doc, end}, "consortium.yaml occurs twice"},
-		{"a document after a record", [][]byte{first, doc, end}, "only records may follow"},
-		{"an empty member", [][]byte{doc, {}, end}, "entry 2: damaged: this is no entry"},
-		{"two entries in a member", [][]byte{append(slices.Clone(doc), first...), end}, "does not have the size"},
-		{"no padding", [][]byte{first[:513], end}, "does not have the size"},
-		{"less data than announced", [][]byte{first[:512], end}, "does not have the size"},
-		{"other padding", [][]byte{append(slices.Clone(first[:1023]), 1), end}, "does not have the size"},
+		{"a document after a record", [][]byte{first, doc, end}, "unexpected document after"},
+		{"an empty member", [][]byte{doc, {}, end}, "entry 2: damaged: invalid tar entry"},
+		{"two entries in a member", [][]byte{append(slices.Clone(doc), first...), end}, "size does not match its header"},
+		{"no padding", [][]byte{first[:513], end}, "size does not match its header"},
+		{"less data than announced", [][]byte{first[:512], end}, "size does not match its header"},
+		{"other padding", [][]byte{append(slices.Clone(first[:1023]), 1), end}, "size does not match its header"},
 		{"a folder", [][]byte{tarred(t, tar.Header{Name: "log/", Typeflag: tar.TypeDir}, ""), end}, "not a regular file"},
 		{"a link", [][]byte{tarred(t, tar.Header{Name: "x", Linkname: "/", Typeflag: tar.TypeSymlink}, ""), end}, "not a regular file"},
 		{"an unknown key", [][]byte{tarred(t, tar.Header{Name: "x", Typeflag: tar.TypeReg, PAXRecords: map[string]string{"A.b": "c"}}, ""), end}, `unknown key "A.b"`},
@@ -211,7 +211,7 @@ func TestBomb(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	_, err := readBytes(t, path, bomb)
 	runtime.ReadMemStats(&after)
-	if !errors.Is(err, archive.ErrDamaged) || !strings.Contains(err.Error(), "more than a record") {
+	if !errors.Is(err, archive.ErrDamaged) || !strings.Contains(err.Error(), "exceeds the maximum record size") {
 		t.Errorf("a bomb: %v", err)
 	}
 	if used := after.TotalAlloc - before.TotalAlloc; used > 32<<20 {

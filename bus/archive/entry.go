@@ -74,17 +74,17 @@ func parseEntry(plain []byte) (entry, error) {
 	in := bytes.NewReader(plain)
 	header, err := tar.NewReader(in).Next()
 	if err != nil {
-		return entry{}, errors.New("this is no entry of a tar archive")
+		return entry{}, errors.New("invalid tar entry")
 	}
 	e := entry{name: header.Name, time: header.ModTime.UTC()}
 	if e.time.Equal(time.Unix(0, 0)) {
 		e.time = time.Time{}
 	}
 	if year := e.time.Year(); year < 1 || year > 9999 {
-		return e, errors.New("its time is not one that a log could have")
+		return e, errors.New("timestamp out of range")
 	}
 	if header.Typeflag != tar.TypeReg {
-		return e, errors.New("this is not a regular file")
+		return e, errors.New("not a regular file")
 	}
 	for key := range header.PAXRecords {
 		if key != "path" && key != "mtime" {
@@ -94,7 +94,7 @@ func parseEntry(plain []byte) (entry, error) {
 	data := plain[len(plain)-in.Len():]
 	padding := int64(len(data)) - header.Size
 	if len(data)%block != 0 || padding < 0 || padding >= block || !isZero(data[header.Size:]) {
-		return e, errors.New("the entry does not have the size that its header says")
+		return e, errors.New("the entry's size does not match its header")
 	}
 	e.data = data[:header.Size]
 	return e, nil

@@ -93,7 +93,7 @@ func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 	r, err := l.read(ctx, subject)
 	switch {
 	case errors.Is(err, bus.ErrNone):
-		return fmt.Errorf("append %s: %s is a copy of a log and takes no records", subject, l.contents.file.Name())
+		return fmt.Errorf("append %s: %s is a read-only copy of a log", subject, l.contents.file.Name())
 	case err != nil:
 		return err
 	case !bytes.Equal(r.Data, data):

@@ -53,7 +53,7 @@ func TestAppend(t *testing.T) {
 	if err := log.Append(t.Context(), r.Subject, nil); !errors.Is(err, bus.ErrInvalid) {
 		t.Errorf("no data: %v", err)
 	}
-	if err := log.Append(t.Context(), "new", []byte("x")); err == nil || !strings.Contains(err.Error(), path+" is a copy of a log") {
+	if err := log.Append(t.Context(), "new", []byte("x")); err == nil || !strings.Contains(err.Error(), path+" is a read-only copy of a log") {
 		t.Errorf("a new record: %v", err)
 	}
 }

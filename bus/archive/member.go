@@ -78,7 +78,7 @@ func (u *unpacker) next() (entry, error) {
 	u.plain.Reset()
 	n, err := u.plain.ReadFrom(io.LimitReader(&u.gzip, maxMember+1))
 	if n > maxMember {
-		err = errors.New("it expands to more than a record may have")
+		err = errors.New("the decompressed entry exceeds the maximum record size")
 	}
 	if err == nil && isEnd(u.plain.Bytes()) {
 		return entry{}, u.nothingMore()
@@ -91,7 +91,7 @@ func (u *unpacker) next() (entry, error) {
 func (u *unpacker) nothingMore() error {
 	_, err := u.input.ReadByte()
 	if err == nil {
-		err = errors.New("the file goes on after the end of the archive")
+		err = errors.New("unexpected data after the end of the archive")
 	}
 	return err
 }

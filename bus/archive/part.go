@@ -38,7 +38,7 @@ func claim(file *os.File) (bool, error) {
 		return false, err
 	}
 	if !free {
-		return false, fmt.Errorf("%s is being written by another export: wait for its end, or choose another name",
+		return false, fmt.Errorf("%s is being written by another export: wait for it to finish, or choose another name",
 			file.Name())
 	}
 	opened, err := file.Stat()

@@ -154,8 +154,8 @@ func TestAddRefuses(t *testing.T) {
 		"other data of a part":  {bus.Record{Subject: "b", Data: []byte("x")}, "b: subject already holds other data"},
 		"a number that is used": {bus.Record{Seq: 5, Subject: other, Data: []byte("1")}, "head 5 (" + other + ") comes after head 5"},
 		"a lower number":        {bus.Record{Seq: 4, Subject: other, Data: []byte("1")}, "head 4 (" + other + ") comes after head 5"},
-		"a head without one":    {bus.Record{Subject: other, Data: []byte("1")}, other + " is a head, and has no number"},
-		"a part with a number":  {bus.Record{Seq: 6, Subject: "c", Data: []byte("1")}, "c is a part, and has the number 6"},
+		"a head without one":    {bus.Record{Subject: other, Data: []byte("1")}, other + " is a head, but has no sequence number"},
+		"a part with a number":  {bus.Record{Seq: 6, Subject: "c", Data: []byte("1")}, "c is a part, but has the sequence number 6"},
 		"no data":               {bus.Record{Subject: "c"}, "record c has 0 bytes"},
 		"a filter":              {bus.Record{Subject: "*", Data: []byte("1")}, "want only letters"},
 	} {
