@@ -25,7 +25,7 @@ func newEstimate(s Status) *Estimate {
 	rest := append([]string{s.Name}, s.plan.Rest...)
 	switch {
 	case s.plan.Search && s.plan.Phase == propagate.Opening:
-		return &Estimate{Note: "How many rounds of flags it takes depends on the scores. Then comes release."}
+		return &Estimate{Note: "The number of flags rounds depends on the scores. The release round follows."}
 	case s.plan.Search:
 		return estimateSearch(s)
 	case s.Protocol == schema.Keygen:
@@ -70,7 +70,7 @@ func estimateKey(s Status, rest []string) *Estimate {
 // estimateSearch says how many attempts at a modulus have failed. How many more it takes is random.
 func estimateSearch(s Status) *Estimate {
 	e, failed := &Estimate{}, s.failedAttempts()
-	e.Note = "How many batches of candidates it takes to find a modulus is random."
+	e.Note = "Finding a modulus takes a random number of batches of candidates."
 	if len(failed) == 0 {
 		e.Note += " None has ended yet."
 	} else {
@@ -104,7 +104,7 @@ func (e *Estimate) measure(s Status, isKind func(Round) bool) bool {
 func (e *Estimate) extrapolate(s Status, rounds int) {
 	e.Seconds = e.Mean*float64(rounds) - min(e.Mean, s.Waited)
 	if s.Waited > e.Mean {
-		e.Note += fmt.Sprintf(" The current round takes longer than those before, which took %s each.",
+		e.Note += fmt.Sprintf(" The current round is taking longer than the previous ones, which took %s each.",
 			human.Duration(e.Mean))
 		if rounds > 1 {
 			e.Note += fmt.Sprintf(" After it, the others will take about %s.", human.Duration(e.Seconds))

@@ -167,7 +167,7 @@ func (s *Description) read(name string, data []byte) (err error) {
 // with it.
 func (s *Description) check(id string, invalid error) error {
 	if id != s.ID || invalid != nil {
-		return fmt.Errorf("%w: no manifest for this session", schema.ErrUntrusted)
+		return fmt.Errorf("%w: no valid terms for this session", schema.ErrUntrusted)
 	}
 	return nil
 }
@@ -212,7 +212,7 @@ func firstBroadcast(ctx context.Context, log bus.Log, session party.Session, mem
 		return nil, err
 	}
 	if err != nil || len(event.Head.For(schema.All)) != 1 {
-		return nil, fmt.Errorf("%w: %s states no manifest", bus.ErrNone, slot.Subject()) // unsigned, or an abort
+		return nil, fmt.Errorf("%w: %s states no terms", bus.ErrNone, slot.Subject()) // unsigned, or an abort
 	}
 	slot.Part = 0
 	raw, err := log.Get(ctx, slot.Subject())

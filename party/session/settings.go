@@ -24,10 +24,10 @@ func (s *Description) Settings() string {
 			text += "; " + fmt.Sprintf(format, value[field])
 		}
 	}
-	add(m.MinAmount > 0, "min_amount", "edges below %s are left out")
-	add(m.Noise > 0, "noise", "each bank is to add noise of σ = %s to the scores that it sends")
-	add(m.OpenShare > 0, "open_share", "each bank may have a share of %s of its accounts opened")
+	add(m.MinAmount > 0, "min_amount", "edges below %s are excluded")
+	add(m.Noise > 0, "noise", "each bank must add noise of σ = %s to the scores that it sends")
+	add(m.OpenShare > 0, "open_share", "each bank may get joint scores for a share of %s of its accounts")
 	add(m.AlertShare > 0, "alert_share", "each bank gets scores for at most a share of %s of its announced accounts")
-	add(m.MinSources > 1, "min_sources", "scores with fewer than %s foreign sources are to be withheld")
+	add(m.MinSources > 1, "min_sources", "scores with fewer than %s foreign sources must be withheld")
 	return text + "."
 }

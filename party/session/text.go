@@ -141,7 +141,7 @@ func (r Round) senders() string {
 	}
 	add(sent, "%s")
 	add(ended, "%s aborted the session")
-	add(aborted, "%s aborted, the others went on")
+	add(aborted, "%s aborted, the others continued")
 	add(r.Awaited, "waiting for %s")
 	add(missing, "%s missing")
 	add(r.excluded, "%s excluded")
@@ -175,11 +175,11 @@ func (s Status) Sentences() []string {
 		fmt.Sprintf("The round began %s ago, at %s.", human.Duration(s.Waited), s.Since.Format(human.Time)),
 		s.plan.About.Purpose,
 	}
-	consequence := "a party that is waiting will end the session"
+	consequence := "a party that is waiting will abort the session"
 	if s.Enough {
-		list = append(list, "Enough members have sent. After a grace period they vote to go on without those that are "+
-			"missing.")
-		consequence = "a party that is waiting will vote to go on at once"
+		list = append(list, "Enough members have sent. "+
+			"After a grace period they vote to continue without those that are missing.")
+		consequence = "a party that is waiting will vote to continue at once"
 	}
 	list = append(list, s.afterDeadline(consequence)...)
 	return append(list, s.Estimate.Note)
@@ -209,7 +209,7 @@ func (s Status) lastHead() time.Time {
 func (t *Tracker) describe(e node.Event) string {
 	at := e.At.UTC().Format(human.Time)
 	if e.Kind == node.Voted {
-		return fmt.Sprintf("%s  %s voted to go on without %s", at, e.Party, human.List(e.Awaited))
+		return fmt.Sprintf("%s  %s voted to continue without %s", at, e.Party, human.List(e.Awaited))
 	}
 	text := fmt.Sprintf("%s  round %d", at, e.Round)
 	if e.Name != "" {
@@ -218,9 +218,9 @@ func (t *Tracker) describe(e node.Event) string {
 	text += ": " + e.Party
 	switch {
 	case e.Kind == node.Late:
-		return text + " sent a head that does not count"
+		return text + " sent a head that is ignored"
 	case e.Abort && !t.endedBy(e.Party):
-		return text + " aborted, and the others go on"
+		return text + " aborted, and the others continue"
 	case e.Abort:
 		return text + " aborted the session"
 	}
