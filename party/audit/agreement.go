@@ -198,7 +198,7 @@ func (s *source) doubts(g *agreement, described *session.Description) (list text
 	switch history := s.history(described); {
 	case history == nil && g != nil:
 		list.addf("The threshold, start_by and ceilings of %s are those that its participants have signed. "+
-			"To verify that all members agreed to them, name the invitation under --consortium.", described.ID)
+			"To verify that all members agreed to them, pass the invitation with --consortium.", described.ID)
 		if g.Threshold() < g.Consortium.Threshold {
 			list.addf("These terms lower the consortium's threshold from %d to %d.",
 				g.Consortium.Threshold, g.Threshold())
@@ -212,10 +212,10 @@ func (s *source) doubts(g *agreement, described *session.Description) (list text
 		if s.isExport() {
 			remedy = "Audit the log or another member's export, or ask the members"
 		}
-		list.addf("%s does not fit the latest edition of the invitation, and no signed event shows that it ran on "+
-			"an earlier one. %s.", described.ID, remedy)
+		list.addf("%s does not match the latest edition of the invitation, "+
+			"and no signed event shows that it ran on an earlier one. %s.", described.ID, remedy)
 		if breach := heads.Excess(described, history[0].Session.Ceilings); breach != "" {
-			list.addf("By the latest edition, %s.", breach)
+			list.addf("According to the latest edition, %s.", breach)
 		}
 	}
 	return list

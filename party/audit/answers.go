@@ -28,12 +28,12 @@ func (r *Report) answers() []Answer {
 	bank := r.replayed()
 	return []Answer{
 		{"What was this session, and how did it end?", fromLog, r.each((*Session).described)},
-		{"Is this scores.csv what the session gave, and from which data?", withBank, bank.scoresAnswer()},
+		{"Is this scores.csv what the session produced, and from which data?", withBank, bank.scoresAnswer()},
 		{"Is the log complete and unchanged?", fromLog, append(r.each((*Session).intact), r.verifiedWith())},
 		{"Did everybody take part to the end, and who was waited for?", fromLog,
 			append(r.each((*Session).absence), r.each((*Session).attendance)...)},
-		{"What was left out?", withBank, bank.leftOut()},
-		{"How much was opened for whom, and who could have decrypted?", fromLog, r.each((*Session).opened)},
+		{"What was excluded?", withBank, bank.leftOut()},
+		{"How many scores were released to whom, and who could have decrypted?", fromLog, r.each((*Session).opened)},
 		{"What can this audit not show?", "", r.limits(bank)},
 	}
 }
@@ -50,10 +50,10 @@ func (r *Report) each(say func(*Session) []string) []string {
 // described says what a session was.
 func (s *Session) described() []string {
 	if s.Began.IsZero() {
-		return []string{fmt.Sprintf("The %s: %s.", s.title(), s.Outcome)}
+		return []string{fmt.Sprintf("The %s: %s.", s.title(), displayOutcome(s.Outcome))}
 	}
 	text := fmt.Sprintf("The %s of %s took place from %s to %s. Outcome: %s.", s.title(),
-		human.List(s.members), prose.Timestamp(s.Began), s.Ended.UTC().Format(human.Time), s.Outcome)
+		human.List(s.members), prose.Timestamp(s.Began), s.Ended.UTC().Format(human.Time), displayOutcome(s.Outcome))
 	var programs, parameters texts
 	for _, p := range s.Software {
 		programs.addf("%s %q", p.Party, p.Version)
@@ -83,8 +83,8 @@ func (s *Session) described() []string {
 
 // intact says what was verified, and what was found.
 func (s *Session) intact() []string {
-	text := fmt.Sprintf("%s: yes. %d records (%s) were read. "+
-		"Every signature, address, size, digest and link of the history that counts for the result was verified.",
+	text := fmt.Sprintf("%s: yes. %d records (%s) were read. Every signature, address, size, "+
+		"hash and transcript hash on which the result depends was verified.",
 		s.Session, s.Contents.Records, human.Size(s.Contents.Bytes))
 	if s.breach != "" && s.Problem == s.breach {
 		text = fmt.Sprintf("%s: no record was found changed, but the terms are not met: %s.", s.Session, s.breach)
@@ -92,8 +92,8 @@ func (s *Session) intact() []string {
 		text = fmt.Sprintf("%s: no. %s.", s.Session, human.Capitalize(s.Problem))
 	}
 	if s.Contents.Sealed > 0 {
-		text += fmt.Sprintf(" Of %d sealed parts (%s), which only their recipients can read, "+
-			"the signed digests are known.", s.Contents.Sealed, human.Size(s.Contents.SealedBytes))
+		text += fmt.Sprintf(" Only the signed hashes are known for %d sealed parts (%s), "+
+			"which their recipients alone can read.", s.Contents.Sealed, human.Size(s.Contents.SealedBytes))
 	}
 	list := append([]string{text}, s.findings()...)
 	if s.History != "" {
@@ -108,7 +108,7 @@ func (s *Session) findings() []string {
 	var list texts
 	for i, f := range s.Findings {
 		if i == most {
-			return append(list, fmt.Sprintf("There are %d more such records.", len(s.Findings)-most+s.MoreFindings))
+			return append(list, fmt.Sprintf("Further records not listed: %d.", len(s.Findings)-most+s.MoreFindings))
 		}
 		list.addf("%s %s.", human.Capitalize(f.where()), f.Text)
 	}
@@ -120,21 +120,24 @@ func (r *Report) verifiedWith() string {
 	if r.OtherConsortia != nil {
 		return "The signatures of each session were verified with the keys that your own file lists for its members."
 	}
-	text := "The signatures were verified with the keys of the consortium " + r.Consortium.Fingerprint + ". "
+	text := "The signatures were verified with the keys that have the consortium fingerprint " +
+		r.Consortium.Fingerprint + ". "
 	if r.Consortium.Compared {
-		return text + "That is the one in your own file."
+		return text + "It matches your own file."
 	}
 	return text + "These keys come from the evidence itself: compare the fingerprint with one that you trust."
 }
 
 // attendance says who took part, and who was waited for.
-func (s *Session) attendance() []string {
+func (s *Session) attendance() []string { return s.attendanceWith(displayOutcome(s.Outcome)) }
+
+func (s *Session) attendanceWith(outcome string) []string {
 	text := s.Session + ": everybody took part to the end."
 	if s.Subset != nil {
 		text = s.Session + ": all others took part to the end."
 	}
 	if s.State != session.Ended || len(s.Without)+len(s.Left) > 0 {
-		text = fmt.Sprintf("%s: %s.", s.Session, s.Outcome)
+		text = fmt.Sprintf("%s: %s.", s.Session, outcome)
 	}
 	for _, reason := range s.Left {
 		text += " " + human.Capitalize(reason) + "."
@@ -169,7 +172,7 @@ func (s *Session) attendance() []string {
 // opened says how much was opened for whom, and who could have decrypted.
 func (s *Session) opened() []string {
 	if s.KeyBits == 0 && !s.Holds {
-		return []string{s.Session + ": the log does not lead to a key, so it does not tell."}
+		return []string{s.Session + ": unknown, since no key can be derived from the log."}
 	}
 	if s.KeyBits == 0 {
 		return []string{s.Session + ": there is no key, so nobody can decrypt anything."}
@@ -186,7 +189,7 @@ func (s *Session) opened() []string {
 		}
 	}
 	counts := strings.Join(accounts, ", ") + "."
-	text := "So many scores were opened at most, as announced in the first round: " + counts
+	text := "At most this many scores were released, as announced in the first round: " + counts
 	switch {
 	case s.Alerts != nil:
 		text = s.released()
@@ -194,23 +197,23 @@ func (s *Session) opened() []string {
 		text = s.openedShare()
 	case s.State == session.Ended:
 	case s.opening && s.manifest.AlertShare > 0:
-		text = "The flags had begun, so members may know which accounts are alerts. " +
-			"Only the round release gives scores, within alert_share; announced were: " + counts
+		text = "The flags rounds had begun, so members may know which accounts are alerts. " +
+			"Only the release round yields scores, within alert_share. Accounts announced: " + counts
 	case s.opening:
-		text = "The opening had begun, so members may have got scores; announced were: " + counts
+		text = "Decryption had begun, so members may have received scores. Accounts announced: " + counts
 	case s.Holds && (s.State == session.Aborted || s.State == session.Failed):
-		text = "No scores were opened; announced were: " + counts
+		text = "No scores were released. Accounts announced: " + counts
 	default:
-		text = "The log does not show that scores were opened; announced were: " + counts
+		text = "The log does not show that scores were released. Accounts announced: " + counts
 	}
 	switch {
 	case s.Bank == nil || !s.Bank.opened:
 	case s.manifest.OpenShare > 0:
-		text += fmt.Sprintf(" The replay shows that those of %s held scores of no other accounts "+
-			"than the %d that rank first alone.",
+		text += fmt.Sprintf(" The replay shows that the ciphertexts of %s held only the scores of its top %d "+
+			"accounts by score alone.",
 			s.Bank.Party, s.Bank.Scores.Accounts-s.Bank.NotOpened)
 	default:
-		text += fmt.Sprintf(" What was opened for %s were the scores of its own accounts.", s.Bank.Party)
+		text += fmt.Sprintf(" The scores released to %s were those of its own accounts.", s.Bank.Party)
 	}
 	if s.Bank != nil && s.Bank.HubLimit > 0 {
 		text += fmt.Sprintf(" It ranked them with hub_limit %d.", s.Bank.HubLimit)
@@ -224,27 +227,27 @@ func (s *Session) openedShare() string {
 	for _, name := range s.members {
 		allowed.addf("%s %d of %d", name, s.manifest.Opened(s.Accounts[name]), s.Accounts[name])
 	}
-	return "Of the accounts announced in the first round, open_share allows to open: " +
-		strings.Join(allowed, ", ") + ". " +
-		"The number of ciphertexts that were opened fits that. Only a replay of a bank checks their contents."
+	return "Of the accounts announced in the first round, open_share allows releasing: " +
+		strings.Join(allowed, ", ") + ". The number of decrypted ciphertexts is consistent with that. " +
+		"Only a replay of a bank checks their contents."
 }
 
 // scoresAnswer says whether the scores are those of the session. The session may be nil.
 func (s *Session) scoresAnswer() []string {
 	switch {
 	case s == nil:
-		return []string{"Only the bank can tell, or a supervisor to whom it has granted that."}
+		return []string{"Only the bank can tell, or a supervisor with a grant from it."}
 	case s.Bank.finding() != "":
 		return []string{"No: " + s.Bank.finding() + "."}
 	case s.Bank.Scores == nil:
-		return []string{s.replayed() + " It gave no scores."}
+		return []string{s.replayed() + " It produced no scores."}
 	case s.Bank.Scores.File == "":
-		return []string{s.replayed() + fmt.Sprintf(" It gave scores for %d accounts; no file was compared with them.",
-			s.Bank.Scores.Accounts)}
+		return []string{s.replayed() + fmt.Sprintf(" It produced scores for %s; no file was compared with them.",
+			human.Count(s.Bank.Scores.Accounts, "account"))}
 	}
 	others := "The other columns of that file follow from these scores and from the data, up to rounding."
 	if names := s.Bank.Scores.NotChecked; names != nil {
-		others = strings.TrimSuffix(others, ".") + ", but for those that riskprop does not write: " +
+		others = strings.TrimSuffix(others, ".") + ", except those that riskprop does not write: " +
 			prose.Shorten(names) + "."
 	}
 	return []string{fmt.Sprintf("Yes. %s has the scores that %s gave for all %d accounts, digit by digit.",
@@ -254,7 +257,7 @@ func (s *Session) scoresAnswer() []string {
 
 // replayed says what a replay of a member's side has come to.
 func (s *Session) replayed() string {
-	text := fmt.Sprintf("the replay of %s in %s gave the same %d records (%s) that it has sent.",
+	text := fmt.Sprintf("the replay of %s in %s reproduced the %d records (%s) that it sent.",
 		s.Bank.Party, s.Session, s.Bank.Records, human.Size(s.Bank.Bytes))
 	if s.Bank.Data != "" {
 		text = fmt.Sprintf("With accounts.csv and transactions.csv from %s, %s", s.Bank.Data, text)
@@ -265,12 +268,12 @@ func (s *Session) replayed() string {
 // leftOut says which data did not count. The session may be nil.
 func (s *Session) leftOut() []string {
 	if s == nil || !s.Bank.opened {
-		return []string{"Only the bank can tell, for a session that gave scores."}
+		return []string{"Only the bank can tell, for a session that produced scores."}
 	}
 	var list texts
-	excluded := "Of kinds that the session leaves out"
+	excluded := "Of kinds that the session excludes"
 	if s.manifest.MinAmount > 0 {
-		excluded = "Left out by either bank, for their kind or amount"
+		excluded = "Excluded by either bank, for their kind or amount"
 	}
 	for _, p := range s.Bank.Peers {
 		if s.Bank.reconciled {
@@ -281,12 +284,12 @@ func (s *Session) leftOut() []string {
 				excluded, p.LeftOut)
 			continue
 		}
-		list.addf("Transactions with %s: %d counted. Not counted: %d listed only by %s, "+
-			"%d listed only by %s, %d listed with different amounts, %d of kinds that the session leaves out.",
+		list.addf("Transactions with %s: %d counted. Not counted: %d listed only by %s, %d listed only by %s, "+
+			"%d listed with different amounts, %d of kinds that the session excludes.",
 			p.Peer, p.Agreed, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer, p.AmountsDiffer, p.LeftOut)
 	}
-	list.addf("Accounts of %s that pay others and have no score: %d. "+
-		"Accounts with a single foreign source, whose score theirs may reveal if opened: %d.",
+	list.addf("Accounts of %s that pay others and have no score: %d. Accounts with a single foreign source, "+
+		"whose score could be inferred if theirs is released: %d.",
 		s.Bank.Party, s.Bank.Unscored, s.Bank.SingleSource)
 	if s.manifest.MinAmount > 0 {
 		list.addf("Edges of %s below min_amount, also within the bank: %d.", s.Bank.Party, s.Bank.Small)
@@ -296,12 +299,12 @@ func (s *Session) leftOut() []string {
 		if s.Alerts != nil {
 			limit = "alert_share"
 		}
-		list.addf("Accounts that %s kept closed, and that have their scores alone: %d.",
+		list.addf("Accounts with only a score alone, because %s did not release their joint score: %d.",
 			limit, s.Bank.NotOpened)
 	}
 	if s.Bank.Withheld > 0 {
-		list.addf("Accounts whose scores stayed closed, since they depend on fewer foreign ones "+
-			"than min_sources: %d.", s.Bank.Withheld)
+		list.addf("Accounts whose scores were withheld, since they have fewer foreign sources than min_sources: %d.",
+			s.Bank.Withheld)
 	}
 	return append(list, "Limits that the members had agreed on: "+s.agreedLimits()+".")
 }
@@ -323,13 +326,13 @@ func (s *Session) agreedLimits() string {
 // privateDuties are the limits on disclosure that each bank applies under encryption.
 func (s *Session) privateDuties() (list []string) {
 	if s.manifest.MinAmount > 0 {
-		list = append(list, "left out its small edges")
+		list = append(list, "excluded its small edges")
 	}
 	if s.manifest.Noise > 0 {
 		list = append(list, "added its noise")
 	}
 	if s.manifest.OpenShare > 0 {
-		list = append(list, "had only the accounts opened that rank first alone")
+		list = append(list, "requested joint scores only for its top accounts by score alone")
 	}
 	if s.manifest.AlertShare > 0 {
 		list = append(list, "brought only its own accounts to the comparison, and sent correct masks and shares")
@@ -340,23 +343,23 @@ func (s *Session) privateDuties() (list []string) {
 // limits says what was not checked.
 func (r *Report) limits(bank *Session) []string {
 	list := texts{"Whether a bank's data were true.",
-		"Times, and the order within a round, are those of the servers. Nobody has signed them, " +
-			"so whoever had a file could have changed them in it."}
+		"Times, and the order within a round, come from the servers. They are not signed, " +
+			"so anyone who handled an evidence file could have changed them."}
 	for _, s := range r.Sessions {
 		switch {
 		case s.State != session.Ended:
 			list.addf("Whether records of the last round of %s are missing: "+
 				"only the next round would have shown that.", s.Session)
 		case s.Protocol == schema.Propagate:
-			list.addf("Whether a member has complained while the scores of %s were opened, "+
-				"and its words are missing here: no later signature covers them. "+
-				"Another copy of the log may have them.", s.Session)
+			list.addf("Whether a member complained while the scores of %s were being decrypted: "+
+				"no later signature covers such a complaint, so it could be missing here. "+
+				"Another copy of the log may have it.", s.Session)
 		}
 	}
 	for _, s := range r.Sessions {
 		list = append(list, s.unverifiable()...)
 		if duties := s.privateDuties(); duties != nil {
-			list.addf("Without its replay, whether a bank in %s %s.", s.Session, human.List(duties))
+			list.addf("Whether a bank in %s %s, unless its side is replayed.", s.Session, human.List(duties))
 		}
 	}
 	if bank == nil {
@@ -371,8 +374,8 @@ func (r *Report) limits(bank *Session) []string {
 	}
 	list.addf("What %s computed in private: each needs a replay of its own.", human.List(others))
 	if bank.Bank.Granted && !bank.manifest.OwnKey() {
-		list = append(list, "The partial decryptions of "+bank.Bank.Party+" were not computed again, "+
-			"since a grant has no share of the key. Their proofs were verified.")
+		list = append(list, "The partial decryptions of "+bank.Bank.Party+" were not recomputed, since a grant has "+
+			"no share of the key. Their proofs were verified.")
 	}
 	return list
 }

@@ -92,16 +92,16 @@ func TestGrantedCheats(t *testing.T) {
 	o.Scores = "scores.csv"
 	refuted(t, o, "scores.csv is not what the session gave: run-2026 gave alice no scores")
 	o.All = true
-	if text, _ := run(t, o); strings.Contains(text, "the scores of its own accounts") || strings.Contains(text, "may reveal: 0") {
+	if text, _ := run(t, o); strings.Contains(text, "the scores of its own accounts") || strings.Contains(text, "if theirs is released: 0") {
 		t.Errorf("the report describes scores, and there are none: %s", text)
 	}
-	if text, err := run(t, request{File: o.File}); err != nil || !strings.Contains(text, "run-2026: the scores were opened. Alice left, with the words ") {
+	if text, err := run(t, request{File: o.File}); err != nil || !strings.Contains(text, "run-2026: the scores were released. Alice aborted with the reason ") {
 		t.Errorf("%v in %s", err, text)
 	}
 
 	s = finished(t)
 	o = s.grant(2, s.sessions()[0], func(keys []byte) { keys[32] ^= 1 }) // the pair with alice
-	refuted(t, o, "charlie has sent something else than what follows from its data: its replay ends in round 1 (sieve), and it went on: ")
+	refuted(t, o, "charlie sent a record that does not follow from its data: its replay ends in round 1 (sieve), but the log shows that it continued: ")
 	o = s.grant(0, s.sessions()[0], honest)
 	o.Session = "run-2026"
 	if _, err := run(t, o); err == nil || !strings.Contains(err.Error(), "alicekeys-2026.grant is for the session keys-2026, which is not among those that were audited") {
@@ -126,7 +126,7 @@ func TestAccusations(t *testing.T) {
 		}
 		o := request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"}
 		if !guilty {
-			refuted(t, o, "in round 2 (candidates) it blames bob, and its replay finds no error")
+			refuted(t, o, "in round 2 (candidates) it blames bob, but its replay finds no error")
 		} else if text, err := run(t, o); err != nil || !strings.Contains(text, "alice blames bob. The replay of the side of alice finds: bob broke the protocol") {
 			t.Errorf("%v in %s", err, text)
 		}
@@ -178,8 +178,8 @@ func TestOtherFiles(t *testing.T) {
 	short := refile(t, good, "short.rplog", all[:len(all)-20])
 	refuted(t, request{File: []string{good, short}}, "run-2026: short.rplog is the beginning of good.rplog")
 	for want, record := range map[string]int{
-		"gap.rplog lacks head ":    slices.IndexFunc(all, func(r bus.Record) bool { return r.Seq > 0 }),
-		"gap.rplog lacks a part (": slices.IndexFunc(all, func(r bus.Record) bool { return r.Seq == 0 }),
+		"gap.rplog is missing head ":    slices.IndexFunc(all, func(r bus.Record) bool { return r.Seq > 0 }),
+		"gap.rplog is missing a part (": slices.IndexFunc(all, func(r bus.Record) bool { return r.Seq == 0 }),
 	} {
 		refile(t, good, "gap.rplog", slices.Delete(slices.Clone(all), record, record+1))
 		refuted(t, request{File: []string{good}, Compare: "gap.rplog"}, want)
@@ -203,7 +203,7 @@ func TestOtherFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	foreign.Consortium = consortium
-	refuted(t, request{File: []string{good, foreign.export("foreign.rplog", "audrey")}}, "foreign.rplog is of the consortium ")
+	refuted(t, request{File: []string{good, foreign.export("foreign.rplog", "audrey")}}, "foreign.rplog has the consortium fingerprint ")
 }
 
 // TestOtherKeyGeneration: a propagation does not hold with another key generation of the same name.
@@ -240,7 +240,7 @@ func TestEarlyCopy(t *testing.T) {
 	s.Play(nil)
 	late := s.export("late.rplog", "audrey")
 	for _, o := range []request{{File: []string{early}, Compare: late}, {File: []string{late}, Compare: early}} {
-		if text, err := run(t, o); err != nil || !strings.Contains(text, "early.rplog is the beginning of late.rplog, and lacks ") {
+		if text, err := run(t, o); err != nil || !strings.Contains(text, "early.rplog is the beginning of late.rplog, and is missing ") {
 			t.Errorf("%v in %s", err, text)
 		}
 	}

@@ -51,7 +51,7 @@ import (
 var ErrRefuted = errors.New("verification failed")
 
 // ErrUnfinished is returned for a session on a live log that has not ended yet.
-var ErrUnfinished = errors.New("the session has not ended yet: --follow waits for that")
+var ErrUnfinished = errors.New("the session has not ended yet: add --follow to wait for it")
 
 // Options say what to audit. Errors name them by the flags of the command audit.
 type Options struct {
@@ -104,25 +104,23 @@ func (o Options) Validate() error {
 	bank := o.As != "" || o.Grant != ""
 	switch {
 	case len(o.Files) == 0 && o.Config == "":
-		return errors.New("name a file from riskprop audit export under --file, or a configuration under --config")
+		return errors.New("nothing to audit: pass a file from riskprop audit export, or --config to read the log")
 	case len(o.Files) == 0 && o.Session == "" && o.Month == "":
-		return errors.New("name a month under --month, or a session under --session: " +
-			"riskprop audit sessions lists them")
+		return errors.New("--month or --session is required: riskprop audit sessions lists the sessions")
 	case o.Session != "" && o.Month != "":
-		return errors.New("choose --month or --session")
+		return errors.New("--month and --session cannot be used together")
 	case o.Follow && len(o.Files) > 0:
-		return errors.New("--follow reads the log: leave out --file")
+		return errors.New("--follow reads the log, and cannot be used with an evidence file")
 	case o.As != "" && o.Grant != "":
-		return errors.New("choose --as or --grant")
+		return errors.New("--as and --grant cannot be used together")
 	case o.As != "" && o.Config == "":
-		return errors.New("--as needs the member's configuration under --config")
+		return errors.New("--as needs --config with the member's configuration")
 	case o.Identity != "" && o.As == "":
 		return errors.New("--identity needs --as")
 	case o.Grant != "" && o.Data == "":
-		return errors.New("--grant needs the member's data under --data")
+		return errors.New("--grant needs --data with the member's data folder")
 	case !bank && (o.Data != "" || o.Scores != ""):
-		return errors.New("--data and --scores need --as or --grant: " +
-			"without the bank's keys nothing is known of its data")
+		return errors.New("--data and --scores need --as or --grant: a bank's files can only be checked with its keys")
 	}
 	return nil
 }
@@ -263,17 +261,15 @@ func (a *audit) checkAgreed(s *source, signed *session.Description) error {
 		return nil
 	}
 	if names := a.Agreed.Differences(s.consortium, signed.Fields()); names != nil {
-		return fmt.Errorf("the session's file differs in %s from what the members have signed: "+
-			"to audit the session all the same, name it by its id, %s", human.List(names), signed.ID)
+		return fmt.Errorf("the session file differs in %s from what the members signed: to audit the session anyway, "+
+			"use --session %s", human.List(names), signed.ID)
 	}
 	return nil
 }
 
 func errNoSession(id, source string) error {
-	return fmt.Errorf("there is no session %s of this consortium in %s: "+
-		"riskprop audit sessions lists those of a log, "+
-		"the key log in the configuration names an earlier log, "+
-		"and --consortium names the file of an earlier consortium", id, source)
+	return fmt.Errorf("there is no session %s of this consortium in %s: riskprop audit sessions lists a log's "+
+		"sessions (for an older one, set log in the configuration, or pass --consortium)", id, source)
 }
 
 // checkUse returns an error if the member's side of no session was replayed, or of several
@@ -290,14 +286,14 @@ func (a *audit) checkUse(r *Report) error {
 	scored := replayed != nil && replayed.Bank.Scores != nil
 	switch {
 	case runs > 1:
-		return errors.New("there are several propagations, and the bank's data are those of one: " +
-			"name it under --session")
+		return errors.New("the evidence has several propagations: " +
+			"use --session to select the one that the bank's data belong to")
 	case !r.logsHold():
 	case a.Grant != "" && replayed == nil:
 		return fmt.Errorf("%s is for the session %s, which is not among those that were audited",
 			a.Grant, a.bank.grant.Session.ID)
 	case a.Scores != "" && !scored && !r.differs():
-		return fmt.Errorf("there are no scores with which %s could be compared: name a session that has opened some",
+		return fmt.Errorf("there are no scores to compare with %s: select a session that released scores",
 			a.Scores)
 	}
 	return nil

@@ -31,11 +31,11 @@ func TestFinished(t *testing.T) {
 	}
 	s.write("scores.csv", "id,initial_score,risk_score\nx,0.500000000000,0.031250000001\n")
 	text, err = run(t, request{File: []string{alice}, As: "alice", Config: "alice.yaml", Scores: "scores.csv"})
-	if !errors.Is(err, ErrRefuted) || !strings.Contains(text, `The log is verified, but scores.csv is not what the session gave: scores.csv:2: this is "x,0.500000000000,0.031250000001", and the session gave "x,0.500000000000,0.031250000000"`) {
+	if !errors.Is(err, ErrRefuted) || !strings.Contains(text, `The log is verified, but scores.csv is not what the session gave: scores.csv:2: found "x,0.500000000000,0.031250000001", but the session gave "x,0.500000000000,0.031250000000"`) {
 		t.Errorf("%v in %s", err, text)
 	}
 	_, err = run(t, request{File: []string{auditor}, As: "alice", Config: "alice.yaml"})
-	if err == nil || errors.Is(err, ErrRefuted) || !strings.Contains(err.Error(), "lacks what is sealed for alice") {
+	if err == nil || errors.Is(err, ErrRefuted) || !strings.Contains(err.Error(), "does not have the parts sealed for alice") {
 		t.Error(err)
 	}
 }
@@ -56,7 +56,7 @@ func TestEnds(t *testing.T) {
 			s.Abort("bob", "alice", "a part does not open")
 		}, true, "bob blames alice. This replay has not come to the error; one of the side of bob can"},
 		"unfinished": {func(s *scene) { s.Play(map[string]int{"charlie": 2}) }, false,
-			"The key generation keys-2026 has not ended, or the file lacks what followed: it waits for charlie in round 2 (candidates)"},
+			"The key generation keys-2026 has not ended, or the file is missing later records: it waits for charlie in round 2 (candidates)"},
 		"split": {func(s *scene) {
 			s.Until("candidates")
 			s.Split("charlie")
@@ -154,7 +154,7 @@ func TestAwaited(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"alice ended the session in round 1 (sieve)", "charlie had not sent in round 1 (sieve)"} {
+	for _, want := range []string{"alice aborted the session in round 1 (sieve)", "charlie had not sent in round 1 (sieve)"} {
 		if shown := pagetest.Read(t, page).Text; !strings.Contains(shown, want) || strings.Contains(shown, "round 2") {
 			t.Errorf("the page does not say %q: %s", want, shown)
 		}
@@ -175,12 +175,12 @@ func TestNeverThere(t *testing.T) {
 	s.Play(map[string]int{"charlie": 0})
 	s.Abort("alice", "", "the deadline has passed")
 	text, err := run(t, request{File: []string{s.export("x.rplog", "audrey")}, All: true})
-	for _, want := range []string{"charlie 1.0 s (longest in agree: 1.0 s)", "announced were: alice 1, bob 1."} {
+	for _, want := range []string{"charlie 1.0 s (longest in agree: 1.0 s)", "Accounts announced: alice 1, bob 1."} {
 		if err != nil || !strings.Contains(text, want) {
 			t.Errorf("%v, want %q in %s", err, want, text)
 		}
 	}
-	if strings.Contains(text, "run-2026: no result: alice ended the session in round 0 (agree), with the words \"the deadline has passed\". All others waited for bob") {
+	if strings.Contains(text, "run-2026: no result: alice aborted the session in round 0 (agree) with the reason \"the deadline has passed\". All others waited for bob") {
 		t.Errorf("charlie has not waited for bob: %s", text)
 	}
 }
@@ -210,7 +210,7 @@ func TestEndWhileOpening(t *testing.T) {
 	s.Abort("bob", "", "the deadline has passed")
 	s.Abort("charlie", "", "the deadline has passed")
 	text, err := run(t, request{File: []string{s.export("x.rplog", "audrey")}, All: true})
-	if err != nil || !strings.Contains(text, "The opening had begun, so members may have got scores; announced were: ") {
+	if err != nil || !strings.Contains(text, "Decryption had begun, so members may have received scores. Accounts announced: ") {
 		t.Errorf("%v in %s", err, text)
 	}
 }

@@ -46,7 +46,7 @@ func (b *bank) checkKept(month string) error {
 	forgotten, err := b.config.Forgotten()
 	if forgotten.Has(month) {
 		return fmt.Errorf("%s has forgotten %s (riskprop forget), so it has no data to replay its side: "+
-			"name an archived copy under --data, or audit without --as", b.name, month)
+			"pass an archived copy with --data, or audit without --as", b.name, month)
 	}
 	return err
 }
@@ -56,11 +56,12 @@ func (b *bank) checkIdentity(s *session.Description) error {
 	self, member := s.Roster.Index(b.name)
 	switch {
 	case !member:
-		return fmt.Errorf("%s did not take part in %s: name one of its sessions under --session", b.name, s.ID)
+		return fmt.Errorf("%s did not take part in %s: select one of its sessions with --session", b.name, s.ID)
 	case b.grant != nil && b.grant.Session.Roster.Digest() != s.Roster.Digest():
-		return fmt.Errorf("the grant is for other members or keys than %s had: ask %s for a new one", s.ID, b.name)
+		return fmt.Errorf("the grant does not match the members or keys of %s: ask %s for a new one", s.ID, b.name)
 	case b.member != nil && s.Roster.Member(self) != b.member.Public():
-		return fmt.Errorf("%s had other keys in %s than %s has: name the identity of that time under --identity",
+		return fmt.Errorf("the keys that %s used in %s are not in %s: "+
+			"pass the identity that it had then with --identity",
 			b.name, s.ID, b.client.Config.Identity)
 	}
 	return nil
@@ -83,7 +84,7 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 		s.refute(failure.Error()) // which is no fault of the member
 		return nil
 	case errors.Is(failure, propagate.ErrNoShare):
-		return fmt.Errorf("the scores of %s cannot be opened with a grant: %w: use --as, at the bank",
+		return fmt.Errorf("the scores of %s cannot be decrypted with a grant: %w: use --as at the bank",
 			result.Party, propagate.ErrNoShare)
 	case err != nil:
 		return err
@@ -124,7 +125,7 @@ func (s *Session) examineAccusation(failure error) {
 	case !accuser || party.VerdictOf(failure) != party.VerdictBlame:
 	case s.Bank.Granted:
 		s.Outcome = accusation + "A grant cannot confirm that, since a wrong key in it leads to an error as well: " +
-			"use --as, at the bank"
+			"use --as at the bank"
 	default:
 		s.Outcome = fmt.Sprintf("%sThe replay of the side of %s finds: %v", accusation, s.Bank.Party, failure)
 	}
@@ -139,9 +140,9 @@ func (s *Session) otherEnd(machine *party.Machine, failure error) string {
 	case machine.Done():
 		return ""
 	case own && aborted.Culprit != "":
-		return fmt.Sprintf("in %s it blames %s, and its replay finds no error", where, aborted.Culprit)
+		return fmt.Sprintf("in %s it blames %s, but its replay finds no error", where, aborted.Culprit)
 	case s.wentOn(machine.Self(), machine.Number()):
-		return fmt.Sprintf("its replay ends in %s, and it went on: %v", where, failure)
+		return fmt.Sprintf("its replay ends in %s, but the log shows that it continued: %v", where, failure)
 	}
 	return ""
 }
@@ -159,11 +160,11 @@ func sentIn(r session.Round, name string) bool {
 // problem says what the difference means.
 func (b *Bank) problem() string {
 	if b.OtherData {
-		return "the data are not those with which " + b.Party + " has taken part: " + b.Difference
+		return "the data differ from what " + b.Party + " used in the session: " + b.Difference
 	}
-	text := b.Party + " has sent something else than what follows from its data: " + b.Difference
+	text := b.Party + " sent a record that does not follow from its data: " + b.Difference
 	if b.Granted {
-		text += ". Or the grant is not the right one"
+		text += ". Alternatively, this may be the wrong grant"
 	}
 	return text
 }
@@ -191,7 +192,7 @@ func (b *bank) run(ctx context.Context, src *source, result *Bank, s *session.De
 	result.Records, result.Bytes = w.records, w.bytes
 	switch {
 	case w.missing != "":
-		failure = fmt.Errorf("%w: %s, which %s has signed, is not there", party.ErrMissing, w.missing, b.name)
+		failure = fmt.Errorf("%w: %s, which %s signed, is missing", party.ErrMissing, w.missing, b.name)
 	case w.difference != "":
 		result.Difference = fmt.Sprintf("%s in round %d (%s)", w.difference, machine.Number(), machine.Name())
 		if l != nil && machine.Number() == 0 {
@@ -261,7 +262,7 @@ func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger,
 	if b.config != nil {
 		var err error
 		if b.folder, err = b.config.DataDir(s.Propagate); err != nil {
-			return nil, fmt.Errorf("the session %s has no month for %s: name its folder under --data",
+			return nil, fmt.Errorf("the session %s has no month to substitute in %s: pass the data folder with --data",
 				s.ID, b.config.Data)
 		}
 	}
@@ -272,7 +273,7 @@ func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger,
 	rules.Absent = b.absent
 	l, err := input.Read(rules.Compacted(), b.name, s.Roster.Names())
 	if err != nil {
-		return nil, fmt.Errorf("no session can have begun with these data: %w", err)
+		return nil, fmt.Errorf("these data are invalid, so the session cannot have used them: %w", err)
 	}
 	return l, nil
 }

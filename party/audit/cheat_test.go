@@ -47,10 +47,10 @@ func TestCheats(t *testing.T) {
 			s.Play(map[string]int{"alice": c.until, "bob": c.until, "charlie": c.until})
 			file := s.export("alice.rplog", "alice")
 			text, err := run(t, request{File: []string{file}, As: "alice", Config: "alice.yaml"})
-			if want := "alice has sent something else than what follows from its data: " + c.subject + " in round"; !errors.Is(err, ErrRefuted) || !strings.Contains(text, want) {
+			if want := "alice sent a record that does not follow from its data: " + c.subject + " in round"; !errors.Is(err, ErrRefuted) || !strings.Contains(text, want) {
 				t.Errorf("%v, want %s in %s", err, want, text)
 			}
-			if text, _ = run(t, request{File: []string{file}}); strings.Contains(text, "something else") {
+			if text, _ = run(t, request{File: []string{file}}); strings.Contains(text, "does not follow from") {
 				t.Errorf("it was found without the bank: %s", text)
 			}
 		})

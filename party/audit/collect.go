@@ -41,8 +41,8 @@ func (c *collector) close() {
 // collect surveys the live logs, and then the files. A file that fails verification is a deviation.
 func (c *collector) collect(ctx context.Context, logs []*source, paths []string) error {
 	if logs == nil && paths == nil {
-		return errors.New("no log of the invitation answers: " +
-			"ask the operator whether the servers are running, and to run riskprop log create")
+		return errors.New("none of the invitation's logs responds: ask the operator whether the servers are running, " +
+			"and to run riskprop log create")
 	}
 	for _, s := range logs {
 		if err := c.addSource(ctx, s, nil); err != nil {
@@ -54,7 +54,7 @@ func (c *collector) collect(ctx context.Context, logs []*source, paths []string)
 		s, saved, err := c.open(ctx, path)
 		if errors.Is(err, archive.ErrDamaged) || errors.Is(err, ErrRefuted) || errors.Is(err, evidence.ErrOther) {
 			c.register.Deviations.addf("%v", err)
-			c.hooks.Notify(client.Warning, "%s failed verification, and is left out", path)
+			c.hooks.Notify(client.Warning, "%s failed verification and was skipped", path)
 			continue
 		}
 		if err != nil {
@@ -81,7 +81,7 @@ func (c *collector) addSource(ctx context.Context, s *source, saved *evidence.Su
 	}
 	for _, r := range saved.Replays {
 		if !c.survey.Has(surveyed, r.Name) {
-			c.register.Deviations.addf("%s records the session %.64q, and lacks its heads", s.name, r.Session)
+			c.register.Deviations.addf("%s records the session %.64q, but its heads are missing", s.name, r.Session)
 		}
 	}
 	return nil
@@ -112,14 +112,15 @@ func (c *collector) findFiles(folders []string, p *config.Party) ([]string, erro
 	}
 	for _, folder := range folders {
 		if info, err := os.Stat(folder); err != nil || !info.IsDir() {
-			return nil, fmt.Errorf("%q is no folder: name one with .rplog or .rpheads files under --evidence", folder)
+			return nil, fmt.Errorf("%q is not a folder: --evidence needs a folder with .rplog or .rpheads files",
+				folder)
 		}
 		before := len(exports) + len(heads)
 		if err := walk(folder); err != nil {
 			return nil, err
 		}
 		if len(exports)+len(heads) == before {
-			return nil, fmt.Errorf("%s has no .rplog or .rpheads file: name another folder under --evidence", folder)
+			return nil, fmt.Errorf("%s has no .rplog or .rpheads file: pass another folder with --evidence", folder)
 		}
 	}
 	if p != nil {
@@ -129,7 +130,7 @@ func (c *collector) findFiles(folders []string, p *config.Party) ([]string, erro
 		}
 	}
 	if skipped != nil {
-		c.register.Notes.addf("Not read, since they are no .rplog or .rpheads files: %s.", prose.Shorten(skipped))
+		c.register.Notes.addf("Skipped (not .rplog or .rpheads files): %s.", prose.Shorten(skipped))
 	}
 	return append(exports, heads...), nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/client"
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
@@ -105,19 +106,19 @@ func compareSession(ctx context.Context, a, b *source, session party.Session) (c
 	case text != "":
 		return different, text
 	case more == 0:
-		return identical, fmt.Sprintf("%s: the two copies are identical, with %d records for all to read.",
+		return identical, fmt.Sprintf("%s: the two copies are identical, with %d public records.",
 			session.ID, len(common)+same)
 	}
-	return beginning, fmt.Sprintf("%s: %s is the beginning of %s, and lacks the last heads: %d.",
-		session.ID, shorter.name, longer.name, more)
+	return beginning, fmt.Sprintf("%s: %s is the beginning of %s, and is missing the last %s.",
+		session.ID, shorter.name, longer.name, human.Count(more, "head"))
 }
 
 // otherTime names the first head that has another time in a second copy, or returns "".
 func otherTime(a, b *source, session party.Session, common []line) string {
 	for _, head := range common {
 		if one, other := a.index.records[head.subject].stored, b.index.records[head.subject].stored; !one.Equal(other) {
-			return fmt.Sprintf("%s: the signed records are the same, but head %d (%s) "+
-				"has another time in %s than in %s: %s and %s.",
+			return fmt.Sprintf("%s: the signed records are the same, "+
+				"but head %d (%s) has a different time in %s than in %s: %s and %s.",
 				session.ID, head.sequence, head.subject, a.name, b.name,
 				one.Format(time.RFC3339Nano), other.Format(time.RFC3339Nano))
 		}
@@ -135,7 +136,7 @@ func compareParts(shorter, longer *source, session party.Session, common []line,
 		last, _ = schema.ParseSubject(common[len(common)-1].subject)
 	}
 	lacks := func(without, with *source, slot schema.Slot) string {
-		return fmt.Sprintf("%s: %s lacks a part (%s), which %s has. Either it was lost, or %s has written it late.",
+		return fmt.Sprintf("%s: %s is missing a part (%s), which %s has. Either it was lost, or %s wrote it late.",
 			session.ID, without.name, slot.Subject(), with.name, slot.From)
 	}
 	subjects := slices.Concat(shorter.index.subjects(session), longer.index.subjects(session))
@@ -168,20 +169,19 @@ func compareParts(shorter, longer *source, session party.Session, common []line,
 func difference(ctx context.Context, a, b *source, session party.Session, inA, inB line) string {
 	switch {
 	case inA.sequence < inB.sequence:
-		return fmt.Sprintf("%s: %s lacks head %d (%s), which %s has.",
+		return fmt.Sprintf("%s: %s is missing head %d (%s), which %s has.",
 			session.ID, b.name, inA.sequence, inA.subject, a.name)
 	case inA.sequence > inB.sequence:
 		return difference(ctx, b, a, session, inB, inA)
 	}
-	text := fmt.Sprintf("%s: the two copies show different histories. "+
-		"The first difference is head %d: %s in %s, and %s in %s.",
+	text := fmt.Sprintf("%s: the two copies diverge. The first difference is head %d: %s in %s, and %s in %s.",
 		session.ID, inA.sequence, inA.subject, a.name, inB.subject, b.name)
 	if inA.subject != inB.subject || !a.signedHead(ctx, inA.subject) || !b.signedHead(ctx, inB.subject) {
 		return text
 	}
 	slot, _ := schema.ParseSubject(inA.subject)
-	return text + fmt.Sprintf(" %s has signed both: either it has told different things, "+
-		"or the log was rolled back and it began anew.", slot.From)
+	return text + fmt.Sprintf(" %s signed both: either it sent conflicting messages, "+
+		"or the log was rolled back and it started again.", slot.From)
 }
 
 // heads returns the heads of a session, in the log's order.

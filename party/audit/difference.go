@@ -62,7 +62,7 @@ func (b *bank) dataDifference(ctx context.Context, log bus.Log, s *session.Descr
 	}
 	scores, err := b.message(ctx, log, keys, s, round)
 	if errors.Is(err, bus.ErrNone) || err == nil && len(scores) == 0 {
-		return "the log has no scores of the bank, so it does not tell what differs", nil
+		return "the log has no scores from the bank, so the difference cannot be located", nil
 	}
 	if err != nil {
 		return "", err
@@ -110,13 +110,14 @@ func (b *bank) message(ctx context.Context, log bus.Log, keys party.SessionKeys,
 func (b *bank) describeEdge(change propagate.Change, edge ledger.Edge, rules ledger.Rules) (string, error) {
 	if change == propagate.Removed && rules.Reconcile {
 		return config.TransactionsFile + " or " + config.MarginFile +
-			": payments with other banks are missing that were there then", nil
+			": some payments with other banks have been removed since the session", nil
 	}
 	if change == propagate.Removed {
-		return config.TransactionsFile + ": transactions with other banks are missing that were there then", nil
+		return config.TransactionsFile + ": some transactions with other banks have been removed since the session", nil
 	}
 	if edge.Amount.IsZero() {
-		return fmt.Sprintf("%s: the payment from %.40q at %s to %.40q at %s was not listed in this way then",
+		return fmt.Sprintf("%s: the payment from %.40q at %s to %.40q at %s "+
+			"has been added or changed since the session",
 			config.MarginFile, edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank), nil
 	}
 	where, err := b.lineOf(config.TransactionsFile, map[string]string{
@@ -127,9 +128,9 @@ func (b *bank) describeEdge(change propagate.Change, edge ledger.Edge, rules led
 	text := fmt.Sprintf("%s: what %.40q at %s paid to %.40q at %s in period %d ", where,
 		edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank, edge.Period)
 	if change == propagate.Altered {
-		return text + "added up to another amount then", err
+		return text + "had a different total in the session", err
 	}
-	return text + "was not there then", err
+	return text + "has been added since the session", err
 }
 
 // accountDifference compares the member's accounts with the initial scores that it has sent itself.
@@ -143,7 +144,8 @@ func (b *bank) accountDifference(ctx context.Context, log bus.Log, s *session.De
 	bits := int(s.Propagate.ScoreBits)
 	then := initialScores(s.Propagate, key, own)
 	if len(then) != len(l.Accounts) {
-		return fmt.Sprintf("%s has %d accounts, and had %d then", config.AccountsFile, len(l.Accounts), len(then)), nil
+		return fmt.Sprintf("%s has %d accounts, but had %d in the session",
+			config.AccountsFile, len(l.Accounts), len(then)), nil
 	}
 	if s.Propagate.Neighbourhood {
 		matching, err := b.rematch(ctx, log, s, key, l, tags)
@@ -157,15 +159,16 @@ func (b *bank) accountDifference(ctx context.Context, log bus.Log, s *session.De
 			continue
 		}
 		where, err := b.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
-		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then", where, account.ID, account.Sent(),
-			fixed.Float(then[i], bits)), err
+		return fmt.Sprintf("%s: the score of %.40q is %v, but was %.9f in the session",
+			where, account.ID, account.Sent(), fixed.Float(then[i], bits)), err
 	}
 	leftOut := ""
 	if s.Propagate.MinAmount > 0 {
-		leftOut = "that is left out, "
+		leftOut = "that is excluded, "
 	}
 	return "an account's id or own funds, a score's last digits or private part, or a transaction " + leftOut +
-		"within the bank or from one that does not take part is not what it was then; the log does not tell which", nil
+		"within the bank or from a non-participating bank has changed since the session; " +
+		"the log does not show which", nil
 }
 
 // initialScores decodes a member's message to itself in the first round of scores; PROTOCOL.md,

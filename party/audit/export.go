@@ -74,7 +74,7 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 	if len(missing) > 0 {
 		a.Hooks.Notify(client.Warning, "the log does not return these signed parts: %s", prose.Shorten(missing))
 		if err := a.checkExport(ctx, file); err != nil {
-			return fmt.Errorf("%s was written, but lacks signed parts (%w): keep the log and its backups, "+
+			return fmt.Errorf("%s was written, but is missing signed parts (%w): keep the log and its backups, "+
 				"ask the operator to run riskprop log check, and export to a new file after the repair", file, err)
 		}
 		a.Hooks.Notify(client.Remark, "the audit does not need them: "+
@@ -133,12 +133,13 @@ func (a *audit) checkExport(ctx context.Context, path string) error {
 // incomplete returns the error of an export that has ended too early. It does not wrap the end
 // of the context, which would mean that nothing was written.
 func incomplete(ctx context.Context, err error) error {
-	const text = "the export is not complete; the same command goes on with it: "
+	const text = "the export is incomplete (run the same command to resume): "
 	if cause := context.Cause(ctx); cause != nil {
 		return errors.New(text + cause.Error())
 	}
 	if errors.Is(err, bus.ErrTaken) {
-		return fmt.Errorf("an earlier export was of another log, so remove its file: %w", err)
+		return fmt.Errorf("cannot resume an export that was started from a different log (remove its .part file): %w",
+			err)
 	}
 	return fmt.Errorf(text+"%w", err)
 }

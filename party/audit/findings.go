@@ -89,12 +89,12 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 		event, err := schema.Open(r.Subject, r.Data, session.Roster)
 		if err != nil {
 			s.find(Finding{Sequence: r.Seq, Subject: r.Subject,
-				Text: fmt.Sprintf("counts for nothing: %v", err), unsigned: true})
+				Text: fmt.Sprintf("is ignored: %v", err), unsigned: true})
 			return nil
 		}
 		if s.signed.isLatePage(event.Slot) {
 			s.find(Finding{Sequence: r.Seq, Subject: r.Subject,
-				Text: "counts for nothing: it lists parts after its sender had ended that list"})
+				Text: "is ignored: it lists parts after its sender had ended that list"})
 			return nil
 		}
 		s.signed.add(event, r.Time)
@@ -121,7 +121,7 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 // heads, so a part without any head shows that the file has lost one. Nothing signed may show that,
 // if the sender left after its head, or the session ended in its round.
 func (s *Session) findUnlisted(named party.Session, subject string) {
-	f := Finding{Subject: subject, Text: "counts for nothing: no member has signed it", unsigned: true}
+	f := Finding{Subject: subject, Text: "is ignored: no member has signed it", unsigned: true}
 	slot, err := schema.ParseSubject(subject)
 	head := named.HeadSlot(slot.Round, slot.From)
 	reached := slot.Round <= s.status.Round && slices.Contains(s.members, slot.From)
@@ -155,9 +155,9 @@ func (x *index) flaw(slot schema.Slot, ref schema.Ref, reader string) string {
 	record, there := x.records[slot.Subject()]
 	switch {
 	case !there && evidence.MayRead(slot, reader):
-		return "is missing, and its sender has signed it"
+		return "is missing, although its sender signed it"
 	case there && (record.ref.Digest != ref.Digest || record.ref.Size != ref.Size):
-		return "is not what its sender has signed"
+		return "differs from what its sender signed"
 	}
 	return ""
 }

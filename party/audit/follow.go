@@ -29,7 +29,7 @@ func (r *replayer) follow(ctx context.Context, s *source, id string) ([]*session
 			if err != nil || s.consortium.Roster().Digest() == sessions[0].Roster.Digest() {
 				return latest, err
 			}
-			r.hooks.Notify(client.Info, "%s goes on with other members.", id)
+			r.hooks.Notify(client.Info, "%s continues with different members.", id)
 			continue
 		}
 		if !told {

@@ -33,11 +33,11 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 		return config.Grant{}, err
 	}
 	if len(found) != 1 {
-		return config.Grant{}, fmt.Errorf("there are %d sessions %s in %s", len(found), a.Session, log.name)
+		return config.Grant{}, fmt.Errorf("there are %d sessions named %s in %s", len(found), a.Session, log.name)
 	}
 	grant, err := a.bank.deriveGrant(ctx, log, found[0])
 	if s := found[0]; err == nil && s.KeySession().ID == "" { // it has generated a key
-		a.Hooks.Notify(client.Warning, "this includes the share of the key of %s: "+
+		a.Hooks.Notify(client.Warning, "the grant includes the key share of %s: "+
 			"whoever gets grants for %s from %d members can decrypt all scores",
 			grant.Name, a.Session, max(s.Keygen.Threshold, s.Propagate.Threshold)+1)
 	}

@@ -63,7 +63,7 @@ func TestHonest(t *testing.T) {
 			s.Play(nil)
 			c.play(s)
 			text, err := run(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
-			if err != nil || strings.Contains(text, "It gave scores for 1 accounts") != c.scores {
+			if err != nil || strings.Contains(text, "It produced scores for 1 account;") != c.scores {
 				t.Errorf("%v in %s", err, text)
 			}
 		})
@@ -100,7 +100,7 @@ func TestUnpublished(t *testing.T) {
 	s.Play(map[string]int{"alice": 0})
 	s.Abort("bob", "", "the deadline has passed")
 	text, err := run(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
-	if err != nil || !strings.Contains(text, "bob ended the session in round") {
+	if err != nil || !strings.Contains(text, "bob aborted the session in round") {
 		t.Errorf("%v in %s", err, text)
 	}
 }
@@ -118,7 +118,7 @@ func TestNeverWritten(t *testing.T) {
 	s.Abort("alice", "", "the log does not hold what bob has signed")
 	for _, reader := range []string{"alice", "charlie", "audrey"} {
 		text, err := run(t, request{File: []string{s.export(reader+".rplog", reader)}})
-		if err != nil || reader != "audrey" && !strings.Contains(text, "is missing, and its sender has signed it") {
+		if err != nil || reader != "audrey" && !strings.Contains(text, "is missing, although its sender signed it") {
 			t.Errorf("%s: %v in %s", reader, err, text)
 		}
 	}
@@ -134,7 +134,7 @@ func TestLateHead(t *testing.T) {
 	lateHead(s)
 	for _, reader := range []string{"audrey", "bob"} {
 		text, err := run(t, request{File: []string{s.export(reader+".rplog", reader)}})
-		if err != nil || !strings.Contains(text, "is not what its sender has signed") {
+		if err != nil || !strings.Contains(text, "differs from what its sender signed") {
 			t.Errorf("%s: %v in %s", reader, err, text)
 		}
 	}
@@ -261,7 +261,7 @@ func TestRenewedAccess(t *testing.T) {
 	s.write("renewed.yaml", string(s.Consortium.Marshal()))
 	for _, consortium := range []string{"", "consortium.yaml", "renewed.yaml"} {
 		text, err := run(t, request{File: []string{before, after}, Consortium: consortium})
-		if err != nil || consortium == "renewed.yaml" && !strings.Contains(text, "Consortium: "+s.Consortium.Fingerprint()) {
+		if err != nil || consortium == "renewed.yaml" && !strings.Contains(text, "Consortium fingerprint: "+s.Consortium.Fingerprint()) {
 			t.Errorf("%q: %v in %s", consortium, err, text)
 		}
 	}
@@ -274,7 +274,7 @@ func TestFilesInAnyOrder(t *testing.T) {
 	keys, run2 := s.exportOnly("keys.rplog", "alice", s.sessions()[0]), s.exportOnly("run.rplog", "alice", s.sessions()[1])
 	for _, files := range [][]string{{keys, run2}, {run2, keys}} {
 		text, err := run(t, request{File: files, As: "alice", Config: "alice.yaml", All: true})
-		if err != nil || !strings.Contains(text, "It gave scores for 1 accounts") || !strings.Contains(text, "Transactions with bob: 1 counted.") {
+		if err != nil || !strings.Contains(text, "It produced scores for 1 account;") || !strings.Contains(text, "Transactions with bob: 1 counted.") {
 			t.Errorf("%v: %v in %s", files, err, text)
 		}
 	}
@@ -293,13 +293,13 @@ func TestOtherData(t *testing.T) {
 	const accounts, transactions = "id,risk_score\nx,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\nx,alice,x,bob,10\n"
 	path := finished(t).export("alice.rplog", "alice")
 	for name, c := range map[string]struct{ accounts, transactions, want string }{
-		"a score":             {"id,risk_score\nx,0.25\n", transactions, `other/accounts.csv:2: the score of "x" is 0.25, and was 0.500000000 then`},
-		"an account more":     {accounts + "y,0\n", transactions, "accounts.csv has 2 accounts, and had 1 then"},
-		"another id":          {accounts, transactions + "x,alice,x,alice,1\n", "the log does not tell which"},
-		"from outside":        {accounts, transactions + "y,other,x,alice,1\n", "or from one that does not take part"},
-		"an amount":           {accounts, strings.Replace(transactions, "10", "11", 1), `other/transactions.csv:2: what "x" at alice paid to "x" at bob in period 0 added up to another amount then`},
-		"a transaction more":  {accounts, transactions + "x,alice,y,bob,1\n", `other/transactions.csv:3: what "x" at alice paid to "y" at bob in period 0 was not there then`},
-		"a transaction fewer": {accounts, strings.Replace(transactions, "x,alice,x,bob,10\n", "", 1), "transactions with other banks are missing that were there then"},
+		"a score":             {"id,risk_score\nx,0.25\n", transactions, `other/accounts.csv:2: the score of "x" is 0.25, but was 0.500000000 in the session`},
+		"an account more":     {accounts + "y,0\n", transactions, "accounts.csv has 2 accounts, but had 1 in the session"},
+		"another id":          {accounts, transactions + "x,alice,x,alice,1\n", "the log does not show which"},
+		"from outside":        {accounts, transactions + "y,other,x,alice,1\n", "or from a non-participating bank"},
+		"an amount":           {accounts, strings.Replace(transactions, "10", "11", 1), `other/transactions.csv:2: what "x" at alice paid to "x" at bob in period 0 had a different total in the session`},
+		"a transaction more":  {accounts, transactions + "x,alice,y,bob,1\n", `other/transactions.csv:3: what "x" at alice paid to "y" at bob in period 0 has been added since the session`},
+		"a transaction fewer": {accounts, strings.Replace(transactions, "x,alice,x,bob,10\n", "", 1), "transactions with other banks have been removed since the session"},
 	} {
 		for file, text := range map[string]string{"accounts.csv": c.accounts, "transactions.csv": c.transactions} {
 			if err := errors.Join(os.MkdirAll("other", 0o700), os.WriteFile("other/"+file, []byte(text), 0o600)); err != nil {
@@ -307,7 +307,7 @@ func TestOtherData(t *testing.T) {
 			}
 		}
 		text, err := run(t, request{File: []string{path}, As: "alice", Config: "alice.yaml", Data: "other"})
-		if !errors.Is(err, ErrRefuted) || !strings.Contains(text, "the data are not those with which alice has taken part: ") || !strings.Contains(text, c.want) {
+		if !errors.Is(err, ErrRefuted) || !strings.Contains(text, "the data differ from what alice used in the session: ") || !strings.Contains(text, c.want) {
 			t.Errorf("%s: %v in %s", name, err, text)
 		}
 	}
@@ -323,7 +323,7 @@ func TestLatePage(t *testing.T) {
 	const page = "risk.keys-2026.keygen.2-1.all.bob.head"
 	s.put(page, string(other.Log.Records[page]))
 	text, err := run(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
-	if err != nil || !strings.Contains(text, page+") counts for nothing") {
+	if err != nil || !strings.Contains(text, page+") is ignored") {
 		t.Errorf("%v in %s", err, text)
 	}
 }
@@ -341,7 +341,7 @@ func TestHeadAfterLeaving(t *testing.T) {
 	s.Play(map[string]int{"bob": 0})
 	s.put(head, string(late))
 	text, err := run(t, request{File: []string{s.export("bob.rplog", "bob")}})
-	if err != nil || !strings.Contains(text, "is missing, and its sender has signed it") {
+	if err != nil || !strings.Contains(text, "is missing, although its sender signed it") {
 		t.Errorf("%v in %s", err, text)
 	}
 }
@@ -358,6 +358,6 @@ func TestOtherDataWithoutScores(t *testing.T) {
 		s.Abort(ender, "", "the deadline has passed")
 		s.write("data/accounts.csv", "id,risk_score\nx,0.25\n")
 		refuted(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"},
-			"the data are not those with which alice has taken part: the log has no scores")
+			"the data differ from what alice used in the session: the log has no scores")
 	}
 }

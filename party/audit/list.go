@@ -58,7 +58,8 @@ func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 	case known.Invitation != nil:
 		return a.listMonths(ctx, known, since)
 	case len(a.Evidence) > 0:
-		return nil, fmt.Errorf("%s is no invitation, which --evidence needs: name one under --consortium", a.Consortium)
+		return nil, fmt.Errorf("%s is not an invitation, but --evidence needs one: pass it with --consortium",
+			a.Consortium)
 	}
 	if err := a.checkLag(ctx, client.AnySession); err != nil {
 		return nil, err
@@ -89,7 +90,7 @@ func (l *Listing) Text(all bool) string {
 		text = "There are no sessions to replay.\n"
 	}
 	if len(l.Others) > 0 {
-		text += "\nSessions of an earlier consortium, which --consortium lists with its file: " +
+		text += "\nSessions of an earlier consortium (pass its file with --consortium to list them): " +
 			prose.Shorten(l.Others) + "\n"
 	}
 	for _, s := range l.Sessions {
@@ -142,7 +143,7 @@ func sessionTable(sources []string, list []*Session) string {
 		if !s.Began.IsZero() {
 			began, took = prose.Timestamp(s.Began), human.Duration(s.Ended.Sub(s.Began).Seconds())
 		}
-		outcome := s.Outcome
+		outcome := displayOutcome(s.Outcome)
 		if s.Subset != nil {
 			outcome += "; absent: " + human.List(s.Subset.Absent)
 		}

@@ -83,8 +83,8 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 	unread := len(logs) - len(answered)
 	switch {
 	case name == "" && unread > 0 && a.wantedMonth(p) == "" && !a.Follow:
-		return nil, fmt.Errorf("no live log has a session %q, and %d of the invitation's logs were retired or "+
-			"do not answer: riskprop audit sessions also lists the sessions in saved heads", a.Session, unread)
+		return nil, fmt.Errorf("no live log has a session %q, and %d of the invitation's logs were retired or do not "+
+			"respond: riskprop audit sessions also lists the sessions in saved heads", a.Session, unread)
 	case found >= 0:
 		return sources[found], nil
 	case !isMember:
@@ -93,8 +93,8 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 		return nil, fmt.Errorf("%s was retired: audit an exported file, or see its saved heads (%s) "+
 			"with riskprop audit sessions", own.name, p.HeadsFile(own.logName))
 	}
-	return nil, fmt.Errorf("%s does not answer, so it was retired, lost or never created: "+
-		"audit an exported file, or ask the operator", own.name)
+	return nil, fmt.Errorf("%s does not respond (it was retired, lost or never created): audit an exported file, "+
+		"or ask the operator", own.name)
 }
 
 // liveLogs returns the logs that answer, once it has checked that they deliver all heads. It also

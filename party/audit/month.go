@@ -25,7 +25,7 @@ func (a *audit) findMonth(ctx context.Context) error {
 		return nil
 	}
 	if a.Session != "" || !config.IsMonth(a.Month) {
-		return errors.New("name either a session, or a month such as 2026-11")
+		return errors.New("specify either a session or a month such as 2026-11")
 	}
 	find := a.attemptsOnLog
 	if len(a.Files) > 0 {
@@ -76,7 +76,7 @@ func (a *audit) findMonth(ctx context.Context) error {
 func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Description, err error) {
 	s := *a.sources.first() // the audit may follow the log beyond the snapshot below
 	if s.known.Invitation == nil {
-		return nil, fmt.Errorf("%s is no invitation, and so has no months: name a session under --session",
+		return nil, fmt.Errorf("%s is not an invitation, so it has no months: use --session instead of --month",
 			a.Consortium)
 	}
 	if err := a.checkLag(ctx, client.AnySession); err != nil && !a.Follow { // lagging heads can hide an attempt

@@ -21,7 +21,7 @@ func (a *audit) open(ctx context.Context) error {
 	var known *config.Consortium
 	var err error
 	if a.Config == "" && len(a.Files) == 0 {
-		return errors.New("name the configuration of a member or of the auditor")
+		return errors.New("the configuration of a member or of the auditor is required")
 	}
 	if a.Config != "" {
 		if p, err = config.Load(a.Config, config.ParseParty); err != nil {
@@ -160,10 +160,10 @@ func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
 		return fmt.Errorf("%s: %w", then.Identity, err)
 	}
 	if c.Identity.Name != p.Name {
-		return fmt.Errorf("%s is the identity of %s: name one of %s", then.Identity, c.Identity.Name, p.Name)
+		return fmt.Errorf("%s is the identity of %s, not of %s", then.Identity, c.Identity.Name, p.Name)
 	}
 	if p.Name != a.As {
-		return fmt.Errorf("--as is %s, and %s is the configuration of %s", a.As, a.Config, p.Name)
+		return fmt.Errorf("--as is %s, but %s is the configuration of %s", a.As, a.Config, p.Name)
 	}
 	a.bank = &bank{name: a.As, member: identity, client: c, folder: a.Data,
 		scoresFile: a.Scores, public: a.replayer, hooks: a.Hooks}

@@ -21,11 +21,11 @@ var reportText string
 // HTML returns the report as an HTML page.
 func (r *Report) HTML() []byte {
 	return page.Render(reportText, template.FuncMap{
-		"headline": r.headline, "sentence": r.sentence, "names": r.names, "comparisons": r.comparisons,
+		"headline": r.headline, "sentences": r.sentences, "names": r.names, "comparisons": r.comparisons,
 		"members": func(s *Session) []string { return s.members },
 		"brief":   r.brief, "lanes": (*Session).lanes, "turns": (*Session).turns, "title": (*Session).title,
 		"capitalize": human.Capitalize, "list": human.List, "time": prose.Timestamp, "duration": duration,
-		"deviations": r.deviations, "diagram": (*Session).diagram,
+		"deviations": r.deviations, "diagram": (*Session).diagram, "failures": r.failures, "outcome": displayOutcome,
 	}, r)
 }
 
@@ -37,15 +37,23 @@ func (r *Report) headline() string {
 	case r.differs():
 		return "The log is verified, but the bank's files do not match it"
 	}
-	var without []string
+	var failed, without []string
+	for _, s := range r.failures() {
+		verb := " failed"
+		if s.State == session.Aborted {
+			verb = " was aborted"
+		}
+		failed = append(failed, "the "+s.title()+verb)
+	}
+	if failed != nil {
+		return human.Capitalize(human.List(failed))
+	}
 	for _, s := range r.Sessions {
 		switch {
 		case s.Unfinished:
 			return "The evidence ends before " + s.Session + " does"
 		case s.State == session.Running:
 			without = append(without, s.Session+" has no common end")
-		case s.State != session.Ended:
-			without = append(without, s.Session+" gave no result")
 		}
 		if s.Deviations != nil {
 			without = append(without, s.Session+" deviates from the invitation")
@@ -60,9 +68,11 @@ func (r *Report) headline() string {
 	return "The evidence is verified"
 }
 
-// sentence is the verdict without what the headline says.
-func (r *Report) sentence() string {
-	return human.Capitalize(strings.TrimSuffix(strings.TrimPrefix(r.Verdict, holdsPrefix), ".")) + "."
+// sentences returns the lines of the verdict without what the headline says.
+func (r *Report) sentences() []string {
+	lines := r.displayVerdict()
+	lines[0] = human.Capitalize(strings.TrimPrefix(lines[0], verifiedPrefix))
+	return lines
 }
 
 // names lists the sessions.
@@ -80,20 +90,20 @@ type digest struct{ Name, Value, With string }
 // comparisons returns the digests to be compared, without repetitions.
 func (r *Report) comparisons() []digest {
 	var list []digest
-	with := "The auditor had the consortium's file, and its fingerprint is the same."
+	with := "It matches the auditor's own copy of the consortium file."
 	switch {
 	case r.Invitation != "":
-		list = append(list, digest{"Fingerprint of the invitation", r.Invitation, ofInvitation})
+		list = append(list, digest{"Invitation fingerprint", r.Invitation, ofInvitation})
 		with = "The invitation has these members and keys."
 	case !r.Consortium.Compared:
 		with = "Not compared yet. " + notInvitation
 	}
 	for _, c := range r.consortia() {
-		list = append(list, digest{"Fingerprint of the consortium", c.Fingerprint, with})
+		list = append(list, digest{"Consortium fingerprint", c.Fingerprint, with})
 	}
 	for _, f := range r.Files {
 		list = append(list, digest{"SHA-256 of " + f.Name + ", " + human.Size(f.Bytes), f.SHA256,
-			"Any program for SHA-256 gives the same for the same file."})
+			"Check it with any SHA-256 tool, such as sha256sum."})
 	}
 	for _, s := range r.Sessions {
 		key := digest{"Key", s.Key, "Every session that uses this key names it."}
@@ -101,7 +111,7 @@ func (r *Report) comparisons() []digest {
 			list = append(list, key)
 		}
 		list = append(list, digest{"Transcript hash of " + s.Session, s.History,
-			"Every complete copy of the log gives the same, whoever has it."})
+			"Every complete copy of the log gives the same hash."})
 	}
 	return list
 }
@@ -147,9 +157,9 @@ func (s *Session) turns(r session.Round) []turn {
 		t := turn{Member: head.Member, After: max(0, head.Time.Sub(began(r)).Seconds())}
 		switch {
 		case head.Left:
-			t.Note = "left the session"
+			t.Note = "dropped out"
 		case head.Abort:
-			t.Note = "ended the session"
+			t.Note = "aborted the session"
 		}
 		list = append(list, t)
 	}

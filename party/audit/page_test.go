@@ -78,11 +78,11 @@ func TestPage(t *testing.T) {
 		silent string
 	}{
 		"holds": {sampleReport(4, ""), []string{"The evidence is verified The propagation run-2026-q4 is complete",
-			"Compare the fingerprint", "charlie 16 s 4.0 s in scores.0.0", "waited 16 s for charlie"}, "ailed"},
-		"compared": {compared, []string{"its fingerprint is the same"}, "One step is left"},
-		"aborted": {abortedReport("the disk is full"), []string{"verified, but run-2026-q4 gave no result", "the disk is full",
-			"alice ended the session in round 3 (scores.0.3)", "bob had not sent"}, "ailed"},
-		"broken": {brokenReport("it is missing"), []string{"Verification failed", "Failed verification: it is missing"},
+			"supplies its own public keys. To confirm who signed it, add --consortium", "charlie 16 s 4.0 s in scores.0.0", "waited 16 s for charlie"}, "ailed"},
+		"compared": {concluded(compared), []string{"It matches the auditor's own copy"}, "supplies its own public keys"},
+		"aborted": {abortedReport("the disk is full"), []string{"The propagation run-2026-q4 was aborted", "the disk is full",
+			"alice aborted the session in round 3 (scores.0.3)", "bob had not sent"}, "ailed"},
+		"broken": {brokenReport("it is missing"), []string{"Verification failed", "Verification failed: it is missing"},
 			"One step is left"},
 		"long": {sampleReport(150, ""), []string{"Propagation run-2026-q4: 150 rounds",
 			"149 scores.0.149 2026-12-17 09:15:00 6.0 s alice 1.0 s, bob 2.0 s, charlie 6.0 s"}, "ailed"},
@@ -126,7 +126,7 @@ func TestHostileText(t *testing.T) {
 func TestBrowser(t *testing.T) {
 	long.Test(t)
 	text := pagetest.Browse(t, abortedReport(pagetest.Hostile).HTML())
-	const headline = "The evidence is verified, but run-2026-q4 gave no result</h1>"
+	const headline = "The propagation run-2026-q4 was aborted</h1>"
 	if !strings.Contains(text, headline) || !strings.Contains(text, "&lt;script&gt;alert") {
 		t.Errorf("the browser shows %s", text)
 	}

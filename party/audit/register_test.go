@@ -137,13 +137,13 @@ func TestRegisterComparesTerms(t *testing.T) {
 		"agreed": {func(*club) {}, register.TermsAgreed, nil},
 		"other parameters": {func(c *club) { c.depart("0.5", "0.9", "min_amount: 1", "min_amount: 2") },
 			register.TermsOther,
-			[]string{"min_amount is 2, and the terms have 1", "alert_share is 0.9, and the terms have 0.5"}},
+			[]string{"min_amount is 2, but the terms specify 1", "alert_share is 0.9, but the terms specify 0.5"}},
 		"a later edition":           {later("", share), register.TermsEarlier, nil},
 		"which one liar claims":     {later("c", share), register.TermsEarlier, nil},
 		"which the members knew":    {later("ab", share), register.TermsOther, []string{"alert_share is 0.5"}},
 		"a log replaced afterwards": {later("", log), register.TermsEarlier, nil},
 		"a log that was known as old": {later("ab", log), register.TermsOther,
-			[]string{"log RISK, and the terms have NEXT"}},
+			[]string{"log RISK, but the terms specify NEXT"}},
 		"a retired key": {func(c *club) { c.invite(key(c)) }, register.TermsOther,
 			[]string{"b signed with a retired key"}},
 	} {
@@ -293,7 +293,7 @@ func TestRegisterOfOtherRosters(t *testing.T) {
 	}
 	c = newRegisterClub(t, "abcd")
 	c.play("abc", "abc", 1, 2)
-	expectTexts(t, c.register(2).Deviations, "other members or keys", "leaves out d")
+	expectTexts(t, c.register(2).Deviations, "other members or keys", "ran without d")
 }
 
 func TestRegisterOfAFolder(t *testing.T) {

@@ -24,8 +24,7 @@ import (
 var registerText string
 
 const (
-	lineWidth = 100
-	legend    = "Under each bank are the scores released to it over all runs. ≤ marks an upper bound, " +
+	legend = "Each bank's column counts the scores released to it over all runs. ≤ marks an upper bound, " +
 		"and ? runs or numbers that are unknown. A month with ! has a deviation."
 )
 
@@ -36,7 +35,7 @@ func (r *Register) Text(all bool) string {
 	fmt.Fprintf(&b, "Register of the invitation %s: %s.\n\n", r.Invitation, r.headline())
 	banks := r.banks()
 	table := human.Table{Left: []int{0, 1, 2, 3, 4, 5}}
-	table.Add(append([]string{"month", "state", "runs", "terms", "basis", "transcript"}, banks...)...)
+	table.Add(append([]string{"month", "state", "runs", "terms", "basis", "transcript hash"}, banks...)...)
 	for _, m := range r.Months {
 		name := m.Month
 		if m.Deviations != nil {
@@ -59,7 +58,7 @@ func (r *Register) Text(all bool) string {
 			fmt.Fprintf(&b, "\n%s:\n", title)
 		}
 		for _, line := range lines {
-			b.WriteString(wrap(line))
+			b.WriteString(indented(line))
 		}
 	}
 	section("Deviations", r.Deviations)
@@ -226,14 +225,14 @@ func (r *row) readiness() (list texts) {
 	others := slices.DeleteFunc(slices.Clone(r.Members), func(name string) bool {
 		return slices.Contains(r.Ready, name)
 	})
-	list.addf("Reported ready: %s. No such report: %s.",
+	list.addf("Reported ready: %s. Did not report ready: %s.",
 		cmp.Or(strings.Join(r.Ready, ", "), "nobody"), cmp.Or(strings.Join(others, ", "), "nobody"))
 	return list
 }
 
 // describe says who took part in a session, and what came of it.
 func (e *entry) describe() string {
-	sentences := texts{human.Capitalize(e.Outcome)}
+	sentences := texts{human.Capitalize(displayOutcome(e.Outcome))}
 	if e.Members != nil {
 		sentences.addf("Begun on %s by %s", e.Began.Format(time.DateOnly), human.List(e.Members))
 	}
@@ -262,23 +261,15 @@ func linesOf(entries []*entry, all bool) (lines []string) {
 	for _, e := range entries {
 		line := e.Session + ": " + e.describe()
 		if all && e.Transcript != "" {
-			line += " Transcript: " + e.Transcript
+			line += " Transcript hash: " + e.Transcript
 		}
 		lines = append(lines, line)
 	}
 	return lines
 }
 
-// wrap returns a paragraph with a hanging indent.
-func wrap(text string) (wrapped string) {
-	line := " "
+// indented returns text as one indented line, with spaces in place of unprintable characters.
+func indented(text string) string {
 	separates := func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }
-	for i, word := range strings.FieldsFunc(text, separates) {
-		if i > 0 && len(line)+len(word) >= lineWidth {
-			wrapped += line + "\n"
-			line = "     "
-		}
-		line += " " + word
-	}
-	return wrapped + line + "\n"
+	return "  " + strings.Join(strings.FieldsFunc(text, separates), " ") + "\n"
 }

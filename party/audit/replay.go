@@ -307,7 +307,7 @@ func (r *replayer) assess(s *Session, e *end) {
 func reasonText(reason error) string {
 	var aborted *party.Aborted
 	if errors.As(reason, &aborted) {
-		return fmt.Sprintf("%s left, with the words %q", aborted.By, aborted.Reason)
+		return fmt.Sprintf("%s aborted with the reason %q", aborted.By, aborted.Reason)
 	}
 	return reason.Error()
 }

@@ -31,9 +31,9 @@ func (s *source) trust(known *config.Consortium, path string) error {
 	roster := s.stated.Roster()
 	trusted := known.WithRoster(roster)
 	if trusted == nil {
-		return fmt.Errorf("%w: %s is of the consortium %s, whose members and keys %s does not have: "+
-			"if those have changed, name the latest invitation, or the consortium's file of that time, "+
-			"under --consortium", ErrRefuted, s.name, s.stated.Fingerprint(), path)
+		return fmt.Errorf("%w: %s has the consortium fingerprint %s, which does not match the members and keys in "+
+			"%s: if they have changed, pass the latest invitation, or the consortium file of that time, "+
+			"with --consortium", ErrRefuted, s.name, s.stated.Fingerprint(), path)
 	}
 	for _, named := range s.sessions {
 		invited := known.Invited(named.ID)
@@ -100,7 +100,7 @@ func (r *Report) consortia() []Consortium {
 
 // Two fingerprints have the same form. These texts tell them apart.
 const (
-	ofInvitation  = "This is the one that the members compare when they join."
-	notInvitation = "To confirm the consortium's fingerprint, name the invitation under --consortium, or ask a " +
-		"member for the one in its own audit of this session. An invitation has a separate fingerprint of its own."
+	ofInvitation  = "The members compare it when they join."
+	notInvitation = "If you have no invitation, ask a member for the consortium fingerprint (not the invitation " +
+		"fingerprint) in its own audit of this session, and compare the two."
 )

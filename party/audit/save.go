@@ -84,7 +84,7 @@ func saveHeads(ctx context.Context, replayer *replayer, path, name string) error
 		err = old.Records.Close()
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w (move it away to save the heads anew)", err)
+		return fmt.Errorf("%w (move the file aside to save the heads again)", err)
 	}
 	added := slices.DeleteFunc(slices.Clone(records), func(r bus.Record) bool {
 		return saved[r.Subject] == schema.NewRef("", r.Data)

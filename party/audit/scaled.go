@@ -69,13 +69,14 @@ func (b *bank) scaledDifference(l *ledger.Ledger, m ledger.Matching, then []*big
 		where, err := b.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
 		was := fixed.Float(root.Multiply(then[i]), bits)
 		if degrees[account.ID].IsZero() || was > 1+1e-9 {
-			return fmt.Sprintf("%s: the transactions of %.40q within the bank are not what they were then",
+			return fmt.Sprintf("%s: the transactions of %.40q within the bank have changed since the session",
 				where, account.ID), err
 		}
-		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then, "+
+		return fmt.Sprintf("%s: the score of %.40q is %v, but was %.9f in the session, "+
 			"unless its transactions within the bank have changed",
 			where, account.ID, account.Sent(), was), err
 	}
-	return "an account's id, a score's last digits, the score of an account without counterparties, or a transaction " +
-		"that is left out or within the bank is not what it was then; the log does not tell which", nil
+	return "an account's id, a score's last digits, the score of an account without counterparties, " +
+		"or a transaction that is excluded or within the bank has changed since the session; " +
+		"the log does not show which", nil
 }

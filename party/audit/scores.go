@@ -56,8 +56,8 @@ func (b *bank) describeScores(result *Bank, described *session.Description, done
 		result.Scores.Difference, result.Scores.NotChecked = reasonsDifference(file, joint.Accounts)
 	}
 	if result.Scores.Difference != "" && resaved(file) {
-		result.Scores.Difference += ". Another program has saved this file, " +
-			"and spreadsheets change numbers and ids: take the file as riskprop has written it"
+		result.Scores.Difference += ". Another program has saved this file, and spreadsheets change numbers and ids: " +
+			"use the original file that riskprop wrote"
 	}
 	return nil
 }
@@ -126,9 +126,9 @@ func scoresDifference(f ledger.File, gave []ledger.Score) string {
 		case !ok:
 			return fmt.Errorf("%s:%d: the session gave no such line: %.100q", f.Name, line, here)
 		case here != want:
-			return fmt.Errorf("%s:%d: this is %.100q, and the session gave %.100q", f.Name, line, here, want)
+			return fmt.Errorf("%s:%d: found %.100q, but the session gave %.100q", f.Name, line, here, want)
 		case !isShort(s.Initial) || !isShort(s.Final):
-			return fmt.Errorf("%s:%d: a score has more than 12 decimals, and the session gave %.100q",
+			return fmt.Errorf("%s:%d: a score has more than 12 decimals, but the session gave %.100q",
 				f.Name, line, want)
 		}
 		return nil
@@ -138,7 +138,7 @@ func scoresDifference(f ledger.File, gave []ledger.Score) string {
 	}
 	for _, s := range gave {
 		if want, missing := due[s.ID]; missing {
-			return fmt.Sprintf("%s lacks %d of %d accounts. For the first, the session gave %.100q",
+			return fmt.Sprintf("%s is missing %d of %d accounts. For the first, the session gave %.100q",
 				f.Name, len(due), len(gave), want)
 		}
 	}
@@ -191,7 +191,7 @@ func reasonsDifference(f ledger.File, accounts []analysis.Account) (difference s
 				if names[column] == "g" || names[column] == "basis" {
 					origin = "is what the session gave"
 				}
-				return fmt.Sprintf("%s:%d: the scores are right, and %s is %.40q where %q %s",
+				return fmt.Sprintf("%s:%d: the scores match, but %s is %.40q where %q %s",
 					f.Name, rows.Line, names[column], row[at], wanted[column], origin), nil
 			}
 		}

@@ -16,13 +16,13 @@ func TestScoresDifference(t *testing.T) {
 	const header = "rank,id,initial_score,risk_score\n"
 	for text, want := range map[string]string{
 		header + "2,b,0.5,\n1,'=a,0.5,0.25\n":            "",
-		header + "2,b,0.5,\n1,'=a,0.5,0.26\n":            `S.csv:3: this is "'=a,0.500000000000,0.260000000000", and the session gave "'=a,0.500000000000,0.250000000000"`,
-		header + "2,b,0.5,0.1\n1,'=a,0.5,0.25\n":         `S.csv:2: this is "b,0.500000000000,0.100000000000", and the session gave "b,0.500000000000,"`,
+		header + "2,b,0.5,\n1,'=a,0.5,0.26\n":            `S.csv:3: found "'=a,0.500000000000,0.260000000000", but the session gave "'=a,0.500000000000,0.250000000000"`,
+		header + "2,b,0.5,0.1\n1,'=a,0.5,0.25\n":         `S.csv:2: found "b,0.500000000000,0.100000000000", but the session gave "b,0.500000000000,"`,
 		header + "1,c,0.5,0.25\n":                        `S.csv:2: the session gave no such line: "c,0.500000000000,0.250000000000"`,
-		header + "1,'=a,0.5,0.25\n":                      `S.csv lacks 1 of 2 accounts. For the first, the session gave "b,0.500000000000,"`,
+		header + "1,'=a,0.5,0.25\n":                      `S.csv is missing 1 of 2 accounts. For the first, the session gave "b,0.500000000000,"`,
 		header + "1,b,0.5,\n2,b,0.5,\n":                  `S.csv:3: column id: an account has one line, and "b" is in line 2 already`,
 		"id,initial_score,risk_score\nb,0.5,,1\n":        `S.csv:2: the line has 4 fields, the header has 3: put a field with the delimiter in quotes`,
-		header + "2,b,0.5,\n1,'=a,0.5,0.2500000000001\n": `S.csv:3: a score has more than 12 decimals, and the session gave "'=a,0.500000000000,0.250000000000"`,
+		header + "2,b,0.5,\n1,'=a,0.5,0.2500000000001\n": `S.csv:3: a score has more than 12 decimals, but the session gave "'=a,0.500000000000,0.250000000000"`,
 	} {
 		if got := scoresDifference(ledger.File{Name: "S.csv", Data: []byte(text)}, gave); got != want {
 			t.Errorf("%q:\n got %s\nwant %s", text, got, want)
@@ -57,7 +57,7 @@ func TestReasonsDifference(t *testing.T) {
 			t.Fatalf("%q is not in %s", from, right)
 		}
 		got, _ := reasonsDifference(ledger.File{Name: "S.csv", Data: []byte(strings.Replace(right, from, to, 1))}, accounts)
-		if same := from == "" || to == ",50," || to == "0.0625"; same != (got == "") || !same && !strings.HasPrefix(got, "S.csv:3: the scores are right, and ") {
+		if same := from == "" || to == ",50," || to == "0.0625"; same != (got == "") || !same && !strings.HasPrefix(got, "S.csv:3: the scores match, but ") {
 			t.Errorf("%q in place of %q: %s in %s", to, from, got, right)
 		}
 	}
@@ -71,7 +71,7 @@ func TestReasonsDifference(t *testing.T) {
 	if got, _ := reasonsDifference(ledger.File{Data: []byte("risk_score,initial_score,id\n0.25,0.125,=a\n")}, accounts); got != "" {
 		t.Error(got)
 	}
-	if got, _ := reasonsDifference(ledger.File{Name: "S.csv", Data: []byte("id,rank,rank\n=a,2,1\n")}, accounts); got != `S.csv:2: the scores are right, and rank is "1" where "2" follows from them` {
+	if got, _ := reasonsDifference(ledger.File{Name: "S.csv", Data: []byte("id,rank,rank\n=a,2,1\n")}, accounts); got != `S.csv:2: the scores match, but rank is "1" where "2" follows from them` {
 		t.Errorf("a second column with the same name: %s", got)
 	}
 	if got, others := reasonsDifference(ledger.File{Data: []byte("id,rank,\x1bnote\n=a,2,drugs\n")}, accounts); got != "" || !slices.Equal(others, []string{`"\x1bnote"`}) {
@@ -98,7 +98,7 @@ func TestResaved(t *testing.T) {
 func TestLeftOut(t *testing.T) {
 	s := &Session{Bank: &Bank{Party: "alice", Withheld: 2, opened: true, Peers: []Peer{{Peer: "bob", Agreed: 3, LeftOut: 4}}}}
 	text := strings.Join(s.leftOut(), "\n")
-	for _, want := range []string{"Transactions with bob: 3 counted.", " 4 of kinds that the session leaves out.", "fewer foreign ones than min_sources: 2."} {
+	for _, want := range []string{"Transactions with bob: 3 counted.", " 4 of kinds that the session excludes.", "fewer foreign sources than min_sources: 2."} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in\n%s", want, text)
 		}

@@ -46,7 +46,7 @@ func (set *sourceSet) with(session party.Session) (*source, error) {
 			return s, nil
 		}
 	}
-	return nil, unreplayable{fmt.Errorf("the session %s is not in %s: name a file that has it as well",
+	return nil, unreplayable{fmt.Errorf("the session %s is not in %s: add a file that contains it",
 		session.ID, cmp.Or(strings.Join(set.files, ", "), "the evidence"))}
 }
 
@@ -75,7 +75,7 @@ func (set *sourceSet) describe(ctx context.Context, s *source, id string) ([]*se
 			continue
 		}
 		if errors.Is(err, bus.ErrNone) {
-			return nil, fmt.Errorf("%w: %s is to have the session %s, and has no manifest of it",
+			return nil, fmt.Errorf("%w: %s lists the session %s, but does not contain its signed terms",
 				ErrRefuted, s.name, named.ID)
 		}
 		if err == nil {
@@ -106,7 +106,7 @@ func (set *sourceSet) checkCopies(s *source) error {
 }
 
 func errOtherConsortium(s, other *source) error {
-	return fmt.Errorf("%w: %s is of the consortium %s, and %s of %s, but they name the same session",
+	return fmt.Errorf("%w: %s has the consortium fingerprint %s and %s has %s, but they name the same session",
 		ErrRefuted, s.name, cmp.Or(s.stated, s.consortium).Fingerprint(),
 		other.name, cmp.Or(other.stated, other.consortium).Fingerprint())
 }
@@ -116,8 +116,8 @@ func errOtherConsortium(s, other *source) error {
 func (set *sourceSet) checkUncompared() error {
 	for _, s := range set.list {
 		if first := set.list[0]; !s.compared && s.stated.Roster().Digest() != first.stated.Roster().Digest() {
-			return fmt.Errorf("%w: %s and %s have different members or keys: "+
-				"name the invitation under --consortium, or audit each file alone", ErrRefuted, first.name, s.name)
+			return fmt.Errorf("%w: %s and %s have different members or keys: pass the invitation with --consortium, "+
+				"or audit each file separately", ErrRefuted, first.name, s.name)
 		}
 	}
 	return nil
@@ -127,7 +127,7 @@ func (set *sourceSet) checkUncompared() error {
 // that the file states.
 func (set *sourceSet) checkRoster(s *source, described *session.Description) error {
 	if described.CheckRoster() != nil {
-		return fmt.Errorf("%w: %s states other members or keys than those with which %s began: "+
+		return fmt.Errorf("%w: %s lists different members or keys from those with which %s began: "+
 			"use another copy of the file, or export it again", ErrRefuted, s.name, described.ID)
 	}
 	if keys, err := set.with(described.KeySession()); err == nil && !s.sameRoster(keys) {
@@ -162,7 +162,7 @@ func (set *sourceSet) checkCopy(ctx context.Context, s *Session, other *source, 
 func (set *sourceSet) checkReader(member string) error {
 	for _, s := range set.list {
 		if s.reader != member {
-			return fmt.Errorf("%s was exported by %s, and lacks what is sealed for %s: "+
+			return fmt.Errorf("%s was exported by %s, so it does not have the parts sealed for %s: "+
 				"use a file that %s has exported", s.name, s.reader, member, member)
 		}
 	}

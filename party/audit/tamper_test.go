@@ -83,7 +83,7 @@ func TestTampering(t *testing.T) {
 				}
 				text, err = run(t, request{All: true, File: []string{refile(t, path, "changed.rplog", slices.Delete(slices.Clone(all), i, i+1))}})
 				placed := strings.Contains(text, strings.TrimSuffix(r.Subject, "head")) || strings.Contains(text, " waits for ")
-				if !uncovered && (!errors.Is(err, ErrRefuted) || !placed || strings.Contains(text, "No scores were opened")) {
+				if !uncovered && (!errors.Is(err, ErrRefuted) || !placed || strings.Contains(text, "No scores were released")) {
 					t.Errorf("%s dropped: %v in %s", r.Subject, err, text)
 				}
 			}
@@ -119,19 +119,19 @@ func TestExchanges(t *testing.T) {
 			a, b := find(run2+"1.all.alice.head"), find(run2+"1.all.bob.head")
 			list[a].Data, list[b].Data = list[b].Data, list[a].Data
 			return list
-		}, "A record under the name of alice in round 1 (head 172, " + run2 + "1.all.alice.head) counts for nothing: untrusted record: no valid signature of alice"},
+		}, "A record under the name of alice in round 1 (head 172, " + run2 + "1.all.alice.head) is ignored: untrusted record: no valid signature of alice"},
 		"a head of another session": {func(list []bus.Record) []bus.Record {
 			list[find(run2+"1.all.bob.head")].Data = list[find(keys+"1.all.bob.head")].Data
 			return list
-		}, run2 + "1.all.bob.head) counts for nothing"},
+		}, run2 + "1.all.bob.head) is ignored"},
 		"two sealed parts": {func(list []bus.Record) []bus.Record {
 			a, b := find(run2+"1.alice.alice.0"), find(run2+"2.alice.alice.0")
 			list[a].Data, list[b].Data = list[b].Data, list[a].Data
 			return list
-		}, run2 + "1.alice.alice.0) is not what its sender has signed"},
+		}, run2 + "1.alice.alice.0) differs from what its sender signed"},
 		"a part that nobody has signed": {func(list []bus.Record) []bus.Record {
 			return append(list, bus.Record{Subject: run2 + "3.all.bob.7", Data: []byte("x")})
-		}, run2 + "3.all.bob.7) counts for nothing: no member has signed it"},
+		}, run2 + "3.all.bob.7) is ignored: no member has signed it"},
 		"a record of a session that is not in the file": {func(list []bus.Record) []bus.Record {
 			last := list[len(list)-1]
 			return append(list, bus.Record{Seq: last.Seq + 1, Subject: "risk.other.keygen.3.all.bob.head", Data: last.Data})
@@ -184,10 +184,10 @@ func TestForgedEnd(t *testing.T) {
 	if err != nil || !strings.Contains(text, "Note: Only alice has signed that run-2026 ended without a result. What followed may be missing in the file: compare it with that of another member (--compare).") {
 		t.Errorf("%v in %s", err, text)
 	}
-	refuted(t, request{File: []string{"forged.rplog"}, Compare: whole}, "whole.rplog lacks head ")
+	refuted(t, request{File: []string{"forged.rplog"}, Compare: whole}, "whole.rplog is missing head ")
 
 	all := records(t, whole)
-	refuted(t, request{File: []string{refile(t, whole, "cut.rplog", all[:len(all)-20])}}, "has not ended, or the file lacks what followed: it waits for ")
+	refuted(t, request{File: []string{refile(t, whole, "cut.rplog", all[:len(all)-20])}}, "has not ended, or the file is missing later records: it waits for ")
 }
 
 // TestOtherTimes: nobody has signed the times, but another copy shows that they were changed.
@@ -196,7 +196,7 @@ func TestOtherTimes(t *testing.T) {
 	all := records(t, whole)
 	i := slices.IndexFunc(all, func(r bus.Record) bool { return r.Subject == "risk.run-2026.propagate.3.all.bob.head" })
 	all[i].Time = all[i].Time.Add(time.Hour)
-	refuted(t, request{File: []string{refile(t, whole, "late.rplog", all)}, Compare: whole}, "risk.run-2026.propagate.3.all.bob.head) has another time in late.rplog than in whole.rplog")
+	refuted(t, request{File: []string{refile(t, whole, "late.rplog", all)}, Compare: whole}, "risk.run-2026.propagate.3.all.bob.head) has a different time in late.rplog than in whole.rplog")
 }
 
 // TestQuiet: the report lists a record that counts for nothing, and only --verbose logs it as well.

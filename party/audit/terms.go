@@ -44,7 +44,8 @@ func (s *Session) absence() []string {
 		return nil
 	}
 	var list texts
-	list.addf("%s left out %s. The agreed members are %s.", s.Session, human.List(sub.Absent), human.List(sub.Members))
+	list.addf("%s ran without %s. The agreed members are %s.",
+		s.Session, human.List(sub.Absent), human.List(sub.Members))
 	if s.breach != "" {
 		return list
 	}
@@ -54,7 +55,8 @@ func (s *Session) absence() []string {
 	}
 	list.addf("The terms allow that: %d of %d members remain, and the agreed threshold %d needs %d "+
 		"(s ≥ 2t+1 and 2s − n > t).", len(s.members), len(sub.Members), sub.Threshold, sub.Quorum)
-	list.addf("Each signed this roster and these terms, not before start_by plus grace (%s) by its own clock: %s.",
+	list.addf("Each signed this list of members and these terms, "+
+		"not before start_by plus grace (%s) by its own clock: %s.",
 		prose.Timestamp(sub.Earliest), strings.Join(times, ", "))
 	if s.status.Round > 0 {
 		list.addf("The threshold and all other parameters of %s are those of the terms.", s.Session)
@@ -107,7 +109,7 @@ func (s *Session) released() string {
 			bound = "The announcements are not verified, since this audit knows no agreed ceilings (max_accounts): " +
 				"made-up accounts would have raised a bank's budget."
 		case a.Accounts > ceiling:
-			bound = "The cap does not hold, since " + a.Bank + " announced more accounts than agreed."
+			bound = "The agreed limit is not guaranteed, since " + a.Bank + " announced more accounts than agreed."
 		}
 	}
 	return "No bank got more than alert_share of the accounts that it announced. " + bound

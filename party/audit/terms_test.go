@@ -248,7 +248,7 @@ func TestSubsetHolds(t *testing.T) {
 			t.Errorf("%v, %v, %+v, %v", s.Ceilings, s.Alerts, r.Consortium, r.Warnings)
 		}
 		for _, text := range []string{r.Text(false), r.Text(true), string(r.HTML())} {
-			if !strings.Contains(text, "left out c") || !strings.Contains(text, "2 accounts announced, 5 agreed") {
+			if !strings.Contains(text, "ran without c") || !strings.Contains(text, "2 accounts announced, 5 agreed") {
 				t.Error(text)
 			}
 		}

@@ -10,22 +10,33 @@ import (
 	"riskprop/schema"
 )
 
-// Conclusion returns the verdict, the deviations and the warnings, for the end of a replay.
-func (r *Report) Conclusion() string {
-	if rest, verified := strings.CutPrefix(r.Verdict, holdsPrefix); verified {
-		return r.lead("Verified: " + rest)
-	}
-	return r.lead(r.Verdict)
+// wording has the terms in which the text reports differ.
+type wording struct {
+	hash, consortium, hint string
+	outcome                func(stored string) string
 }
+
+var (
+	currentWording = wording{"Transcript hash", "Consortium fingerprint", "Add --all for the full report.",
+		displayOutcome}
+
+	// releasedWording is that of Text(false), which released fixtures pin and no command prints.
+	releasedWording = wording{"History", "Consortium", "With --all, this answers all questions of an auditor.",
+		func(stored string) string { return stored }}
+)
 
 // Summary is like [Report.Text] without the tables of rounds.
 func (r *Report) Summary() string {
 	text := r.lead(r.Verdict) + "\n"
 	for _, s := range r.Sessions {
-		text += s.heading() + "\n"
+		text += s.heading(displayOutcome(s.Outcome)) + "\n"
 	}
-	return text + strings.Join(r.notes(), "\n") + "\n"
+	return text + r.notes(currentWording)
 }
+
+// Conclusion returns the verdict in words for people, the deviations and the warnings. If a session
+// has no result or fails verification, the first line says so.
+func (r *Report) Conclusion() string { return r.lead(strings.Join(r.displayVerdict(), "\n")) }
 
 // lead returns a verdict with the deviations and the warnings.
 func (r *Report) lead(verdict string) string {
@@ -42,19 +53,23 @@ func (r *Report) lead(verdict string) string {
 
 // Text returns the report for a terminal: the verdict, warnings, a table of the rounds of each
 // session, and what a person should look at. With all, it has every question with its answer, and a
-// row for every round. Released fixtures pin its wording.
+// row for every round.
 func (r *Report) Text(all bool) string {
 	var b strings.Builder
+	words := releasedWording
+	if all {
+		words = currentWording
+	}
 	b.WriteString(r.lead(r.Verdict))
 	for _, s := range r.Sessions {
-		fmt.Fprintf(&b, "\n%s\n", s.heading())
+		fmt.Fprintf(&b, "\n%s\n", s.heading(words.outcome(s.Outcome)))
 		if !s.Began.IsZero() {
 			b.WriteString("\n" + s.status.Table(all))
 		}
 	}
 	b.WriteString("\n")
 	if !all {
-		return b.String() + strings.Join(r.notes(), "\n") + "\n"
+		return b.String() + r.notes(words)
 	}
 	for _, a := range r.Answers {
 		b.WriteString(a.Question)
@@ -70,16 +85,16 @@ func (r *Report) Text(all bool) string {
 }
 
 // heading names a session and its members, and says when it began and how it ended.
-func (s *Session) heading() string {
+func (s *Session) heading(outcome string) string {
 	text := human.Capitalize(s.title()) + " of " + human.List(s.members)
 	if s.Began.IsZero() {
 		return text
 	}
-	return fmt.Sprintf("%s, %s: %s", text, prose.Timestamp(s.Began), s.Outcome)
+	return fmt.Sprintf("%s, %s: %s", text, prose.Timestamp(s.Began), outcome)
 }
 
 // notes are what a person should look at next.
-func (r *Report) notes() []string {
+func (r *Report) notes(words wording) string {
 	var list texts
 	for _, s := range r.Sessions {
 		if s.settings != "" {
@@ -90,7 +105,7 @@ func (r *Report) notes() []string {
 		}
 		list = slices.Concat(list, s.announced(), s.absence(), s.findings())
 		if len(s.Without)+len(s.Left) > 0 {
-			list = append(list, s.attendance()...)
+			list = append(list, s.attendanceWith(words.outcome(s.Outcome))...)
 		}
 		switch {
 		case s.Bank != nil && s.Protocol == schema.Keygen && s.Bank.Difference == "":
@@ -101,20 +116,20 @@ func (r *Report) notes() []string {
 	}
 	for _, s := range r.Sessions {
 		if s.History != "" {
-			list.addf("History of %s: %s", s.Session, s.History)
+			list.addf("%s of %s: %s", words.hash, s.Session, s.History)
 		}
 	}
 	for _, c := range r.consortia() {
-		list.addf("Consortium: %s", c.Fingerprint)
+		list.addf("%s: %s", words.consortium, c.Fingerprint)
 	}
-	return slices.Concat(list, r.aboutInvitation(), texts{"With --all, this answers all questions of an auditor."})
+	return strings.Join(slices.Concat(list, r.aboutInvitation(), texts{words.hint}), "\n") + "\n"
 }
 
 // aboutInvitation says how the consortium's fingerprint relates to the one that the members know.
 func (r *Report) aboutInvitation() texts {
 	switch {
 	case r.Invitation != "":
-		return texts{"Fingerprint of the invitation: " + r.Invitation + ". " + ofInvitation}
+		return texts{"Invitation fingerprint: " + r.Invitation + ". " + ofInvitation}
 	case !r.Consortium.Compared:
 		return texts{notInvitation}
 	}

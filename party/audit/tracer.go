@@ -238,7 +238,7 @@ func (t *tracer) markMissingHeads(e Event) (found bool) {
 		if !slices.Contains(t.state.Heads, member) {
 			found = true
 			t.mark(t.event(kindFault, t.session.HeadSlot(t.round, member).Subject()),
-				"no valid head is there, yet "+e.Subject+" follows")
+				"the head is missing or invalid, yet "+e.Subject+" follows")
 		}
 	}
 	return found
@@ -261,7 +261,7 @@ func (t *tracer) markFinding(s *Session) {
 		t.mark(t.event(kindFault, f.Subject), f.Text)
 		return
 	}
-	t.mark(t.event(kindFault, ""), "the records lead no further")
+	t.mark(t.event(kindFault, ""), "the replay cannot continue past this point")
 }
 
 func (t *tracer) mark(e Event, fault string) {

@@ -72,7 +72,7 @@ func (r *Report) verdict() string {
 	}
 	for _, s := range r.Sessions {
 		if s.Unfinished {
-			cut := ", or the file lacks what followed"
+			cut := ", or the file is missing later records"
 			if r.live {
 				cut = ""
 			}
@@ -84,21 +84,37 @@ func (r *Report) verdict() string {
 			"The records of %s are complete and unchanged",
 			r.Sessions[at].Session, strings.Join(without, ". "), human.List(names))
 	}
-	verb := "is"
-	if len(names) > 1 {
-		verb = "are"
-	}
-	text := holdsPrefix + fmt.Sprintf("%s %s complete and unchanged", human.List(names), verb)
-	if s := r.replayed(); s != nil && s.Bank.compared() {
-		text += fmt.Sprintf(". %s has exactly the scores that the session gave %s, from the data in %s",
-			s.Bank.Scores.File, s.Bank.Party, s.Bank.Data)
-	} else if s != nil {
-		text += fmt.Sprintf(". A replay of the side of %s matches what it sent", s.Bank.Party)
-	}
+	text := holdsPrefix + r.verified()
 	if len(without) > 0 {
 		text += ". " + strings.Join(without, ". ")
 	}
 	return text
+}
+
+// verified says what was verified, for a report that holds.
+func (r *Report) verified() string {
+	var names []string
+	for _, s := range r.Sessions {
+		names = append(names, "the "+s.title())
+	}
+	verb := "is"
+	if len(names) > 1 {
+		verb = "are"
+	}
+	return fmt.Sprintf("%s %s complete and unchanged%s", human.List(names), verb, r.bankVerified())
+}
+
+// bankVerified returns the sentence to append to the verdict if a bank's side was replayed, or "".
+func (r *Report) bankVerified() string {
+	s := r.replayed()
+	switch {
+	case s == nil:
+		return ""
+	case s.Bank.compared():
+		return fmt.Sprintf(". %s has exactly the scores that the session gave %s, from the data in %s",
+			s.Bank.Scores.File, s.Bank.Party, s.Bank.Data)
+	}
+	return fmt.Sprintf(". A replay of the side of %s matches what it sent", s.Bank.Party)
 }
 
 // holdsPrefix begins the verdict on verified sessions. The JSON and the fixtures of every release
@@ -120,10 +136,8 @@ func (s *Session) awaited() string {
 func (r *Report) warnings() []string {
 	list := texts{}
 	if !r.Consortium.Compared {
-		list.addf("The keys with which the signatures were verified come from the evidence itself. "+
-			"Compare the fingerprint %s of the consortium, not the invitation's, "+
-			"with a member before you rely on this.",
-			r.Consortium.Fingerprint)
+		list.addf("The evidence supplies its own public keys. To confirm who signed it, " +
+			"add --consortium with your copy of the invitation.")
 	}
 	for _, s := range r.Sessions {
 		list = append(list, s.doubts...)
@@ -133,8 +147,8 @@ func (r *Report) warnings() []string {
 				s.enders[0], s.Session)
 		}
 		if s.Holds && s.State == session.Running && !r.live {
-			list.addf("No majority has signed the end of %s. What followed may be missing in the file, "+
-				"and may have led to another end: audit the log, or the copy of another member.", s.Session)
+			list.addf("No majority has signed the end of %s. Later records may be missing from the file, "+
+				"and may have led to a different outcome: audit the log, or another member's copy.", s.Session)
 		}
 		if s.KeyBits > 0 && s.KeyBits < config.SecureKeyBits && (s.manifest.KeySession == "" || len(r.Sessions) == 1) {
 			list.addf("The key of %s has %d bits, which is for tests: "+

@@ -39,7 +39,7 @@ type witness struct {
 var errReplayed = errors.New("everything was replayed")
 
 // errLost ends a replay on a log that lacks a record of the party.
-var errLost = errors.New("the log lacks a record")
+var errLost = errors.New("a record is missing from the log")
 
 // errDiffers ends a replay whose party has sent something else than it must have.
 var errDiffers = errors.New("the replay differs")
@@ -139,7 +139,7 @@ func (w *witness) Append(ctx context.Context, subject string, data []byte) error
 	case err != nil && w.machine.HeadsComplete():
 		return nil // a withheld part that the party had no time to publish; everybody sees that it is missing
 	case w.difference == "" && err != nil:
-		w.difference = subject + ", which is not there,"
+		w.difference = subject + ", which is not on the log,"
 	case w.difference == "":
 		w.difference = subject
 	}

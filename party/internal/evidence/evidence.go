@@ -73,7 +73,7 @@ type File struct {
 }
 
 // ErrOther is wrapped when a file is sound, but not one that this program can audit.
-var ErrOther = errors.New("this program cannot audit the file")
+var ErrOther = errors.New("cannot audit the file")
 
 // Open checks a whole file and opens it. It calls each for every record, unless each is nil; see
 // [archive.Open].
@@ -116,7 +116,7 @@ func checkKind(path string) error {
 		return fmt.Errorf("%w: %s is empty: use another copy, or export it again", ErrOther, path)
 	}
 	if err != nil || begin[0] != 0x1f || begin[1] != 0x8b { // gzip
-		return fmt.Errorf("%w: %s is no file from riskprop audit export", ErrOther, path)
+		return fmt.Errorf("%w: %s is not a file from riskprop audit export", ErrOther, path)
 	}
 	return nil
 }
@@ -130,12 +130,12 @@ func (f *File) readDocuments() error {
 			"check its folder with riskprop audit sessions --evidence", ErrOther)
 	}
 	if text == nil || consortium == nil {
-		return fmt.Errorf("it has no %s or no %s; %w", contentsFile, consortiumFile, archive.ErrDamaged)
+		return fmt.Errorf("%s or %s is missing; %w", contentsFile, consortiumFile, archive.ErrDamaged)
 	}
 	err := json.Unmarshal(text, &f.Contents)
 	if f.Version > version || f.Protocol > 0 && !schema.Speaks(f.Protocol) {
 		return fmt.Errorf("%w: it has version %d and protocol %d, "+
-			"and this program reads up to version %d and protocols %d to %d: use riskprop %s, which has written it",
+			"but this program reads up to version %d and protocols %d to %d: use riskprop %s, which wrote it",
 			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Protocol6, schema.Version(f.Software))
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -160,20 +160,20 @@ func (f *File) readDocuments() error {
 // validate returns an error unless Write can have written the contents.
 func (c Contents) validate() error {
 	if c.Version < 1 || c.Protocol < 1 {
-		return errors.New("it has no version or no protocol")
+		return errors.New("the version or protocol is missing")
 	}
 	if (c.Terms != nil) != (c.Version == version) {
-		return errors.New("a file of version 2 must have terms, and no other may")
+		return errors.New("terms are required in version 2, and not allowed in other versions")
 	}
 	if err := schema.ValidateName(c.Reader); err != nil {
 		return fmt.Errorf("reader: %w", err)
 	}
 	if len(c.Sessions) > maxSessions {
-		return fmt.Errorf("it has %d sessions, and %d are possible", len(c.Sessions), maxSessions)
+		return fmt.Errorf("it has %d sessions, but the limit is %d", len(c.Sessions), maxSessions)
 	}
 	for i, name := range c.Sessions {
 		if slices.Contains(c.Sessions[:i], name) {
-			return fmt.Errorf("the session %s is there twice", name.Session)
+			return fmt.Errorf("the session %s is listed twice", name.Session)
 		}
 		slot := schema.Slot{Session: name.Session, Proto: name.Protocol, To: schema.All, From: "x"}
 		if err := slot.Validate(); err != nil {

@@ -110,7 +110,7 @@ func TestOpenRefuses(t *testing.T) {
 	t.Chdir(t.TempDir())
 	consortium := testbed.NewSessions(t).Consortium.Marshal()
 	for want, documents := range map[string][]archive.Document{
-		"it has no evidence.json or no consortium.yaml": {{Name: "consortium.yaml", Data: consortium}},
+		"evidence.json or consortium.yaml is missing": {{Name: "consortium.yaml", Data: consortium}},
 		"reader: name \"a\\x1b\"": {{Name: "consortium.yaml", Data: consortium},
 			{Name: "evidence.json", Data: []byte(`{"version":1,"protocol":4,"reader":"a\u001b"}`)}},
 		"unknown field": {{Name: "consortium.yaml", Data: consortium},
@@ -118,9 +118,9 @@ func TestOpenRefuses(t *testing.T) {
 		"consortium.yaml:1": {{Name: "consortium.yaml", Data: []byte("x: 1")}, {Name: "evidence.json", Data: []byte(`{"version":1,"protocol":4,"reader":"alice"}`)}},
 		`session "a.b"`: {{Name: "consortium.yaml", Data: consortium},
 			{Name: "evidence.json", Data: []byte(`{"version":1,"protocol":4,"reader":"alice","sessions":[{"protocol":"keygen","session":"a.b"}]}`)}},
-		"it has 9 sessions, and 8 are possible": {{Name: "consortium.yaml", Data: consortium},
+		"it has 9 sessions, but the limit is 8": {{Name: "consortium.yaml", Data: consortium},
 			{Name: "evidence.json", Data: []byte(`{"version":1,"protocol":4,"reader":"alice","sessions":[` + strings.Repeat("{},", 8) + `{}]}`)}},
-		"the session k is there twice": {{Name: "consortium.yaml", Data: consortium},
+		"the session k is listed twice": {{Name: "consortium.yaml", Data: consortium},
 			{Name: "evidence.json", Data: []byte(`{"version":1,"protocol":4,"reader":"alice","sessions":[{"protocol":"keygen","session":"k"},{"protocol":"keygen","session":"k"}]}`)}},
 	} {
 		w, err := archive.Create("x.rplog", documents)

@@ -70,7 +70,7 @@ func parseSummary(text []byte) (Summary, error) {
 	var s Summary
 	err := json.Unmarshal(text, &s)
 	if s.Version > headsVersion {
-		return Summary{}, fmt.Errorf("%w: it has version %d: use riskprop %s, which has written it",
+		return Summary{}, fmt.Errorf("%w: it has version %d: use riskprop %s, which wrote it",
 			ErrOther, s.Version, schema.Version(s.Software))
 	}
 	if err != nil || s.Version != headsVersion || !logName.MatchString(s.Log) || schema.ValidateName(s.Saver) != nil {

@@ -35,10 +35,10 @@ func (f *File) readMonth() (*Month, error) {
 		return nil, err
 	}
 	if len(f.Sessions) != 1 || f.Sessions[0].Protocol != schema.Propagate {
-		return nil, errors.New("they are for a single propagation")
+		return nil, errors.New("the file must contain exactly one session, a propagation")
 	}
 	if n := len(f.Consortium.Members); len(f.Terms.Events) > n || !f.Terms.Absent.Within(n) {
-		return nil, errors.New("they are for more members than the consortium has")
+		return nil, errors.New("they refer to more members than the consortium has")
 	}
 	m := &Month{Terms: terms}
 	for _, e := range f.Terms.Events {

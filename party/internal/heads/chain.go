@@ -209,7 +209,7 @@ func (c *Chain) gap() string {
 		return slices.ContainsFunc(c.trail, func(at position) bool { return at.transcript == vote.Head.Transcript })
 	}
 	if c.isMajority(c.sendersAfter(last.round) | sendersOf(slices.DeleteFunc(slices.Clone(c.votes), onTrail))) {
-		return fmt.Sprintf("the transcript chain breaks after round %d", last.round)
+		return fmt.Sprintf("the transcript hashes stop matching after round %d", last.round)
 	}
 	// A member is absent from the first voted round only if a vote lists it, or it has left.
 	missing := sendersOf(c.rounds[last.round-1]) &^ c.sendersAfter(last.round-1) &^ sendersOf(c.Aborts)
@@ -217,7 +217,7 @@ func (c *Chain) gap() string {
 		missing &^= c.setOf(vote.Head.Absent)
 	}
 	if missing != 0 && c.IsVoted() {
-		return fmt.Sprintf("round %d lacks the head of %s, which its votes count",
+		return fmt.Sprintf("round %d is missing the head of %s, which its votes count",
 			last.round, human.List(c.names(missing)))
 	}
 	return ""

@@ -43,9 +43,9 @@ func (c *Chain) Contradiction(r evidence.Replay, described *session.Description)
 	case c.gap() != "":
 		return c.gap()
 	case described == nil || len(c.trail) > 1 && described.Signers < c.Roster.Len():
-		return "a manifest is missing or changed"
+		return "a member's signed terms are missing or changed"
 	case !c.leadsTo(r.Transcript, r.Without), r.Status == StatusResult && !c.endsIn(r.Transcript, r.Without):
-		return "the heads do not lead to the recorded transcript"
+		return "the heads do not lead to the recorded transcript hash"
 	case r.Status == StatusFailed && c.Aborts == nil:
 		return "no member has signed the recorded failure"
 	case r.Released != nil, r.Status == StatusResult && described.Propagate.AlertShare > 0:
@@ -70,7 +70,7 @@ func (c *Chain) checkReleased(released map[string]int, described *session.Descri
 	for _, name := range c.Roster.Names() {
 		count, found := released[name]
 		if budget := m.Budget(described.Accounts[name]); !found || count < 0 || count > budget {
-			return fmt.Sprintf("the record gives %s %d scores, and its signed budget is %d", name, count, budget)
+			return fmt.Sprintf("the record gives %s %d scores, but its signed budget is %d", name, count, budget)
 		}
 		size += planes * ladder.Size(count)
 	}
@@ -83,7 +83,7 @@ func (c *Chain) checkReleased(released map[string]int, described *session.Descri
 		return !paged && (excess < 0 || excess > partOverhead*len(head.Head.Parts))
 	})
 	if !c.isMajority(sendersOf(fitting)) {
-		return "the recorded numbers of scores do not fit the signed size of their release"
+		return "the recorded numbers of scores do not match the signed size of their release"
 	}
 	return ""
 }

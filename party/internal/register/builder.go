@@ -197,7 +197,7 @@ func (b *builder) reportUnverified(ctx context.Context, copies []*Entry) error {
 			continue
 		}
 		e.Notes.addf("it %s", e.Outcome)
-		e.Status, e.Outcome = heads.StatusFailed, "no result: it broke off before it became a run"
+		e.Status, e.Outcome = heads.StatusFailed, "no result: it stopped before it became a run"
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
 		return s.source == e.source && s.State == schema.MonthDone
 	})
 	if problem == "" && done && (r.Status == heads.StatusFailed || r.Status == heads.StatusUnfinished) {
-		problem = "the record has no result, and the members have signed that they have one"
+		problem = "the file records no result, but the members signed that they have one"
 	}
 	if problem == "" && r.Status != heads.StatusUnverified {
 		breach, err := b.Verifier.Breach(ctx, e.source, e.described)
@@ -249,7 +249,7 @@ func (b *builder) checkKept(e *Entry) {
 			other.chain != nil && other.chain.Contains(e.chain) // a copy outside the period has no chain
 	}
 	if b.survey.hasLog(name) && !slices.ContainsFunc(b.survey.copies[e.Name], keeps) {
-		e.Deviations.addf("the log %s has lost what %s has of it", name, e.Source)
+		e.Deviations.addf("the log %s has lost records of this session that %s has", name, e.Source)
 	}
 }
 
@@ -273,7 +273,7 @@ func (b *builder) addLost(ctx context.Context, entries []*Entry) ([]*Entry, erro
 		if b.wants(s.Month) && find(schema.Propagate, s.Session) < 0 {
 			lost(Mark{Session: s.Session, Covers: s.Month, Log: s.source.LogName, proto: schema.Propagate,
 				month: s.Month},
-				"the members have signed that they sent scores in it, and "+s.source.Name+" lacks its heads")
+				"the members signed that they sent scores in it, but "+s.source.Name+" is missing its heads")
 		}
 	}
 	if b.Party == nil {

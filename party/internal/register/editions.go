@@ -59,8 +59,8 @@ func (v *Survey) compareTerms(e *Entry) {
 			followed.Edition, latest.Edition, strings.Join(e.differences(followed, latest), "; "))
 	default:
 		e.Terms = TermsUnsigned
-		note := fmt.Sprintf("it fits edition %d of the invitation, but no events in %s show that its members began "+
-			"it on those terms", followed.Edition, e.Source)
+		note := fmt.Sprintf("it matches edition %d of the invitation, "+
+			"but no events in %s show that its members began it on those terms", followed.Edition, e.Source)
 		if list := e.departures(latest); list != nil {
 			note += fmt.Sprintf(". It differs from edition %d in that %s", latest.Edition, strings.Join(list, "; "))
 		}
@@ -114,7 +114,7 @@ func (v *Survey) followedTerms(e *Entry, history []config.Terms) (config.Terms, 
 		}
 		deviations := e.departures(history[0])
 		deviations.addf("its members signed terms that no edition of the invitation gives it: " +
-			"compare the invitation's digest with theirs")
+			"compare the invitation fingerprint with theirs")
 		return config.Terms{}, deviations
 	}
 	deviations := e.departures(history[0])
@@ -125,7 +125,7 @@ func (v *Survey) followedTerms(e *Entry, history []config.Terms) (config.Terms, 
 		}
 	}
 	if deviations == nil {
-		deviations.addf("it fits only a later edition than %d, which its members still had after it began", joined)
+		deviations.addf("it matches only a later edition than %d, which its members still had after it began", joined)
 	}
 	return config.Terms{}, deviations
 }
@@ -170,7 +170,7 @@ func (v *Survey) checkSuperseded(e *Entry, followed, latest config.Terms) texts 
 	informed, credible := v.stated(e.month, v.statements, func(s statement) bool {
 		return int(s.Edition) > followed.Edition && s.stored.Before(e.Began)
 	})
-	text := fmt.Sprintf("it fits edition %d of the invitation", followed.Edition)
+	text := fmt.Sprintf("it matches edition %d of the invitation", followed.Edition)
 	switch {
 	case credible:
 		e.Notes.addf("%s, although %s had accepted a later one before it began", text, human.List(informed))
@@ -191,9 +191,9 @@ func (e *Entry) differences(followed, latest config.Terms) texts {
 	changed := map[string]bool{
 		"start_by": a.StartBy != b.StartBy, "mean_score": a.MeanScore != b.MeanScore,
 		"the ceilings": !maps.Equal(a.Ceilings, b.Ceilings), "the invitation's version": a.Version != b.Version,
-		"the file of bank codes": followed.Codes != latest.Codes,
-		"the roster":             otherRoster && list == nil, // otherwise the departures say how
-		"the log":                a.Log != b.Log && e.Log == "",
+		"the file of bank codes":    followed.Codes != latest.Codes,
+		"the members or their keys": otherRoster && list == nil, // otherwise the departures say how
+		"the log":                   a.Log != b.Log && e.Log == "",
 	}
 	maps.DeleteFunc(changed, func(_ string, differs bool) bool { return !differs })
 	if len(changed) > 0 {

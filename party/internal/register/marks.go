@@ -61,12 +61,13 @@ func (v *Survey) findLosses(ctx context.Context, bank string, marks []Mark, lost
 		switch {
 		case at < 0:
 		case chains != nil:
-			lost(m, fmt.Sprintf("the log %s has only its beginning, or another transcript than %s records",
+			lost(m, fmt.Sprintf("the log %s has only the beginning of this session, "+
+				"or a different transcript hash from the one in %s",
 				m.Log, own[at].file))
 		case v.hasLog(m.Log):
 			lost(m, fmt.Sprintf("the log %s has lost this session, which %s records", m.Log, m.file))
 		default:
-			lost(m, fmt.Sprintf("%s records it on the log %s, which does not answer", m.file, m.Log))
+			lost(m, fmt.Sprintf("%s records it on the log %s, which does not respond", m.file, m.Log))
 		}
 	}
 	return nil

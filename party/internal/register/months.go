@@ -226,7 +226,7 @@ func (b *builder) reportMissingLog(r *Row, subject string, overdue bool) {
 	switch {
 	case r.Basis == BasisHeads && r.State == StateUnknown:
 		const text = "%s has no result in the saved heads of %s, which may have been saved while it was open: " +
-			"name the operator's copy under --evidence"
+			"pass the operator's copy with --evidence"
 		if slices.Contains(b.Readable, r.Log) || b.Party == nil && overdue { // a former member cannot read on
 			r.Deviations.addf(text, subject, r.Log)
 		} else {
@@ -234,9 +234,9 @@ func (b *builder) reportMissingLog(r *Row, subject string, overdue bool) {
 		}
 	case r.Basis != BasisNone || b.isUnreadable(r.Log):
 	case b.Party != nil:
-		r.Deviations.addf("%s is on the log %s, which neither answers nor has saved heads", r.Month, r.Log)
-		b.Hooks.Notify(client.Warning, "the log %s of %s does not answer: "+
-			"if it was retired, name a copy of the operator's saved heads under --evidence", r.Log, r.Month)
+		r.Deviations.addf("%s is on the log %s, which neither responds nor has saved heads", r.Month, r.Log)
+		b.Hooks.Notify(client.Warning, "the log %s of %s does not respond: if it was retired, "+
+			"pass a copy of the operator's saved heads with --evidence", r.Log, r.Month)
 	case r.State == StateUnknown && overdue:
 		r.Deviations.addf("%s has neither an export nor saved heads of its log %s", r.Month, r.Log)
 	}

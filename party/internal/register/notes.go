@@ -55,11 +55,12 @@ func (b *builder) addSessionNotes(entries []*Entry) {
 	}
 	notes := &b.result.Notes
 	if weak != nil {
-		notes.addf("Keys of fewer than %d bits are for tests, so whoever has the log or an export "+
-			"may be able to read all scores of: %s.", config.SecureKeyBits, prose.Shorten(weak))
+		notes.addf("Keys of fewer than %d bits are only suitable for tests, "+
+			"so anyone with the log or an export may be able to read all scores of: %s.",
+			config.SecureKeyBits, prose.Shorten(weak))
 	}
 	if unexported != nil && b.HasEvidence {
-		notes.addf("These runs are known only from saved heads, and have no sound and complete export to replay: %s.",
+		notes.addf("These runs are known only from saved heads, and have no valid, complete export to replay: %s.",
 			strings.Join(unexported, ", "))
 	}
 }
@@ -91,9 +92,10 @@ func (b *builder) uncomparedLogs() (names []string) {
 func (b *builder) addNotes() {
 	notes := &b.result.Notes
 	if slices.ContainsFunc(b.survey.logs, func(s *Source) bool { return s.Saved != nil }) {
-		notes.addf("In saved heads, the signatures, transcript chains and manifests are verified. The outcomes, " +
-			"the exact numbers of scores, the log's name, and that no whole session was removed, are only the " +
-			"record of the parties that saved them. An export confirms the outcome and the numbers of its session.")
+		notes.addf("In saved heads, the signatures, transcript hashes and terms are verified. The outcomes, " +
+			"the exact numbers of scores, the log's name, and that no whole session was removed, " +
+			"rest on the word of the parties that saved them. " +
+			"An export confirms the outcome and the numbers of its session.")
 	}
 	if logs := b.uncomparedLogs(); logs != nil {
 		notes.addf("The heads of these logs come from one party, so add another party's copy to compare: %s.",
@@ -112,20 +114,21 @@ func (b *builder) addNotes() {
 			replaced = append(replaced, log.Name)
 		case b.isUnattested(log) && !log.Replaced && b.wants(log.Until):
 			b.result.UncheckedUntil = log.Until
-			notes.addf("The invitation names no first month, and its log %s for the months up to %s is not at hand. "+
-				"If it ever existed, name its saved heads under --evidence to check them.", log.Name, log.Until)
+			notes.addf("The invitation names no first month, and its log %s for the months up to %s is not "+
+				"available. If it ever existed, pass its saved heads with --evidence to check them.",
+				log.Name, log.Until)
 		}
 	}
 	if unread != nil {
-		notes.addf("The months of these logs are left out, since the configuration names another log, "+
-			"or the bank is no member of them: %s.", prose.Shorten(unread))
+		notes.addf("The months of these logs are omitted, since the configuration names another log, "+
+			"or the bank is not a member of them: %s.", prose.Shorten(unread))
 	}
 	if replaced != nil {
-		notes.addf("Earlier editions name logs that neither answer nor have saved heads, "+
+		notes.addf("Earlier editions name logs that neither respond nor have saved heads, "+
 			"and may never have existed: %s.", prose.Shorten(replaced))
 	}
 	if !b.Since.IsZero() {
-		notes.addf("Months before %s are left out, unless a session of theirs began on %s or later.",
+		notes.addf("Months before %s are omitted, unless a session of theirs began on %s or later.",
 			b.Since.Format(dates.MonthLayout), b.Since.Format(time.DateOnly))
 	}
 	var later []string

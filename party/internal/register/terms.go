@@ -44,20 +44,20 @@ func (e *Entry) departures(t config.Terms) (list texts) {
 		if name == "deadline" {
 			got, want = deadlineOf(e.described.Propagate), deadlineOf(manifest)
 		}
-		list.addf("%s is %s, and the terms have %s", name, got, want)
+		list.addf("%s is %s, but the terms specify %s", name, got, want)
 	}
 	if log := t.Excerpt().Log; e.Log != "" && e.Log != log {
-		list.addf("it is on the log %s, and the terms have %s", e.Log, log)
+		list.addf("it is on the log %s, but the terms specify %s", e.Log, log)
 	}
 	if absent := e.absentFrom(t); len(absent) > t.Spare() {
-		list.addf("it leaves out %s, and the terms allow %s", human.List(absent), human.Count(t.Spare(), "absence"))
+		list.addf("it ran without %s, but the terms allow %s", human.List(absent), human.Count(t.Spare(), "absence"))
 	}
 	if excess := heads.Excess(e.described, t.Session.Ceilings); excess != "" && !e.breached {
 		list.addf("%s", excess)
 	}
 	for _, name := range e.Members {
 		if _, member := t.Consortium.Roster().Index(name); !member {
-			list.addf("%s took part, and is no member in %s", name, t.Month)
+			list.addf("%s took part, but is not a member in %s", name, t.Month)
 		}
 	}
 	for _, name := range e.retiredKeys(t) {
@@ -137,7 +137,7 @@ func countRuns(t config.Terms, entries []*Entry) (runs []string, limit int, devi
 		}
 	}
 	if limit > 0 && len(runs) > limit {
-		deviations.addf("%s ran %d times (%s), and max_runs with the agreed repeats allows %d",
+		deviations.addf("%s ran %d times (%s), but max_runs with the agreed repeats allows %d",
 			t.Month, len(runs), prose.Shorten(runs), limit)
 	}
 	return runs, limit, deviations

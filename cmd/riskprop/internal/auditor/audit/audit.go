@@ -28,24 +28,24 @@ import (
 // Options say what to audit, and how to show it.
 type Options struct {
 	Evidence   []string      `arg:"" optional:"" name:"file" help:"Files from riskprop audit export or demo --evidence, to audit offline."`
-	File       []string      `placeholder:"FILE" help:"The same as the argument."`
-	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no file."`
-	Month      flags.Month   `placeholder:"MONTH" help:"The month, such as 2026-11 or last: its latest attempt that has begun."`
-	Session    flags.Session `placeholder:"FILE|ID" help:"The session: its file, or its id (default: all in the files)."`
-	Follow     bool          `help:"Wait until the session has ended, and show its rounds as they go by."`
-	Consortium string        `placeholder:"FILE" help:"The invitation or the consortium's public file, which must have the keys of each file (default: that of --config)."`
+	File       []string      `placeholder:"FILE" help:"Evidence file, as an alternative to the argument."`
+	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor, to read the log if no file is given."`
+	Month      flags.Month   `placeholder:"MONTH" help:"Month, such as 2026-11 or last. Selects its latest started attempt."`
+	Session    flags.Session `placeholder:"FILE|ID" help:"Session file or id (default: all in the files)."`
+	Follow     bool          `help:"Show the rounds as they complete, until the session ends."`
+	Consortium string        `placeholder:"FILE" help:"Invitation or consortium file with the public keys to trust (default: from --config)."`
 
 	As             string `placeholder:"NAME" help:"Replay the side of this member, with its identity and data from --config."`
-	Identity       string `placeholder:"FILE" help:"The identity that the member had in the session, if it has replaced its keys since (default: that of --config)."`
+	Identity       string `placeholder:"FILE" help:"Identity that the member used in the session, if it has new keys (default: from --config)."`
 	Grant          string `placeholder:"FILE" help:"Replay a member's side with a file from riskprop audit grant, and --data."`
-	PassphraseFile string `placeholder:"FILE" help:"Take the passphrase of the grant from the first line of a file of mode 0600, in place of the terminal."`
-	Data           string `placeholder:"DIR" help:"Folder with the member's accounts and transactions (default: that of --config)."`
-	Scores         string `placeholder:"FILE" help:"Compare this file with the scores that the replay comes to."`
+	PassphraseFile string `placeholder:"FILE" help:"Read the grant's passphrase from the first line of this file (mode 0600) instead of prompting."`
+	Data           string `placeholder:"DIR" help:"Folder with the member's accounts and transactions (default: from --config)."`
+	Scores         string `placeholder:"FILE" help:"Compare this file with the replayed scores."`
 
 	Compare string `placeholder:"FILE" help:"Compare the file with another copy, record by record."`
-	HTML    string `name:"html" placeholder:"FILE" help:"Write the report as a page, too, to be filed or printed."`
+	HTML    string `name:"html" placeholder:"FILE" help:"Also write the report as an HTML page."`
 	ui.Format
-	All bool `help:"Show every question of an auditor with its answer, and every round, as --verbose does, too."`
+	All bool `help:"Show the full report, with every round (implied by --verbose)."`
 
 	flags.Lag
 }
@@ -83,7 +83,7 @@ func (o *Options) Validate() error {
 	}
 	others := o.As + o.Grant + o.Config + o.Consortium + string(o.Session) + string(o.Month) + o.HTML
 	if o.Compare != "" && (len(o.files()) != 1 || others != "") {
-		return errors.New("--compare needs one --file, and goes with no other option but --json")
+		return errors.New("--compare needs exactly one evidence file, and can only be combined with --json")
 	}
 	return nil
 }
@@ -116,10 +116,15 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 			return err
 		}
 	}
+	text := report.Summary()
 	if o.All || u.Verbose() {
-		return cmp.Or(show(u, o.JSON, report, report.Text(true)), verdict)
+		text = report.Text(true)
 	}
-	return cmp.Or(show(u, o.JSON, report, report.Summary()), verdict)
+	if u.Live() { // in a pipe, the verdict keeps the words that scripts look for
+		_, details, _ := strings.Cut(text, "\n\n")
+		text = report.Conclusion() + "\n" + details
+	}
+	return cmp.Or(show(u, o.JSON, report, text), verdict)
 }
 
 // watch runs an audit, and shows its replay in a view.

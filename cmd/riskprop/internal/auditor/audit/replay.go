@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/rs/zerolog"
 
@@ -14,21 +16,23 @@ import (
 	"riskprop/cmd/riskprop/internal/auditor/audit/rounds"
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	verify "riskprop/party/audit"
 	"riskprop/party/human"
 	"riskprop/party/riskprop"
+	"riskprop/party/session"
 )
 
 // ReplayOptions are those of the command replay.
 type ReplayOptions struct {
 	File       []string      `arg:"" optional:"" help:"Files from riskprop audit export or demo --evidence."`
-	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if no file is named."`
-	Month      flags.Month   `placeholder:"MONTH" help:"The month, such as 2026-11 or last: its latest attempt that has begun."`
-	Session    flags.Session `placeholder:"FILE|ID" help:"The session: its file, or its id (default: that of --config, or all in the files)."`
-	Consortium string        `placeholder:"FILE" help:"The invitation or the consortium's public file, which must have the keys of each file (default: that of --config)."`
+	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor, to read the log if no file is given."`
+	Month      flags.Month   `placeholder:"MONTH" help:"Month, such as 2026-11 or last. Selects its latest started attempt."`
+	Session    flags.Session `placeholder:"FILE|ID" help:"Session file or id (default: from --config, or all in the files)."`
+	Consortium string        `placeholder:"FILE" help:"Invitation or consortium file with the public keys to trust (default: from --config)."`
 
 	All    bool `xor:"view" help:"List every message, with its round, sender, recipient, size and subject."`
 	Round  *int `xor:"view" placeholder:"N" help:"Decode the events of one round, with the reducer's state after each."`
-	Follow bool `help:"Wait until the session has ended, and append the rounds as they go by."`
+	Follow bool `help:"Show the rounds as they complete, until the session ends."`
 	JSON   bool `name:"json" help:"Write a line of JSON for each event, and then one with the verdict."`
 
 	flags.Lag
@@ -47,11 +51,11 @@ func (o ReplayOptions) Validate() error {
 	}
 	switch {
 	case o.File == nil && o.Config == "":
-		return errors.New("name a file from riskprop audit export, or a party's folder under -c")
+		return errors.New("nothing to replay: pass a file from riskprop audit export, or a party's folder with -c")
 	case o.File != nil && o.Follow:
-		return errors.New("--follow reads the log: name a party's folder under -c, in place of the file")
+		return errors.New("--follow reads the log: pass a party's folder with -c instead of the file")
 	case o.Round != nil && *o.Round < 0:
-		return errors.New("--round: the first round is 0")
+		return fmt.Errorf("--round must be 0 or greater, got %d", *o.Round)
 	}
 	return o.asAudit().options().Validate()
 }
@@ -65,8 +69,14 @@ func (o ReplayOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if err != nil {
 		return err
 	}
-	only := &rounds.Only{View: o.view(u), Round: o.Round}
+	var held rounds.Buffer
+	only := &rounds.Only{View: o.view(u, &held), Round: o.Round}
 	report, verdict := watch(ctx, u, options, only)
+	if !o.JSON && !o.Follow && report != nil && hasFailure(report) {
+		failure, _, _ := strings.Cut(report.Conclusion(), "\n")
+		u.Say("%s\n", failure)
+	}
+	held.Flush(u)
 	switch {
 	case o.JSON && report != nil:
 		err = u.JSON(verdictLine{"verdict", report.Holds, report.Verdict, report.Warnings})
@@ -80,6 +90,13 @@ func (o ReplayOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	return cmp.Or(err, verdict, only.Err())
 }
 
+// hasFailure reports whether a session failed, was aborted, or could not be verified to its end.
+func hasFailure(report *verify.Report) bool {
+	return !report.Holds || slices.ContainsFunc(report.Sessions, func(s *verify.Session) bool {
+		return s.State == session.Aborted || s.State == session.Failed
+	})
+}
+
 // verdictLine is the last line of --json.
 type verdictLine struct {
 	Kind     string   `json:"kind"`
@@ -88,16 +105,21 @@ type verdictLine struct {
 	Warnings []string `json:"warnings"`
 }
 
-func (o ReplayOptions) view(u *ui.UI) rounds.View {
+// view returns the selected view. It writes to held, except that --follow and --json stream to u.
+func (o ReplayOptions) view(u *ui.UI, held *rounds.Buffer) rounds.View {
+	var out rounds.Printer = held
+	if o.Follow {
+		out = u
+	}
 	switch {
 	case o.JSON:
 		return rounds.NewJSON(u)
 	case o.Round != nil:
-		return rounds.NewDetail(u, *o.Round)
+		return rounds.NewDetail(out, *o.Round)
 	case o.All:
-		return rounds.NewList(u)
+		return rounds.NewList(out)
 	}
-	return rounds.NewOverview(u)
+	return rounds.NewOverview(out)
 }
 
 // refuseFolders returns an error if one of the arguments, which are evidence files, is a folder.
@@ -110,7 +132,7 @@ func refuseFolders(files []string) error {
 		if _, err := os.Stat(party); err != nil {
 			party = file
 		}
-		return fmt.Errorf("%s is a folder: to read the log as a party, write -c %s", file, human.ShellWord(party))
+		return fmt.Errorf("%s is a folder: to read the log as a party, use -c %s", file, human.ShellWord(party))
 	}
 	return nil
 }

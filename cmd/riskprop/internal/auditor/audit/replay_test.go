@@ -6,14 +6,19 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/rs/zerolog"
+
+	"riskprop/cmd/riskprop/internal/auditor/audit"
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/audit"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
@@ -55,7 +60,7 @@ func TestReplayHasTheVerdictOfTheAudit(t *testing.T) {
 		root + "missing": cli.StatusFailed,
 	} {
 		audited := clitest.Run(t, "audit", "--file", file)
-		verdict, _, _ := strings.Cut(strings.TrimPrefix(audited.Stdout, "It holds: "), "\n")
+		verdict, _, _ := strings.Cut(auditAtTerminal(t, file), "\n")
 		for _, view := range []string{"--quiet", "--all", "--round=0", "--json"} {
 			got := clitest.Run(t, "replay", file, view)
 			said := view == "--json" || strings.Contains(got.Stdout, verdict)
@@ -67,6 +72,47 @@ func TestReplayHasTheVerdictOfTheAudit(t *testing.T) {
 	events, verdict := lines(t, clitest.Run(t, "replay", cut, "--json").Stdout)
 	if len(events) == 0 || verdict.Holds || verdict.Verdict == "" {
 		t.Errorf("a damaged file has %d events, and %+v", len(events), verdict)
+	}
+}
+
+// Every text view of a session without a result begins with who ended it, in which round, and why.
+func TestFailureComesFirst(t *testing.T) {
+	for name, want := range map[string]string{
+		"aborted": `bob aborted the session in round 2 (candidates) with the reason "the deadline has passed`,
+		"blamed":  "it failed in round 4 (biprime): bob broke the protocol",
+	} {
+		file := root + "party/audit/testdata/" + name + ".rplog"
+		want = "No result from the key generation keys-2026: " + want
+		for _, command := range []string{"replay", "replay --all", "replay --round=1"} {
+			got := clitest.MustRun(t, append(strings.Fields(command), file)...)
+			if !strings.HasPrefix(got, want) || strings.Contains(got, "Verified:") {
+				t.Errorf("%s of %s:\n%s", command, name, got)
+			}
+		}
+		if got := auditAtTerminal(t, file); !strings.HasPrefix(got, want) || strings.Contains(got, "It holds") {
+			t.Errorf("audit of %s:\n%s", name, got)
+		}
+		_, verdict := lines(t, clitest.MustRun(t, "replay", file, "--json"))
+		if !verdict.Holds || !strings.HasPrefix(verdict.Verdict, "It holds: ") {
+			t.Errorf("%s: %+v", name, verdict)
+		}
+	}
+	if got := clitest.MustRun(t, "replay", finished); !strings.HasPrefix(got, "Key generation keys-2026 of") {
+		t.Errorf("a successful replay does not begin with its rounds:\n%s", got)
+	}
+}
+
+func TestKeysFromTheEvidenceGetANote(t *testing.T) {
+	const (
+		folder = root + "cmd/riskprop/testdata/releases/v0.1.0/"
+		note   = "Note: The evidence supplies its own public keys. To confirm who signed it, add --consortium"
+	)
+	for _, command := range []string{"audit", "replay"} {
+		alone := clitest.MustRun(t, command, folder+"run.rplog")
+		compared := clitest.MustRun(t, command, folder+"run.rplog", "--consortium", folder+"consortium.yaml")
+		if !strings.Contains(alone, note) || strings.Contains(compared, note) {
+			t.Errorf("%s:\n%s\nwith --consortium:\n%s", command, alone, compared)
+		}
 	}
 }
 
@@ -86,7 +132,7 @@ func TestReplayViews(t *testing.T) {
 			t.Errorf("--all lacks %s", e.Subject)
 		}
 		wanted := e.Session == "run-2026" && e.Round == 1
-		hashed := strings.Contains(round, e.State.Transcript)
+		hashed := strings.Contains(round, "transcript hash "+e.State.Transcript)
 		if strings.Contains(round, e.Subject) != wanted || wanted && e.Completes != hashed {
 			t.Errorf("%s, with the transcript %s, in\n%s", e.Subject, e.State.Transcript, round)
 		}
@@ -208,4 +254,15 @@ func roundTypes(t *testing.T, folders ...string) (names []string) {
 		t.Fatal("no rounds")
 	}
 	return names
+}
+
+// auditAtTerminal returns the report that audit shows on a terminal, if any.
+func auditAtTerminal(t *testing.T, file string) string {
+	var screen strings.Builder
+	u := ui.New(&screen, io.Discard, nil)
+	u.SetLive(true)
+	u.Quiet(true)
+	options := audit.Options{Evidence: []string{file}}
+	_ = options.Run(t.Context(), u, zerolog.Nop()) // a failed verification has a report too
+	return screen.String()
 }

@@ -18,14 +18,14 @@ import (
 // ListOptions say which sessions to list.
 type ListOptions struct {
 	Config     string      `placeholder:"FILE" help:"Configuration of a member or of the auditor."`
-	Consortium oneFile     `placeholder:"FILE" help:"The invitation, or the public file of an earlier consortium (default: that of --config)."`
-	Since      time.Time   `format:"2006-01-02" placeholder:"2026-01-31" help:"Leave out sessions that began before this day, and earlier months."`
-	Until      flags.Month `placeholder:"MONTH" help:"Leave out the months after this one, such as 2026-12."`
+	Consortium oneFile     `placeholder:"FILE" help:"The invitation, or the public file of an earlier consortium (default: from --config)."`
+	Since      time.Time   `format:"2006-01-02" placeholder:"2026-01-31" help:"Omit sessions that began before this day, and earlier months."`
+	Until      flags.Month `placeholder:"MONTH" help:"Omit the months after this one, such as 2026-12."`
 	Evidence   []string    `sep:"none" placeholder:"DIR" help:"Also read the exports (.rplog) and saved heads (.rpheads) in this folder. With --consortium and no --config, read nothing else."`
-	Register   bool        `help:"Show only the register of the months. With --json, write it in place of the array of sessions."`
-	HTML       string      `name:"html" placeholder:"FILE" help:"Write the register as a page, too, to be filed or printed."`
+	Register   bool        `help:"Show only the register of the months. With --json, write it instead of the array of sessions."`
+	HTML       string      `name:"html" placeholder:"FILE" help:"Also write the register as an HTML page."`
 	Strict     bool        `help:"Exit with status 3 if the register has a deviation."`
-	All        bool        `help:"Show the parameters, programs and waits of every session, as --verbose does, too."`
+	All        bool        `help:"Show the parameters, software versions and waits of every session (implied by --verbose)."`
 	ui.Format
 	flags.Lag
 }
@@ -36,7 +36,7 @@ type oneFile string
 
 func (f *oneFile) UnmarshalText(text []byte) error {
 	if *f != "" {
-		return errors.New("name one file, and run the command again for each other one")
+		return errors.New("only one file is allowed: run the command once for each file")
 	}
 	*f = oneFile(text)
 	return nil
@@ -45,8 +45,7 @@ func (f *oneFile) UnmarshalText(text []byte) error {
 // Validate returns an error if there is nothing to read.
 func (o *ListOptions) Validate() error {
 	if o.Config == "" && (len(o.Evidence) == 0 || o.Consortium == "") {
-		return errors.New("name a configuration under --config, " +
-			"or a folder under --evidence and the invitation under --consortium")
+		return errors.New("nothing to list: pass --config, or both --evidence FOLDER and --consortium INVITATION")
 	}
 	return nil
 }
@@ -64,7 +63,7 @@ func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 		return err
 	}
 	if list.Register == nil && (o.Register || o.Strict || o.HTML != "" || o.Until != "") {
-		return errors.New("--register, --html, --strict and --until need an invitation: name one under --consortium")
+		return errors.New("--register, --html, --strict and --until need an invitation: pass one with --consortium")
 	}
 	if o.HTML != "" {
 		if err := disk.Create(o.HTML, list.Register.HTML(), disk.Secret); err != nil {
@@ -90,12 +89,12 @@ func (o ListOptions) show(u *ui.UI, list *verify.Listing, all bool) error {
 
 // ExportOptions say which session to write to which file.
 type ExportOptions struct {
-	Config     string        `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor. A member's file also has what is sealed for it."`
-	Month      flags.Month   `required:"" xor:"session" placeholder:"MONTH" help:"The month, such as 2026-11 or last: its latest attempt that has begun."`
-	Session    flags.Session `required:"" xor:"session" placeholder:"FILE|ID" help:"The session: its file, or its id."`
-	File       string        `required:"" aliases:"out" placeholder:"FILE" help:"New file, such as run-2026-q4.rplog. If an export to it was interrupted, this one goes on."`
-	Consortium string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
-	Alone      bool          `help:"Leave out the key generation of a propagation."`
+	Config     string        `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor. A member's export includes its sealed parts."`
+	Month      flags.Month   `required:"" xor:"session" placeholder:"MONTH" help:"Month, such as 2026-11 or last. Selects its latest started attempt."`
+	Session    flags.Session `required:"" xor:"session" placeholder:"FILE|ID" help:"Session file or id."`
+	File       string        `required:"" aliases:"out" placeholder:"FILE" help:"New file, such as run-2026-q4.rplog. An interrupted export is resumed."`
+	Consortium string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: from --config)."`
+	Alone      bool          `help:"Omit the key generation of a propagation."`
 	flags.Lag
 }
 
@@ -117,14 +116,14 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 // GrantOptions say which session a supervisor may replay.
 type GrantOptions struct {
 	Config         string        `required:"" placeholder:"FILE" help:"Configuration of the member."`
-	Month          flags.Month   `required:"" xor:"session" placeholder:"MONTH" help:"The month, such as 2026-11 or last: its latest attempt that has begun."`
-	Session        flags.Session `required:"" xor:"session" placeholder:"FILE|ID" help:"The session: its file, or its id."`
+	Month          flags.Month   `required:"" xor:"session" placeholder:"MONTH" help:"Month, such as 2026-11 or last. Selects its latest started attempt."`
+	Session        flags.Session `required:"" xor:"session" placeholder:"FILE|ID" help:"Session file or id."`
 	File           string        `required:"" aliases:"out" placeholder:"FILE" help:"New file for the grant."`
-	From           []string      `placeholder:"FILE" help:"Read the session from a file that the member has exported, in place of the log."`
-	Consortium     string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
-	Identity       string        `placeholder:"FILE" help:"The identity that the member had in the session, if it has replaced its keys since (default: that of --config)."`
-	Data           string        `placeholder:"DIR" help:"Folder with the accounts and transactions with which the member has taken part (default: that of --config)."`
-	PassphraseFile string        `placeholder:"FILE" help:"Take the passphrase of the new file from the first line of a file of mode 0600, in place of the terminal."`
+	From           []string      `placeholder:"FILE" help:"Read the session from a file that the member has exported, instead of the log."`
+	Consortium     string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: from --config)."`
+	Identity       string        `placeholder:"FILE" help:"Identity that the member used in the session, if it has new keys (default: from --config)."`
+	Data           string        `placeholder:"DIR" help:"Folder with the accounts and transactions that the member used (default: from --config)."`
+	PassphraseFile string        `placeholder:"FILE" help:"Read the grant's passphrase from the first line of this file (mode 0600) instead of prompting."`
 	flags.Lag
 }
 
@@ -155,9 +154,9 @@ func (o GrantOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 	if err := config.WriteGrant(o.File, grant, secret); err != nil {
 		return err
 	}
-	u.Say("Wrote %s. With its passphrase and the file of the session that %s has exported, "+
-		"it opens what %s has sealed for others or got from them in %s, and the scores of its accounts. "+
-		"It is of no use in other sessions, and cannot sign.",
+	u.Say("Wrote %s. With its passphrase and the evidence file that %s exported, it decrypts the sealed messages "+
+		"that %s sent or received in %s, and the scores of its accounts. It is of no use in other sessions, "+
+		"and cannot sign.",
 		o.File, grant.Name, grant.Name, grant.Session.ID)
 	return nil
 }

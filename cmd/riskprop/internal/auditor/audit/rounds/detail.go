@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party"
 	"riskprop/party/audit"
 	"riskprop/party/human"
@@ -18,14 +17,14 @@ const maxListed = 10
 
 // detail shows the decoded events of a round.
 type detail struct {
-	ui    *ui.UI
+	ui    Printer
 	round int
 	title string // of the session, until its round is shown
 	shown bool
 }
 
 // NewDetail returns the view of --round.
-func NewDetail(u *ui.UI, round int) View { return &detail{ui: u, round: round} }
+func NewDetail(u Printer, round int) View { return &detail{ui: u, round: round} }
 
 func (d *detail) Begin(s *session.Description) { d.title = title(s) }
 
@@ -38,7 +37,7 @@ func (d *detail) Event(e audit.Event) {
 	if e.Round == d.round && e.Bytes > 0 {
 		d.ui.Say("\n%s  %s → %s  %s  %s", e.Kind, e.From, e.To, human.Size(int64(e.Bytes)), human.Uncut(e.Subject))
 		for _, f := range fields(e) {
-			d.ui.Say("    %-13s %s", f.Name, human.Uncut(f.Value))
+			d.ui.Say("    %-18s %s", f.Name, human.Uncut(f.Value))
 		}
 	}
 	if e.Fault != "" {
@@ -67,10 +66,10 @@ func (l *fieldList) add(name, value string) {
 // fields returns the content of an event, and the state after it.
 func fields(e audit.Event) (l fieldList) {
 	if e.Kind == "sealed" {
-		l.add("holds", strings.TrimPrefix(e.Content+", sealed for "+e.To, ", "))
+		l.add("content", strings.TrimPrefix(e.Content+", sealed for "+e.To, ", "))
 		return l // the reducer of an auditor does not read it
 	}
-	l.add("holds", e.Content)
+	l.add("content", e.Content)
 	if e.Head != nil {
 		l.addHead(e)
 	}
@@ -80,7 +79,7 @@ func fields(e audit.Event) (l fieldList) {
 	l.add("note", e.Note)
 	if e.Completes {
 		l.add("=> state", fmt.Sprintf("round %d is complete; next: %s", e.Round, e.State.Name))
-		l.add("=> transcript", e.State.Transcript)
+		l.add("=> transcript hash", e.State.Transcript)
 	} else {
 		l.add("=> state", state(e.State))
 	}
@@ -89,7 +88,7 @@ func fields(e audit.Event) (l fieldList) {
 
 func (l *fieldList) addHead(e audit.Event) {
 	l.add("signed by", fmt.Sprintf("%s; number %d on the log, stored %s", e.From, e.Sequence, e.Time.Format(human.Time)))
-	l.add("transcript", short(e.Head.Transcript))
+	l.add("transcript hash", short(e.Head.Transcript))
 	l.add("software", e.Head.Software)
 	for _, part := range e.Head.Parts[:min(len(e.Head.Parts), maxListed)] {
 		l.add("lists", fmt.Sprintf("%d bytes for %s, SHA-256 %s", part.Bytes, part.To, short(part.SHA256)))
@@ -106,7 +105,7 @@ func (l *fieldList) addHead(e audit.Event) {
 
 func (l *fieldList) addPart(part *audit.DecodedPart) {
 	for _, parameter := range part.Manifest {
-		l.add("manifest", parameter.Name+": "+short(parameter.Value))
+		l.add("terms", parameter.Name+": "+short(parameter.Value))
 	}
 	if part.Values == nil {
 		return

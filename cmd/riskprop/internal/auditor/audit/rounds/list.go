@@ -1,7 +1,6 @@
 package rounds
 
 import (
-	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/audit"
 	"riskprop/party/human"
 	"riskprop/party/session"
@@ -9,12 +8,12 @@ import (
 
 // list shows a line for each message.
 type list struct {
-	ui    *ui.UI
+	ui    Printer
 	width int // of the longest name; 0 before the first session
 }
 
 // NewList returns the view of --all.
-func NewList(u *ui.UI) View { return &list{ui: u} }
+func NewList(u Printer) View { return &list{ui: u} }
 
 func (l *list) Begin(s *session.Description) {
 	l.End()

@@ -1,7 +1,6 @@
 package rounds
 
 import (
-	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/audit"
 	"riskprop/party/human"
 	"riskprop/party/propagate"
@@ -16,14 +15,14 @@ const stageRow = "%7s  %-12s  %-16s %8s  %s"
 
 // overview shows a line for each phase and each stage.
 type overview struct {
-	ui      *ui.UI
+	ui      Printer
 	phase   string   // of the last row; empty before the first
 	remarks []string // for after the row of the current stage
 	notes   int
 }
 
 // NewOverview returns the view that tells a session on about one screen.
-func NewOverview(u *ui.UI) View { return &overview{ui: u} }
+func NewOverview(u Printer) View { return &overview{ui: u} }
 
 func (o *overview) Begin(s *session.Description) {
 	if o.phase != "" {
@@ -64,7 +63,8 @@ func (o *overview) showRemarks() {
 func (o *overview) End() {
 	o.showRemarks()
 	if o.notes > maxNotes {
-		o.ui.Say("   and %s that do not count, which replay --all lists", human.Count(o.notes-maxNotes, "more record"))
+		o.ui.Say("   and %s, which replay --all lists", human.Count(o.notes-maxNotes, "more "+
+			"ignored record"))
 	}
 	if o.phase != "" {
 		o.ui.Say("\nA message to all is public; one to each or some is sealed for its recipient.\n" +

@@ -72,7 +72,7 @@ func (o *Only) Err() error {
 	if o.Round == nil || o.found {
 		return nil
 	}
-	return fmt.Errorf("there is no round %d: the last one is %d, and the replay without --round lists them",
+	return fmt.Errorf("there is no round %d: the last one is %d (omit --round to list them)",
 		*o.Round, o.last)
 }
 
