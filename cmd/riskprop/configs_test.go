@@ -117,14 +117,14 @@ func keyCommands(t *testing.T, binary, work string) {
 	parties.Wait()
 	key := []string{"--config", "alice.yaml", "--session", "keygen.yaml"}
 	run(0, "[alice bob charlie], any 2 of which can decrypt", append([]string{"key", "show"}, key...)...)
-	run(1, "name the file of the key generation keys-2026", "key", "show", "--config", "alice.yaml", "--session",
+	run(1, "pass the session file of key generation keys-2026", "key", "show", "--config", "alice.yaml", "--session",
 		"version-2.yaml@2026-11")
 	export := append([]string{"key", "export"}, key...)
 	run(0, "Wrote the share of alice", append(export, "--out", "alice.age", "--passphrase-file", "passphrase")...)
 	run(1, "will not be overwritten", append(export, "--out", "alice.age", "--passphrase-file", "passphrase")...)
 	run(1, "alice.age", "key", "import", "--config", "alice.yaml", "--in", "alice.age", "--passphrase-file", "wrong")
 	run(1, "is the share of alice", "key", "import", "--config", "bob.yaml", "--in", "alice.age", "--passphrase-file", "passphrase")
-	run(0, "Wrote the share of alice", "key", "import", "--config", "alice.yaml", "--in", "alice.age", "--passphrase-file", "passphrase")
+	run(0, "Wrote alice's share", "key", "import", "--config", "alice.yaml", "--in", "alice.age", "--passphrase-file", "passphrase")
 	for path, want := range map[string]fs.FileMode{"alice.age": 0o600, "keys/alice/keys-2026.age": 0o600, "keys/alice": 0o700} {
 		if info, err := os.Stat(filepath.Join(work, path)); err != nil || info.Mode().Perm() != want {
 			t.Errorf("%s: %v, %v", path, info, err)

@@ -75,7 +75,7 @@ func TestDocumentedKeys(t *testing.T) {
 	_, errs["Consortium"] = config.ParseConsortium("file", unknown)
 	for kind, err := range errs {
 		t.Run(kind, func(t *testing.T) {
-			_, list, found := strings.Cut(fmt.Sprint(err), "the keys here are ")
+			_, list, found := strings.Cut(fmt.Sprint(err), "valid keys are ")
 			if !found {
 				t.Fatalf("the error lists no keys: %v", err)
 			}

@@ -182,7 +182,7 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	})
 	e.reload = func() error {
-		return errors.Join(cmd.Process.Signal(syscall.SIGHUP), until("Read "+conf+" and the certificates again."))
+		return errors.Join(cmd.Process.Signal(syscall.SIGHUP), until("Reloaded "+conf+" and the certificates."))
 	}
 	if err := until("Ready on "); err != nil {
 		ts.Check(errors.Join(err, e.stop()))

@@ -35,7 +35,7 @@ func submatch(t *testing.T, path, pattern string) string {
 }
 
 // readingData is part of the warning that the party of lonelyParty prints while it reads its data.
-const readingData = "no transaction"
+const readingData = "no usable transactions"
 
 // lonelyParty returns the command line of a party that waits for its server indefinitely.
 func lonelyParty(t *testing.T) []string {

@@ -85,7 +85,7 @@ func (s *site) startWorkers(name string) (processes []*cluster.Process, section 
 	s.run("worker-config", "--out", dir, "--port", fmt.Sprint(port))
 	processes = append(processes, s.start(name, "Ready", "server", "--config", filepath.Join(dir, "workers.conf")))
 	for i := range 2 {
-		processes = append(processes, s.start(fmt.Sprint(name, "-", i), "takes jobs", "worker", "--server", url,
+		processes = append(processes, s.start(fmt.Sprint(name, "-", i), "is accepting jobs", "worker", "--server", url,
 			"--ca", filepath.Join(dir, "ca.pem"), "--credentials", filepath.Join(dir, "worker.nk")))
 	}
 	return processes, fmt.Sprintf("workers:\n  servers: [%s]\n  ca: %[2]s/ca.pem\n  credentials: %[2]s/party.nk\n", url, dir)

@@ -20,8 +20,8 @@ func TestScoresDifference(t *testing.T) {
 		header + "2,b,0.5,0.1\n1,'=a,0.5,0.25\n":         `S.csv:2: found "b,0.500000000000,0.100000000000", but the session gave "b,0.500000000000,"`,
 		header + "1,c,0.5,0.25\n":                        `S.csv:2: the session gave no such line: "c,0.500000000000,0.250000000000"`,
 		header + "1,'=a,0.5,0.25\n":                      `S.csv is missing 1 of 2 accounts. For the first, the session gave "b,0.500000000000,"`,
-		header + "1,b,0.5,\n2,b,0.5,\n":                  `S.csv:3: column id: an account has one line, and "b" is in line 2 already`,
-		"id,initial_score,risk_score\nb,0.5,,1\n":        `S.csv:2: the line has 4 fields, the header has 3: put a field with the delimiter in quotes`,
+		header + "1,b,0.5,\n2,b,0.5,\n":                  `S.csv:3: column id: duplicate account "b", first seen on line 2`,
+		"id,initial_score,risk_score\nb,0.5,,1\n":        `S.csv:2: the line has 4 fields, the header has 3: quote any field that contains the delimiter`,
 		header + "2,b,0.5,\n1,'=a,0.5,0.2500000000001\n": `S.csv:3: a score has more than 12 decimals, but the session gave "'=a,0.500000000000,0.250000000000"`,
 	} {
 		if got := scoresDifference(ledger.File{Name: "S.csv", Data: []byte(text)}, gave); got != want {

@@ -162,7 +162,7 @@ func TestNewConsortiumErrors(t *testing.T) {
 		{good, 2, []string{"threshold 2 with 3 members"}},
 		{good, -1, []string{"threshold -1 with 3 members"}},
 		{good[:4], 0, []string{"the operator's public file is missing", "--role operator"}},
-		{good[1:], 0, []string{"2 members"}},
+		{good[1:], 0, []string{"members, got 2"}},
 		{append(slices.Clone(good), testPublic(t, "oscar", Operator)), 0,
 			[]string{"there are 2 operators (otto, oscar)"}},
 		{append(slices.Clone(good), testPublic(t, "edith", Auditor)), 0,

@@ -455,7 +455,7 @@ func TestOtherProtocol(t *testing.T) {
 	if !errors.Is(err, schema.ErrDisagree) || !strings.Contains(err.Error(), want) || party.Culprit(err) != "" {
 		t.Errorf("alice: %v", err)
 	}
-	if _, err := node.Run(t.Context(), w.config(t, 2, nil)); !errors.Is(err, party.ErrInput) || !strings.Contains(err.Error(), "go on with the program that it began with") {
+	if _, err := node.Run(t.Context(), w.config(t, 2, nil)); !errors.Is(err, party.ErrInput) || !strings.Contains(err.Error(), "resume with the original program") {
 		t.Errorf("charlie: %v", err)
 	}
 }

@@ -161,7 +161,7 @@ func TestChangedInputAlone(t *testing.T) {
 		changed := w.manifest
 		changed.Kappa++
 		if err := begin(changed); !errors.Is(err, party.ErrInput) ||
-			!strings.Contains(err.Error(), "in round 0 (agree) does not follow from what it brings now") {
+			!strings.Contains(err.Error(), "in round 0 (agree) do not match its current input") {
 			t.Errorf("%v", err)
 		}
 		if n := len(w.store.Records()); n != 3 { // two parts and the head

@@ -360,7 +360,7 @@ func TestPartyWithChangedData(t *testing.T) {
 	records := len(b.store.Records())
 	b.data(t, "bob", "acc-b1,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
 	a := b.one(t.Context(), "bob", "run.yaml", nil)
-	if party.VerdictOf(a.err).Ended() || !errors.Is(a.err, party.ErrInput) || !strings.Contains(a.err.Error(), "the data of bob have changed") {
+	if party.VerdictOf(a.err).Ended() || !errors.Is(a.err, party.ErrInput) || !strings.Contains(a.err.Error(), "the data of bob changed after") {
 		t.Errorf("%v", a.err)
 	}
 	if len(b.store.Records()) != records {

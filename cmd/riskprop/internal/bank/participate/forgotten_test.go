@@ -42,7 +42,7 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 		if strings.Contains(joined, `"from":"`+name+`","until":"`+name+`","term":"forgotten"`) != want {
 			t.Errorf("%s joins with %s", bank, joined)
 		}
-		if checked := output(bank, "doctor"); strings.Contains(checked, name+" waits for") != want {
+		if checked := output(bank, "doctor"); strings.Contains(checked, name+" is waiting for") != want {
 			t.Errorf("%s's doctor says %s", bank, checked)
 		}
 	}

@@ -113,10 +113,14 @@ func TestCommandsStateTheSessionsThreshold(t *testing.T) {
 		{"operator", "invite", "--verbose"}, {"alice", "doctor"},
 		{"bob", "join", l.path(sentInvitation), "--fingerprint", want.Digest},
 	} {
+		threshold := "2025-03 on:\n  Banks: alice, bob, charlie, dora and erin. Any 2 "
+		if call[1] == "doctor" {
+			threshold = "2025-03 on, any 2 "
+		}
 		text := l.ask(call[0], call[1:]...).Stdout
 		got := decoded[report](t, l.ask(call[0], append(call[1:], "--json")...).Stdout)
 		if !reflect.DeepEqual(got, want) || !strings.Contains(text, want.Digest) ||
-			!strings.Contains(text, "2025-03 on, any 2 ") || strings.Count(text, "any 3 members") > 1 {
+			!strings.Contains(text, threshold) || strings.Count(text, "any 3 members") > 1 {
 			t.Errorf("%s: %+v\n%s", call[1], got, text)
 		}
 	}

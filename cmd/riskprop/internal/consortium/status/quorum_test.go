@@ -80,7 +80,7 @@ func TestDeadlineWithQuorum(t *testing.T) {
 	s.Play(map[string]int{"charlie": 6})
 	s.passed = 48 * time.Hour
 	text := s.show(s.Run(), Options{})
-	if !strings.Contains(text, "will vote to go on at once") || strings.Contains(text, "will end the session") {
+	if !strings.Contains(text, "will vote to continue at once") || strings.Contains(text, "will abort the session") {
 		t.Error(text)
 	}
 }
@@ -110,7 +110,7 @@ func TestAbortWithQuorum(t *testing.T) {
 	s.Abort("charlie", "bob", "x") // in place of its head of open
 	s.Play(map[string]int{"charlie": 0})
 	text := s.show(s.Run(), Options{})
-	if !strings.Contains(text, "charlie aborted, the others went on") || strings.Contains(text, "aborted the session") ||
+	if !strings.Contains(text, "charlie aborted, the others continued") || strings.Contains(text, "aborted the session") ||
 		!strings.Contains(text, "The session ended with a result") {
 		t.Error(text)
 	}

@@ -70,12 +70,12 @@ func TestWatch(t *testing.T) {
 	want := []string{
 		"round 6 (open): alice sent 2 parts, 513 B; waiting for bob and charlie\n",
 		"round 6 (open): charlie sent 2 parts, 515 B; waiting for bob\n",
-		"alice voted to go on without bob\n",
-		"charlie voted to go on without bob\n",
+		"alice voted to continue without bob\n",
+		"charlie voted to continue without bob\n",
 		"round 10 (stand-in.1): alice sent 1 part, 368 B; waiting for charlie\n",
 		"round 10 (stand-in.1): charlie sent 0 parts, 144 B" + vote,
-		"charlie voted to go on without bob\n",
-		"alice voted to go on without bob\n",
+		"charlie voted to continue without bob\n",
+		"alice voted to continue without bob\n",
 		"",
 	}
 	const end = "\nThe session ended with a result after 8 rounds, at 2026-12-30 12:"

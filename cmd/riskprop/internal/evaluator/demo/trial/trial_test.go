@@ -138,7 +138,7 @@ func TestRefusals(t *testing.T) {
 		{"team", "--server nats.invalid", "--allow-non-tls"},
 		{"team", "--server http://127.0.0.1:1", "--server: "},
 		{"team", "--ca missing.pem", "missing.pem"},
-		{"team", "--method neighbourhood", "takes one period"},
+		{"team", "--method neighbourhood", "needs a single period"},
 		{"team", "--threshold 2", "threshold"},
 	} {
 		t.Setenv("NATS_USER", c.user)
