@@ -18,6 +18,7 @@ type outageReporter struct {
 
 	since    time.Time // of the outage that was reported; zero: none
 	reported time.Time
+	cause    string // as last reported in this outage
 }
 
 // tick reports what is due. Outages of less than a second are not reported. The log has them at level
@@ -35,17 +36,22 @@ func (r *outageReporter) tick(now time.Time) {
 	case !out && !r.since.IsZero():
 		r.Logger.Info().Float64("seconds", now.Sub(r.since).Seconds()).Msg("the log answers again")
 		r.Notify(Outage, "  the log answers again, after %v", now.Sub(r.since).Round(time.Second))
-		r.since = time.Time{}
+		r.since, r.cause = time.Time{}, ""
 	}
 }
 
+// report says how long the outage has lasted. It gives the cause only if that has changed.
 func (r *outageReporter) report(now time.Time, outage jet.Outage) {
-	format := "  no answer from the log for %v: %s"
+	format := "  no answer from the log for %v%s"
 	if errors.Is(outage.Err, jet.ErrFull) || errors.Is(outage.Err, jet.ErrBehind) ||
 		errors.Is(outage.Err, jet.ErrDamaged) {
-		format = "  waiting for %v: %s" // the log does answer
+		format = "  waiting for %v%s" // the log does answer
 	}
-	r.Notify(Outage, format, now.Sub(r.since).Round(time.Second), human.OneLine(outage.Err))
+	detail := ""
+	if cause := human.OneLine(outage.Err); cause != r.cause {
+		r.cause, detail = cause, ": "+cause
+	}
+	r.Notify(Outage, format, now.Sub(r.since).Round(time.Second), detail)
 }
 
 // ReportOutages reports a log's outages until stop is called.

@@ -14,7 +14,7 @@ import (
 )
 
 // TestOutageReporter: an outage is told when it has lasted a second, then every nine, and when it
-// is over.
+// is over. Its cause is not repeated.
 func TestOutageReporter(t *testing.T) {
 	var out, log bytes.Buffer
 	start := time.Unix(1e9, 0)
@@ -36,10 +36,12 @@ func TestOutageReporter(t *testing.T) {
 	down = nil
 	pass(6, 10) // too short for a word
 	down = &jet.Outage{Err: errors.New("nobody"), Since: start.Add(10 * time.Second)}
-	pass(10, 30)
+	pass(10, 25)
+	down.Err = errors.New("refused")
+	pass(25, 30)
 	down = nil
 	pass(30, 40)
-	const want = "  no answer from the log for 1s: nobody\n  no answer from the log for 10s: nobody\n  no answer from the log for 19s: nobody\n  the log answers again, after 20s\n"
+	const want = "  no answer from the log for 1s: nobody\n  no answer from the log for 10s\n  no answer from the log for 19s: refused\n  the log answers again, after 20s\n"
 	if out.String() != want {
 		t.Errorf("said\n%swant\n%s", &out, want)
 	}
