@@ -117,7 +117,8 @@ func CheckCreate(path string) error {
 	return cmp.Or(CheckNew(path), Output{New: true}.Check(path))
 }
 
+// errExists returns an error that wraps [fs.ErrExist] without repeating its text.
 func errExists(path string) error {
-	return fmt.Errorf("%s already exists and will not be overwritten: choose another name, or move it away: %w",
+	return fmt.Errorf("%s already exists and will not be overwritten: choose another name, or move it away%.0w",
 		path, fs.ErrExist)
 }
