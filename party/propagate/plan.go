@@ -23,12 +23,12 @@ const (
 // PhasePurpose says in plain words what the banks do in a phase, which may be schema.Keygen.
 func PhasePurpose(phase string) string {
 	return map[string]string{
-		Setup:         "the banks agree on the terms, and match their payments",
-		schema.Keygen: "the banks generate a key that none of them holds alone",
+		Setup:         "the banks agree on terms and match payments",
+		schema.Keygen: "the banks create a key that none holds alone",
 		Encryption:    "each bank encrypts its scores",
 		Scores:        "the encrypted scores spread along the payments",
 		Packing:       "each bank packs its encrypted final scores",
-		Comparison:    "the banks compare the scores without seeing them",
+		Comparison:    "the banks compare the encrypted scores",
 		Opening:       "each bank gets its own results, and no others",
 	}[phase]
 }

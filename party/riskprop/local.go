@@ -207,7 +207,7 @@ func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err e
 	defer func() { err = errors.Join(err, c.Close()) }()
 	phases := newPhaseLog(r.Hooks, len(r.banks))
 	phases.details = map[string]string{
-		schema.Keygen: fmt.Sprintf("a key of %d bits, with which any %d of the %d banks can decrypt",
+		schema.Keygen: fmt.Sprintf("%d-bit key; decrypting takes %d of %d banks",
 			r.keygen.KeyBits, r.keygen.Threshold+1, len(r.banks)),
 		propagate.Scores: r.methodText(),
 	}
