@@ -16,35 +16,35 @@ func (r *Result) rows() []row {
 	left := r.Run.LeftOut
 	list := []row{
 		{"payments and own funds, aggregated by payer, payee and period", fmt.Sprint(r.Run.Data.Payments)},
-		{"left out: payments of a kind that the rules leave out", fmt.Sprint(left.Kinds)},
-		{"left out: payments to banks that do not take part", fmt.Sprint(left.ToOutside)},
-		{"payments from banks that do not take part, which " + r.Run.Rules.outside(),
+		{"excluded: payments of a kind that the rules ignore", fmt.Sprint(left.Kinds)},
+		{"excluded: payments to non-participating banks", fmt.Sprint(left.ToOutside)},
+		{"payments from non-participating banks, which " + r.Run.Rules.outside(),
 			fmt.Sprint(r.ledger.Counts.FromOutside)},
-		{"accounts without a score that have paid others; these payments do not count",
+		{"paying accounts without a score, whose payments are excluded",
 			fmt.Sprint(left.Unscored)},
 	}
-	bank, dropped := "the payer's bank", "left out: payments of a kind that %s leaves out"
+	bank, dropped := "the payer's bank", "excluded: payments of a kind that %s ignores"
 	if r.Run.Rules.Neighbourhood {
 		bank = "the other bank"
 		list[0].Name = "payments, aggregated by payer and payee"
 	}
 	if least := r.Run.Rules.MinAmount; !least.IsZero() {
-		list = append(list, row{"left out: edges below the minimum amount of " + least.String(),
+		list = append(list, row{"excluded: edges below the minimum amount of " + least.String(),
 			fmt.Sprint(left.Small)})
-		dropped = "left out: payments that only %s leaves out, for their kind or amount"
+		dropped = "excluded: payments that only %s ignores, because of their kind or amount"
 	}
 	if r.Run.Rules.Reconcile && r.Run.Session != "" {
 		return append(list, row{fmt.Sprintf(dropped, bank), fmt.Sprint(len(left.Dropped))},
-			row{"payments that " + bank + " does not confirm, which count with a score of 0",
+			row{"payments that " + bank + " does not confirm, which are included with a score of 0",
 				fmt.Sprint(len(r.Run.Unconfirmed))})
 	}
 	if count := len(left.Dropped); count > 0 {
-		list = append(list, row{"left out: payments from other banks that are missing, different, " +
-			"or of a kind that the rules leave out there", fmt.Sprint(count)})
+		list = append(list, row{"excluded: payments from other banks that those banks omit, list differently, " +
+			"or ignore because of their kind", fmt.Sprint(count)})
 	}
 	for _, p := range left.Peers {
-		list = append(list, row{"left out: payments with " + p.Bank + " that the two banks list differently",
-			fmt.Sprintf("%d only here, %d only there, %d with other amounts",
+		list = append(list, row{"excluded: payments with " + p.Bank + " that the two banks list differently",
+			fmt.Sprintf("%d only here, %d only there, %d with different amounts",
 				p.OnlyHere, p.OnlyThere, p.AmountsDiffer)})
 	}
 	return list
@@ -105,11 +105,11 @@ func (r *Result) settings() []row {
 		{"Banks", human.List(run.Banks)}, {"Periods", fmt.Sprint(run.Periods)},
 		{"δ of each iteration", run.deltas()},
 		{"Rules", rules}, {"Payments from outside", run.Rules.outside()},
-		{"Kinds left out", run.Rules.kinds()}, {"Software", "riskprop " + run.Software},
+		{"Excluded payment kinds", run.Rules.kinds()}, {"Software", "riskprop " + run.Software},
 	}
 	if run.Rules.Neighbourhood { // which has no δ, and counts neither own funds nor money from outside
 		list[2] = row{"Method", run.Method}
-		list[3] = row{"Rules", "risk spreads to payers and payees; own funds do not count"}
+		list[3] = row{"Rules", "risk spreads to payers and payees; own funds are excluded"}
 	}
 	if !run.Rules.MinAmount.IsZero() {
 		list = append(list, row{"Minimum amount of an edge", run.Rules.MinAmount.String()})
@@ -120,14 +120,14 @@ func (r *Result) settings() []row {
 		list = append(list, row{"Hub limit", run.hubLimit()})
 	}
 	if run.Withheld > 0 || run.AlertShare > 0 && run.minSources() > 0 {
-		list = append(list, row{"Minimum of foreign sources",
+		list = append(list, row{"Minimum sources at other banks",
 			run.Parameters["min_sources"] + ", on edges whose amounts agree"})
 	}
 	if run.Noise > 0 {
 		list = append(list, row{"Noise", fmt.Sprintf("σ = %v", run.Noise)})
 	}
 	if run.OpenShare > 0 {
-		list = append(list, row{"Accounts opened", "the " + run.openShare() + " that rank first alone"})
+		list = append(list, row{"Joint scores released", "the " + run.openShare() + " that rank highest alone"})
 	}
 	if covers := run.Parameters["covers"]; covers != "" {
 		list = append([]row{{"Reporting period", covers}}, list...)

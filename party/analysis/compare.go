@@ -58,7 +58,7 @@ func Compare(run1, run2 string) (*Comparison, error) {
 		}
 	}
 	if runs[0].Bank != runs[1].Bank {
-		return nil, fmt.Errorf("%s is a run of %s, and %s is one of %s: choose two runs of the same bank",
+		return nil, fmt.Errorf("%s belongs to %s, but %s belongs to %s: compare two runs of the same bank",
 			run1, human.Printable(runs[0].Bank), run2, human.Printable(runs[1].Bank))
 	}
 	if err := alignIDs(paths, scores, runs[0].Data == runs[1].Data); err != nil {
@@ -98,11 +98,11 @@ func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
 			scores[1][i].ID = first
 		case similar:
 			return fmt.Errorf("%s has account %s where %s has %s: "+
-				"leading zeros were lost; use the files as they were written",
+				"leading zeros were lost; restore the original files",
 				paths[0], human.Printable(first), paths[1], human.Printable(s.ID))
 		case sameData:
-			return fmt.Errorf("%s has account %s and %s does not, though the data were the same: "+
-				"use the files as they were written",
+			return fmt.Errorf("%s has account %s but %s does not, although both runs used the same data: "+
+				"restore the original files",
 				paths[1], human.Printable(s.ID), paths[0])
 		}
 	}

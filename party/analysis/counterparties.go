@@ -105,7 +105,7 @@ func contribution(c Counterparty) string {
 func (r *Result) explainNeighbourhood(a Account) string {
 	list := r.Counterparties(a.ID, 10)
 	if len(list) == 0 {
-		return "It has no counterparty that counts, so g is 0.\n"
+		return "No counterparty is included in its score, so g is 0.\n"
 	}
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("counterparty", "bank", "received", "paid", "weight", "adds to g")
@@ -125,7 +125,7 @@ func (r *Result) explainNeighbourhood(a Account) string {
 	case a.Withheld || math.Abs(a.G-inside) < 0.00005:
 		return text + "\n"
 	case a.Local:
-		rest = "is from scores of " + r.Run.Bank + " that pass through accounts at other banks"
+		rest = "comes from " + r.Run.Bank + "'s own scores that pass through accounts at other banks"
 	case r.Run.Noise > 0:
 		rest += " and their noise"
 	}

@@ -19,11 +19,11 @@ func DataFolder(scores string) (string, error) {
 		return "", err
 	}
 	if run.DataFolder == "" {
-		return "", fmt.Errorf("the run in %s does not record where its data are: name them with --data", dir)
+		return "", fmt.Errorf("the run in %s does not record its data folder: specify it with --data", dir)
 	}
 	data := store.KeptFor(filepath.Join(dir, filepath.FromSlash(run.DataFolder)), run.Session)
 	if _, err := os.Stat(data); errors.Is(err, os.ErrNotExist) {
-		return "", fmt.Errorf("the data of the run in %s are not in %s: name them with --data",
+		return "", fmt.Errorf("cannot find the data for the run in %s at %s: specify the folder with --data",
 			dir, human.Printable(data))
 	}
 	return data, nil

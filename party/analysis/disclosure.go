@@ -13,15 +13,15 @@ import (
 func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.PropagateManifest) (list []string) {
 	marked := marksReported(l.Accounts, labels, 1) || l.HasPrivate() && marksReported(l.Accounts, labels, -1)
 	if m.OpenShare == 0 && marked {
-		remedy := "keep reports in the bank with riskprop learn --hide-reports or the column private_score"
+		remedy := "keep reports private with riskprop learn --hide-reports or the column private_score"
 		if l.HasPrivate() {
-			remedy = "risk_score, which is sent, is unusually high or low for them. It must not depend on their reports"
+			remedy = "their risk_score, which is sent, is unusually high or low and must not depend on their reports"
 		}
 		if m.AlertShare == 0 {
-			remedy += "; open_share with the method neighbourhood limits this"
+			remedy += "; open_share with the neighbourhood method limits this"
 		}
-		list = append(list, fmt.Sprintf("%s: the scores mark reported customers, so other banks can infer "+
-			"who is reported, also with noise or alert_share: %s; see docs/disclosure.md", l.Bank, remedy))
+		list = append(list, fmt.Sprintf("%s: the scores single out reported customers, so other banks can infer who "+
+			"is reported, even with noise or alert_share: %s; see docs/disclosure.md", l.Bank, remedy))
 	}
 	const cent = 100
 	if m.Neighbourhood && m.MinAmount <= cent {

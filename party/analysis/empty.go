@@ -18,7 +18,7 @@ func (r *Result) WhyEmpty() string {
 		return fmt.Sprintf("the initial scores of %s have all decayed to 0: "+
 			"use one period (time.period: all in the mapping), or fewer iterations", r.Run.Bank)
 	case r.Run.Session != "":
-		return fmt.Sprintf("all initial scores are 0 at %s, and its opened scores show no risk from other banks: %s",
+		return fmt.Sprintf("all initial scores are 0 at %s, and its released scores show no risk from other banks: %s",
 			r.Run.Bank, config.ScoresAdvice)
 	}
 	return fmt.Sprintf("all initial scores are 0 at %s, so there is no risk to propagate: %s",

@@ -190,7 +190,7 @@ func findGroup(shares map[ledger.Endpoint]float64, who, banks, share string) []l
 var (
 	moneyLine = regexp.MustCompile(`^(\S+) in(?:, of which (\S+) own funds)?; (?:(\S+) between the alerts; )?` +
 		`(\S+) out(?:, of which (\S+) in cash)?\.`)
-	moreLeft = regexp.MustCompile(`(\S+) more left than came in`)
+	moreLeft = regexp.MustCompile(`Money out exceeds money in by (\S+)\.`)
 )
 
 // captured returns the first group of a pattern in a text, or nothing.

@@ -85,34 +85,36 @@ func (r *Result) remarks(a Account) (list []string) {
 		list = append(list, "It was cleared earlier ("+date+"), and has no outcome for this month.")
 	}
 	if len(r.Run.Absent) > 0 {
-		list = append(list, fmt.Sprintf("The month ran without %s. Payments with an absent bank count as those "+
-			"with an outside bank.", schema.Printable(human.List(r.Run.Absent))))
+		list = append(list, fmt.Sprintf("The month ran without %s. Payments with an absent bank are treated as "+
+			"payments with an outside bank.", schema.Printable(human.List(r.Run.Absent))))
 	}
 	if a.Unconfirmed > 0 && !a.neighbourhood {
 		list = append(list, a.unconfirmedText())
 	}
 	if at, _ := r.ledger.Index(a.ID); r.ledger.Accounts[at].Private > 0 {
-		list = append(list, fmt.Sprintf("Only %.4f of its initial score can reach other banks; the rest stays in %s.",
+		list = append(list, fmt.Sprintf("Only %.4f of its initial score can reach other banks; the rest stays at %s.",
 			r.ledger.Accounts[at].Sent(), r.Run.Bank))
 	}
 	switch {
 	case a.Local && a.limited:
-		why := "the session opens at most the " + r.Run.openShare() + " that rank first jointly, " + r.Run.exceptions()
+		why := "scores are released for at most the " + r.Run.openShare() + " of accounts that rank highest jointly, " +
+			r.Run.exceptions()
 		if a.Initial == 1 {
-			why = "alert_share passes over accounts with an initial score of 1"
+			why = "alert_share skips accounts with an initial score of 1"
 		}
-		list = append(list, fmt.Sprintf("It was not opened: %s. Its values are those of %s alone, "+
-			"with all scores at other banks at 0.", why, r.Run.Bank))
+		list = append(list, fmt.Sprintf("Its joint score was not released: %s. "+
+			"The figures are from %s's data alone, with all scores at other banks set to 0.", why, r.Run.Bank))
 	case a.Local && r.Run.Session != "":
-		list = append(list, fmt.Sprintf("It was not opened: the session opens the %s of the accounts "+
-			"that rank first alone, and it ranks %s. Its values are those of %s alone.",
+		list = append(list, fmt.Sprintf("Its joint score was not released: "+
+			"scores are released only for the %s of accounts that rank highest alone, and it ranks %s. "+
+			"The figures are from %s's data alone.",
 			r.Run.openShare(), ordinal(a.RankAlone, len(r.Accounts)), r.Run.Bank))
 	case a.Local:
 	case a.ForeignSources == 1 && a.neighbourhood:
 		list = append(list,
-			"Only one of its payers and payees is at another bank, and this score may reveal that one's.")
+			"Only one of its payers and payees is at another bank, so this score may reveal that account's score.")
 	case a.ForeignSources == 1:
-		list = append(list, "Only one account at another bank has paid it, whose score this one may reveal.")
+		list = append(list, "Only one account at another bank has paid it, so this score may reveal the payer's score.")
 	}
 	if a.neighbourhood && a.Basis() == ledger.BasisJoint && r.Run.Noise == 0 && a.aloneRest >= 0.00005 {
 		list = append(list, fmt.Sprintf("Its score alone is %.4f. That can exceed the joint score: alone, %s "+

@@ -24,7 +24,7 @@ const (
 // isAlert reads a role in cases.csv.
 func isAlert(role string) (bool, error) {
 	if !slices.Contains([]string{roleAlert, rolePayer, rolePayee, roleBoth}, strings.ToLower(role)) {
-		return false, fmt.Errorf("%s is no role", ledger.Quote(role))
+		return false, fmt.Errorf("invalid role %s (expected alert, payer, payee or both)", ledger.Quote(role))
 	}
 	return strings.EqualFold(role, roleAlert), nil
 }
@@ -101,12 +101,12 @@ func (c Contact) Note() string {
 	if others := prose.Count(max(c.Payer.Others, c.Payee.Others), "other customer"); c.routine() {
 		notes = append(notes, "common: deals with "+others)
 	} else if c.inEachRole(c.Payer.Alike, c.Payee.Alike) {
-		notes = append(notes, "deals with "+others+" in like sums, but has half of the case's turnover")
+		notes = append(notes, "deals with "+others+" in similar amounts, but has at least half the case's turnover")
 	} else if c.Common() {
-		notes = append(notes, "deals with "+others+", but in smaller sums")
+		notes = append(notes, "deals with "+others+", but in smaller amounts")
 	}
 	if more := max(c.Payer.Suspects, c.Payee.Suspects); more > 0 {
-		notes = append(notes, "also deals with "+prose.Count(more, "high-scoring account")+" past the limit of alerts")
+		notes = append(notes, "also deals with "+prose.Count(more, "high-scoring account")+" beyond the alert limit")
 	}
 	if c.Own != nil && c.Own.Case > 0 {
 		notes = append(notes, fmt.Sprintf("alert of case %d", c.Own.Case))

@@ -31,7 +31,7 @@ var factKinds = []factKind{
 	{behaviour.Quick, "passage", "%", "passed on FIGURE of INCOME within two days"},
 	{behaviour.Passed, "passage", "%", "passed on FIGURE of INCOME within seven days"},
 	{quickPeriod, "passage", "%", "passed on FIGURE of INCOME within the same period"},
-	{behaviour.OwnFunds, "funds", "", "put in FIGURE of own funds, such as cash"},
+	{behaviour.OwnFunds, "funds", "", "deposited FIGURE of own funds, such as cash"},
 	{withdrawals, "cash", "", "withdrew FIGURE in cash"},
 	{behaviour.In + behaviour.Counterparties, "payers", "account", "was paid by FIGURE"},
 	{behaviour.Out + behaviour.Counterparties, "payees", "account", "paid FIGURE"},
@@ -39,8 +39,8 @@ var factKinds = []factKind{
 	{behaviour.Out + behaviour.AmountMax, "out", "", "made a payment of FIGURE"},
 	{behaviour.In + behaviour.OneOff, "payers", "one-off payer", "had FIGURE"},
 	{behaviour.Out + behaviour.OneOff, "payees", "one-off payee", "had FIGURE"},
-	{behaviour.In + behaviour.Sum, "in", "", "received FIGURE in all"},
-	{behaviour.Out + behaviour.Sum, "out", "", "paid FIGURE in all"},
+	{behaviour.In + behaviour.Sum, "in", "", "received FIGURE in total"},
+	{behaviour.Out + behaviour.Sum, "out", "", "paid FIGURE in total"},
 	{behaviour.In + behaviour.MostRepeats, "payers", "payment", "received FIGURE from one payer"},
 	{behaviour.Out + behaviour.MostRepeats, "payees", "payment", "made FIGURE to one payee"},
 	{behaviour.In + behaviour.Payments, "payers", "payment", "received FIGURE"},
@@ -211,7 +211,7 @@ func (r *Result) readCauses() (map[string][]cause, error) {
 		return nil
 	})
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w; until it is restored or removed, the reasons do not follow the model", err)
+		return nil, fmt.Errorf("%w; until it is restored or removed, the reasons do not reflect the model", err)
 	}
 	return causes, nil
 }

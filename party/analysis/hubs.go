@@ -13,8 +13,8 @@ func (r *Result) hubReason(a Account) string {
 	if !isHub || g <= 0 {
 		return ""
 	}
-	return fmt.Sprintf("Its score was lowered: %d counterparties at member banks count for it, more than the hub "+
-		"limit of %d, so the risk of its neighbourhood was multiplied by %.4g.",
+	return fmt.Sprintf("Its score was lowered: it is based on %d counterparties at member banks, "+
+		"more than the hub limit of %d, so the risk of its neighbourhood was multiplied by %.4g.",
 		k, r.Run.Rules.HubLimit, n.hubs.Factor(account))
 }
 

@@ -94,7 +94,7 @@ func (n *network) foreignPayees(account int, payers []payer) (count int) {
 
 // unconfirmedText says how much of the account's income the paying banks do not list.
 func (a Account) unconfirmedText() string {
-	return fmt.Sprintf("Of its income, %.2f (%s) is unconfirmed by the payer's bank and counts with a score of 0.",
+	return fmt.Sprintf("Of its income, %.2f (%s) is unconfirmed by the payer's bank and is given a score of 0.",
 		a.Unconfirmed, prose.Percent(a.Unconfirmed/a.Income))
 }
 

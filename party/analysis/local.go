@@ -65,7 +65,7 @@ func (mark Local) Write(dir string) error {
 	}
 	page, found := htmlreport.SetLocalReason(page, mark.Reason)
 	if !found {
-		return fmt.Errorf("%s is not as it was written: remove it", out.Path(name))
+		return fmt.Errorf("%s has been modified: remove it", out.Path(name))
 	}
 	return out.Write(disk.File{Path: name, Data: page}, disk.File{Path: RunFile, Data: run.marshal()})
 }

@@ -93,8 +93,9 @@ func (p Match) otherUnit() string {
 	if p.AmountsDiffer < fewest || float64(p.AmountsDiffer) < share*float64(shared) {
 		return ""
 	}
-	return fmt.Sprintf("the amounts of %d of the %d edges shared with %s differ: check together whether either "+
-		"export is in another currency or in cents, lists payments twice, uses other rates, or includes fees",
+	return fmt.Sprintf("the amounts of %d of the %d edges shared with %s differ: "+
+		"check with that bank whether either export is in another currency or in cents, lists payments twice, "+
+		"uses different exchange rates, or includes fees",
 		p.AmountsDiffer, shared, p.Bank)
 }
 
@@ -104,7 +105,7 @@ func (p Match) Warning(bank string) string {
 	var faults []string
 	if p.Poor() {
 		faults = append(faults, fmt.Sprintf("%s with %s are unmatched and carry no risk: "+
-			"check that both exports cover the same days and spell accounts alike", p.Shares(), p.Bank))
+			"check that both exports cover the same days and use the same account ids", p.Shares(), p.Bank))
 	}
 	if text := p.otherUnit(); text != "" {
 		faults = append(faults, text)
@@ -123,8 +124,8 @@ func CheckMembers(l *ledger.Ledger, members []string) error {
 		active[l.Peer(e)] = true
 	}
 	if idle := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return active[name] }); len(idle) > 0 {
-		return fmt.Errorf("%s has no payment with %s: check how the data name each member "+
-			"(banks in the invitation's codes, which the operator sets, or in the mapping)", l.Bank, human.List(idle))
+		return fmt.Errorf("%s has no payments with %s: check the bank codes under banks in the mapping or, "+
+			"if you have an invitation, ask the operator to check its codes", l.Bank, human.List(idle))
 	}
 	return nil
 }

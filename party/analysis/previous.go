@@ -83,7 +83,7 @@ func (r *Result) compareRuns(a, b store.Run) int {
 }
 
 // ErrOtherAccounts is wrapped by [Result.Follow] if the two runs have no account in common.
-var ErrOtherAccounts = errors.New("none of the accounts of this run")
+var ErrOtherAccounts = errors.New("no accounts in common with this run")
 
 // Follow makes the result the successor of an earlier run of the bank, given by its scores.csv or
 // its folder. Alerts of that run are repeated in this one. Errors may name accounts.
@@ -95,7 +95,7 @@ func (r *Result) Follow(path string) error {
 	case err != nil:
 		return err
 	case run.Bank != r.Run.Bank:
-		return fmt.Errorf("%s is a run of %s: name an earlier run of %s",
+		return fmt.Errorf("%s belongs to %s: specify an earlier run of %s",
 			dir, human.Printable(run.Bank), human.Printable(r.Run.Bank))
 	case r.Run.month() != "" && run.month() > r.Run.month():
 		return fmt.Errorf("%s covers %s, which is after %s: swap the two runs", dir, run.month(), r.Run.month())
@@ -134,7 +134,7 @@ func (r *Result) Follow(path string) error {
 		shared++
 	}
 	if shared == 0 && len(scores) > 0 && len(current) > 0 {
-		return fmt.Errorf("%s has %w: name a run with the same ids", path, ErrOtherAccounts)
+		return fmt.Errorf("%s has %w: specify a run with the same account ids", path, ErrOtherAccounts)
 	}
 	r.previous = p
 	p.dir, err = filepath.Abs(dir)
@@ -162,7 +162,7 @@ func firstRanks(run Run, scores []ledger.Score) map[int]bool {
 // readAlerts returns the indices of the scores, which are sorted by id, that a cases.csv lists as
 // alerts. It returns nil if there is no such file.
 func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
-	const remedy = "use the file as it was written, or remove it"
+	const remedy = "restore the original file, or remove it"
 	alerts := make(map[int]bool)
 	err := eachRow(path, []string{"id", "role"}, 2, func(cells []string) error {
 		if alert, err := isAlert(cells[1]); !alert {
@@ -170,7 +170,7 @@ func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
 		}
 		at, found := slices.BinarySearchFunc(scores, cells[0], compareID)
 		if !found {
-			return fmt.Errorf("the scores beside it have no account %s", ledger.Quote(cells[0]))
+			return fmt.Errorf("account %s is not in that run's scores", ledger.Quote(cells[0]))
 		}
 		alerts[at] = true
 		return nil

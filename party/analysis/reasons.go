@@ -58,8 +58,7 @@ func (c *Case) shortfall() string {
 	if out <= differs*in {
 		return ""
 	}
-	return prose.Roughly(out-in) + " more left than came in: it is from an earlier balance or credit, " +
-		"or from payments that the data lack."
+	return "Money out exceeds money in by " + prose.Roughly(out-in) + "."
 }
 
 // caseReason says what holds a case together, and why its first account is an alert.
@@ -102,7 +101,7 @@ func (r *Result) reasons(a Account, facts []fact) (list []string) {
 	causes, _ := r.causes() // Warnings has the error
 	switch {
 	case r.Labels.Outcomes[a.ID] == ledger.Reported:
-		list = slices.Insert(list, 0, "It is reported.")
+		list = slices.Insert(list, 0, "It has been reported.")
 	case causes[a.ID] != nil && !weighed:
 		list = append(list, "The bank's model weighed other behaviour, which reasons.csv lists.")
 	case causes[a.ID] == nil && a.Initial > 0 && a.Self >= a.working()/4:
@@ -277,7 +276,7 @@ func (r *Result) foreignReason(a Account, stated []fact) []string {
 	case a.Withheld:
 		return []string{"Its joint score is withheld, since it could reveal that of an account at another bank."}
 	case a.Local:
-		return []string{"Its joint score was not opened, so other banks added nothing."}
+		return []string{"Its joint score was not released, so other banks added nothing."}
 	case !a.raised():
 		text := "Its joint score is no higher than its score alone"
 		if r.placeAlone(a) > a.Rank {

@@ -34,14 +34,14 @@ var factSentences = []factSentence{
 	newFactSentence("quick", "passed on # of # within two days"),
 	newFactSentence("passed", "passed on # of # within seven days"),
 	newFactSentence("quick_period", "passed on # of # within the same period"),
-	newFactSentence("own_funds", "put in # of own funds, such as cash"),
+	newFactSentence("own_funds", "deposited # of own funds, such as cash"),
 	newFactSentence("cash", "withdrew # in cash"),
 	newFactSentence("in_one_off", "had # one-off payers?"),
 	newFactSentence("out_one_off", "had # one-off payees?"),
 	newFactSentence("in_counterparties", "was paid by # accounts?"),
 	newFactSentence("out_counterparties", "paid # accounts?"),
-	newFactSentence("in_sum", "received # in all"),
-	newFactSentence("out_sum", "paid # in all"),
+	newFactSentence("in_sum", "received # in total"),
+	newFactSentence("out_sum", "paid # in total"),
 	newFactSentence("in_amount_max", "received a payment of #"),
 	newFactSentence("out_amount_max", "made a payment of #"),
 	newFactSentence("in_most_repeats", "received # payments? from one payer"),
@@ -173,7 +173,7 @@ func (x trial) writeReasons(t *testing.T) map[string][]reasonLine {
 func TestReasonsAreTrueOfThePayments(t *testing.T) {
 	t.Parallel()
 	things := []string{"unusual", "three facts", "reported", "initial score", "reported neighbour", "scored neighbour",
-		"withheld", "not opened", "added nothing", "raised rank", "raised score", "noise", "foreign account",
+		"withheld", "not released", "added nothing", "raised rank", "raised score", "noise", "foreign account",
 		"several reported", "one sender", "several senders", "other behaviour"}
 	for _, s := range factSentences {
 		things = append(things, s.behaviour)
@@ -191,7 +191,7 @@ func TestReasonsAreTrueOfThePayments(t *testing.T) {
 		}
 		for _, c := range x.Cases() {
 			reasons := strings.Join(x.Reasons(c.Alerts[0].Account), "\n")
-			facts := strings.Split(strings.TrimPrefix(reasons, "It is reported.\n"), "\n")
+			facts := strings.Split(strings.TrimPrefix(reasons, "It has been reported.\n"), "\n")
 			for i, claim := range strings.Split(c.Fact, "; ") {
 				if claim == "" || !strings.Contains(facts[i], claim) {
 					t.Errorf("the heading has %q, and the facts are %q", c.Fact, facts)
@@ -238,7 +238,7 @@ func (e explained) check(t *testing.T) {
 		list = list[:len(list)-1]
 	}
 	if e.outcomes[e.account.ID] == ledger.Reported {
-		if slices.Index(list, "It is reported.") != 0 {
+		if slices.Index(list, "It has been reported.") != 0 {
 			t.Fatalf("%s: it is reported", where)
 		}
 		list = list[1:]
@@ -500,8 +500,8 @@ func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 	switch {
 	case strings.HasPrefix(text, "Its joint score is withheld"):
 		thing, holds = "withheld", a.Withheld
-	case strings.HasPrefix(text, "Its joint score was not opened"):
-		thing, holds = "not opened", a.Local && math.Abs(rise) < 1e-8
+	case strings.HasPrefix(text, "Its joint score was not released"):
+		thing, holds = "not released", a.Local && math.Abs(rise) < 1e-8
 	case strings.HasPrefix(text, "Its joint score is no higher"):
 		thing, holds = "added nothing", !a.Withheld && !a.Local && rise < 1e-4
 		if a.Final > 0 { // the others share the last rank

@@ -87,7 +87,7 @@ func eachMember(path string, text []byte, do func(listedMember) error) error {
 		named, ask := ledger.Endpoint{Bank: cells[1], ID: cells[0]}, tabular.ClassifyLabel(cells[4])
 		number, err := strconv.Atoi(cells[2])
 		if err != nil || ask == tabular.Unknown {
-			return errors.New("case is no number, or ask is not true or false")
+			return errors.New("column case must be a number, and column ask must be true or false")
 		}
 		alert, err := isAlert(cells[3])
 		if err != nil {
@@ -102,14 +102,14 @@ func (r *Result) findCase(scopes map[int]scope, reference string) (int, error) {
 	reference = strings.ToUpper(strings.TrimSpace(reference))
 	stem, _, _ := strings.Cut(reference, "-")
 	err := fmt.Errorf("no case has the reference %s: check the spelling, the month and the bank, "+
-		"or search today's report for the account", ledger.Quote(reference))
+		"or search the current report for the account", ledger.Quote(reference))
 	for _, number := range slices.Sorted(maps.Keys(scopes)) {
 		switch s := scopes[number]; {
 		case !slices.ContainsFunc(s.alerts, func(id string) bool { return r.stem(id) == stem }):
 		case reference == stem+"-"+r.code("case", s.alerts...): // a repeated run may rank another alert first
 			return number, nil
 		default:
-			err = fmt.Errorf("the case %s has changed, or is mistyped: read it again in today's report, where it is %s",
+			err = fmt.Errorf("case %s has changed or is mistyped: review it in the current report, where it is %s",
 				ledger.Quote(reference), r.describe(s))
 		}
 	}

@@ -60,12 +60,12 @@ func TestWithheldScoresAreNoGain(t *testing.T) {
 func TestReport(t *testing.T) {
 	text := pagetest.Read(t, sample(t, "").html()).Text
 	for _, want := range []string{
-		"Most payments with yonder did not count: 4 of 7", "2 open cases 3 new alerts 0 repeated",
+		"Most payments with yonder were excluded: 4 of 7", "2 open cases 3 new alerts 0 repeated",
 		"x at there → b", "Ask there about x", "x there 45.00", "0.4450 from other banks",
 		"c new 10.00 0.00 It received 10 from the customer a (score 0.80).", "Its joint score is withheld",
-		"1 only here, 2 only there, 3 with other amounts",
+		"1 only here, 2 only there, 3 with different amounts",
 		"withheld for that reason: 1.", "None 3 One 1 Two 0", "not recorded", "Reporting period 2026-Q4", "e3cb-f2d3",
-		"Payments from outside count with a score of 0",
+		"Payments from outside are included with a score of 0",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page does not say %q: %s", want, text)
@@ -111,7 +111,7 @@ func TestOutsideIsLeftOutOrCounts(t *testing.T) {
 	for counts, want := range map[bool]int{true: 0, false: 1} {
 		l := read(t, ledger.Rules{Outside: counts}, "a,0.5,\n", "x,elsewhere,a,here,10,0,\n")
 		r := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, []ledger.Score{{ID: "a", Initial: 0.5, Final: 0.5}})
-		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.rows(), row{"payments from banks that do not take part, which " + r.Run.Rules.outside(), "1"}) {
+		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.rows(), row{"payments from non-participating banks, which " + r.Run.Rules.outside(), "1"}) {
 			t.Errorf("outside counts: %t, %+v, %+v", counts, r.Run.LeftOut, r.rows())
 		}
 	}

@@ -62,7 +62,7 @@ func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []di
 	text, unread := disk.ReadText(casesFile) // once, since a rebuild may replace it
 	scopes, err := r.readScopes(casesFile, text, all)
 	if err := cmp.Or(unread, err); err != nil {
-		return nil, nil, fmt.Errorf("%w: riskprop report writes the cases", err)
+		return nil, nil, fmt.Errorf("%w: run riskprop report to regenerate the cases", err)
 	}
 	var numbers []int
 	for _, name := range names {
@@ -112,7 +112,7 @@ func (r *Result) requests(asked map[uint32]endpoints) ([]disk.File, error) {
 		payments[other.ID] = append(payments[other.ID], b.flow(row))
 	}
 	if len(requests) == 0 {
-		return nil, errors.New("the alerts that deal with the accounts to ask about are cleared: choose other cases")
+		return nil, errors.New("nothing to request: every alert linked to the selected counterparties is cleared")
 	}
 	var files []disk.File
 	unaddressed := 0
@@ -150,19 +150,19 @@ func (r *Result) readAsked(
 		case !m.alert:
 			byCase[m.number][m.Endpoint] = true
 		case m.rank != "" && m.rank != strconv.Itoa(b.accounts[at].Rank):
-			return errors.New("the rank is that of another run")
+			return errors.New("the rank does not match this run")
 		case !r.cleared(m.ID):
 			byAlert[uint32(at)] = byCase[m.number]
 		}
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w: riskprop report writes the cases", err)
+		return nil, fmt.Errorf("%w: run riskprop report to regenerate the cases", err)
 	}
 	for i, number := range numbers {
 		if len(byCase[number]) == 0 {
-			return nil, fmt.Errorf("%s: case %s is closed, or has no account to ask about: "+
-				"--all takes any counterparty at another bank", path, names[i])
+			return nil, fmt.Errorf("%s: case %s is closed or has no account to ask about: "+
+				"add --all to include all its counterparties at other banks", path, names[i])
 		}
 	}
 	return byAlert, nil

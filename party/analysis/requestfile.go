@@ -35,13 +35,13 @@ func (r *Result) readRequest(path string) ([]booking, map[pair]*Asked, error) {
 			cells[1] = strings.Replace(cells[1], asked, r.Run.Bank, 1)
 			cells[3] = strings.Replace(cells[3], asked, r.Run.Bank, 1)
 		} else if asked != r.Run.Bank {
-			return fmt.Errorf("this is a request to %s", ledger.Quote(asked))
+			return fmt.Errorf("the request is addressed to %s", ledger.Quote(asked))
 		}
 		if ledger.IsRounded(cells[0]) || ledger.IsRounded(cells[2]) {
 			return errors.New("a spreadsheet has rounded an id")
 		}
 		if (cells[1] == r.Run.Bank) == (cells[3] == r.Run.Bank) || slices.Contains(cells[:5], "") {
-			return fmt.Errorf("this is no payment between an account of %s and one of another bank", r.Run.Bank)
+			return fmt.Errorf("expected a payment between an account at %s and one at another bank", r.Run.Bank)
 		}
 		b, err := parseBooking(table, cells)
 		id, key := cells[2], b.to.ID
@@ -59,10 +59,10 @@ func (r *Result) readRequest(path string) ([]booking, map[pair]*Asked, error) {
 		return err
 	})
 	if err == nil && rows == nil {
-		err = fmt.Errorf("%s lists no payment", path)
+		err = fmt.Errorf("%s lists no payments", path)
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: use the CSV file of a request to %s, as it was sent", err, r.Run.Bank)
+		return nil, nil, fmt.Errorf("%w: use the original CSV file of a request to %s", err, r.Run.Bank)
 	}
 	return rows, byPair, nil
 }
@@ -80,7 +80,7 @@ func parseBooking(table *tabular.Reader, cells []string) (booking, error) {
 	n, err := table.Number(tabular.Column(table.Header, "amount"))
 	b.amount, _ = strconv.ParseFloat(n.String(), 64)
 	if err != nil || !(b.amount >= 0 && b.amount < 1e18) {
-		return b, fmt.Errorf("%s is no amount such as 1234.50", ledger.Quote(cells[4]))
+		return b, fmt.Errorf("invalid amount %s (expected a number such as 1234.50)", ledger.Quote(cells[4]))
 	}
 	return b, nil
 }

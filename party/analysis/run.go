@@ -97,9 +97,9 @@ type Rules struct {
 // outside says what payments from banks that do not take part do.
 func (r Rules) outside() string {
 	if r.Outside {
-		return "count with a score of 0"
+		return "are included with a score of 0"
 	}
-	return "do not count"
+	return "are excluded"
 }
 
 // kinds returns the kinds of payments that do not count.
@@ -202,10 +202,10 @@ func (r Run) minSources() int {
 
 // exceptions says why alert_share can keep an account closed that ranks first jointly.
 func (r Run) exceptions() string {
-	text := "and chance decides between equal scores at the cut-off"
+	text := "with ties at the cut-off broken at random"
 	if k := r.minSources(); k > 0 {
-		text += fmt.Sprintf(". Under min_sources, a score of any rank stays closed if it depends on other banks, "+
-			"but on fewer than %d of their accounts", k)
+		text += fmt.Sprintf(". Under min_sources, a score is not released, whatever its rank, "+
+			"if it depends on other banks, but on fewer than %d of their accounts", k)
 	}
 	return text
 }

@@ -59,7 +59,7 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	}
 	outside := func(at int) bool { return at < 0 || at >= l.Len() }
 	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), outside) {
-		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written",
+		return nil, fmt.Errorf("%s refers to payments that are not in the data: restore the original file",
 			RunFile)
 	}
 	err = checkAccounts(l, scores)
@@ -67,11 +67,11 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 		err = checkBasis(run, scores)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
+		return nil, fmt.Errorf("%s: %w: restore the original file", scoresFile, err)
 	}
 	foreign := func(s ledger.Score) bool { return s.G != 0 || s.Local && run.AlertShare == 0 }
 	if !run.Rules.Neighbourhood && slices.ContainsFunc(scores, foreign) {
-		return nil, fmt.Errorf("%s is of another method or alert_share than %s beside it: use the files of one run",
+		return nil, fmt.Errorf("%s does not match the method or alert_share in %s: use files from the same run",
 			scoresFile, RunFile)
 	}
 	r := newResult(run, l, scores)
@@ -90,7 +90,7 @@ func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, s
 	folder := store.Bank{Data: data}
 	data, err := folder.SessionData(store.Month(run.month()), run.Session)
 	if err != nil {
-		return nil, "", fmt.Errorf("the run in %s has no month for %s: name the folder in full",
+		return nil, "", fmt.Errorf("the run in %s has no month to substitute in %s: specify the folder without MONTH",
 			dir, folder.Data)
 	}
 	input, err := config.ReadBank(data)
@@ -104,12 +104,12 @@ func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, s
 		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("%s does not hold the data that %s used in the run: %w",
+		return nil, "", fmt.Errorf("%s does not contain the data that %s used in the run: %w",
 			data, human.Printable(run.Bank), err)
 	}
 	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
-		return nil, "", fmt.Errorf("%s differs from the data of the run in %s: use the files as they were then; "+
-			"after learn, those that it wrote", data, dir)
+		return nil, "", fmt.Errorf("%s differs from the data of the run in %s: "+
+			"use the original files (the output of riskprop learn, if the run used it)", data, dir)
 	}
 	return l, data, nil
 }
@@ -146,7 +146,7 @@ func (r *Result) checkColumns(path string) error {
 		for i, c := range r.book().accounts[at].checks() {
 			if n, err := tabular.ParseNumber(cells[1+i], 0); err == nil { // no ambiguous number
 				if x, _ := strconv.ParseFloat(n.String(), 64); c.fails(x) {
-					return fmt.Errorf("%s of account %s is %s, and by %s and %s it is %s: use the files of one run",
+					return fmt.Errorf("%s of account %s is %s, but %s and %s give %s: use files from the same run",
 						checkedColumns[i], ledger.Quote(cells[0]), ledger.Quote(cells[1+i]),
 						r.Folder, RunFile, plainAmount(c.due))
 				}
@@ -173,9 +173,8 @@ func readStored(path string) (Run, []ledger.Score, error) {
 	}
 	scores, err := ReadScores(path)
 	if err == nil && len(scores) != run.Data.Accounts {
-		err = fmt.Errorf("%s has %d accounts, and its run had %d: rows were deleted or added; "+
-			"use the file as it was written",
-			path, len(scores), run.Data.Accounts)
+		err = fmt.Errorf("%s has %s, but its run had %d: restore the original file",
+			path, human.Count(len(scores), "account"), run.Data.Accounts)
 	}
 	return run, scores, err
 }
@@ -187,7 +186,7 @@ func checkBasis(run Run, scores []ledger.Score) error {
 	for _, s := range scores {
 		due := ledger.Rules(run.Rules).Score(ledger.Account{Score: s.Initial}, s.G)
 		if run.Rules.Neighbourhood && !s.Withheld && math.Abs(due.Final-s.Final) > tolerance {
-			return fmt.Errorf("the score of %s does not follow from its g, or the column g or basis is missing",
+			return fmt.Errorf("the score of %s does not match its g, or the column g or basis is missing",
 				ledger.Quote(s.ID))
 		}
 		if s.Basis() == ledger.BasisJoint {
@@ -195,7 +194,8 @@ func checkBasis(run Run, scores []ledger.Score) error {
 		}
 	}
 	if joint != run.Opened {
-		return fmt.Errorf("the run has %d joint scores, and by the column basis there are %d", run.Opened, joint)
+		return fmt.Errorf("the run has %s, but the column basis marks %d",
+			human.Count(run.Opened, "joint score"), joint)
 	}
 	return nil
 }
@@ -209,7 +209,7 @@ func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
 				ledger.Quote(s.ID))
 		}
 		if math.Abs(s.Initial-l.Accounts[at].Score) > 0.0051 { // a spreadsheet may have saved two decimals
-			return fmt.Errorf("account %s has the initial score %v, and in the run it had %v",
+			return fmt.Errorf("account %s has the initial score %v, but the run used %v",
 				ledger.Quote(s.ID), s.Initial, l.Accounts[at].Score)
 		}
 	}
@@ -227,15 +227,15 @@ func readRun(dir string) (Run, error) {
 	text, err := disk.ReadText(path)
 	if err != nil {
 		if below, _ := filepath.Glob(filepath.Join(dir, "*", RunFile)); below != nil {
-			return run, fmt.Errorf("%w: name the folder of one run, such as %s", err, filepath.Dir(below[0]))
+			return run, fmt.Errorf("%w: specify the folder of a single run, such as %s", err, filepath.Dir(below[0]))
 		}
-		return run, fmt.Errorf("%w: it is written with scores.csv, and belongs beside it", err)
+		return run, fmt.Errorf("%w: it must be in the same folder as scores.csv", err)
 	}
 	if err := json.Unmarshal(text, &run); err != nil {
-		return run, fmt.Errorf("%s: this is not the description of a run: %w", path, err)
+		return run, fmt.Errorf("%s: invalid run description: %w", path, err)
 	}
 	if len(run.Delta) == 0 && !run.Rules.Neighbourhood || run.Periods < 1 || run.Periods > ledger.MaxPeriod+1 {
-		return run, fmt.Errorf("%s: this run has no iterations", path)
+		return run, fmt.Errorf("%s: invalid number of iterations or periods", path)
 	}
 	return run, nil
 }

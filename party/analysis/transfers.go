@@ -75,7 +75,7 @@ func (r *Result) transfer(id string, f cases.Flow) Transfer {
 
 // explainPayments lists the largest payers and payees of an account.
 func (r *Result) explainPayments(a Account) string {
-	text := fmt.Sprintf("In all, it received %.2f and paid %.2f, with any payments that count in no score.\n",
+	text := fmt.Sprintf("In total, it received %.2f and paid %.2f, including any payments excluded from scoring.\n",
 		a.In.Float(), a.Out.Float())
 	if currency := r.Currency(); currency != "" {
 		text += "Amounts are in " + human.Printable(currency) + ".\n"

@@ -57,7 +57,7 @@ async function copy() {
   } catch { // a page from a plain HTTP server has no clipboard API
     lines.select();
     if (document.execCommand("copy")) markSaved(text);
-    else byId("saved").textContent = "The browser refuses to copy: download the lines instead";
+    else byId("saved").textContent = "The browser blocked copying: download the lines instead";
   }
 }
 

@@ -25,7 +25,7 @@ func supersededBanner(by string) template.HTML {
 		return ""
 	}
 	const banner = `<p id="%s" class="warning" style="margin-bottom: 1rem; font-size: 1.15rem">` +
-		`<strong>This report is superseded.</strong> The month was run again: use the report of the session %s.</p>`
+		`<strong>This report is superseded.</strong> The month was run again: use the report from session %s.</p>`
 	return template.HTML(fmt.Sprintf("\n"+banner, supersededID, html.EscapeString(human.Printable(by))))
 }
 
