@@ -107,7 +107,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	u.SetVerbose(line.Verbose)
 	for _, flag := range thousands.FindAllString(strings.Join(args, " "), -1) {
-		u.Warn("%s has a decimal point: write thousands without a separator", flag)
+		u.Warn("%s is read as a decimal fraction: write thousands without a separator", flag)
 	}
 	warnOfIgnoredFlags(u, command, &line)
 	command.BindTo(ctx, (*context.Context)(nil))

@@ -14,7 +14,7 @@ func (u *UI) Hooks(logger zerolog.Logger) client.Hooks {
 		Progress: u.progress,
 		Logger:   logger,
 		Passphrase: func(ctx context.Context, file string) ([]byte, error) {
-			return readTerminal(ctx, u, "Passphrase of "+file)
+			return readTerminal(ctx, u, "Passphrase for "+file)
 		},
 	}
 }

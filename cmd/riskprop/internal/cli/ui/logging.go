@@ -20,7 +20,7 @@ func NewLogger(w io.Writer, verbose bool) zerolog.Logger {
 
 // LogOptions are those of commands that can run as a service.
 type LogOptions struct {
-	JSONLogs bool `name:"json-logs" help:"Write everything that the command says as JSON lines to standard error, for a service."`
+	JSONLogs bool `name:"json-logs" help:"Write all messages to standard error as JSON lines, for running as a service."`
 }
 
 // LogWith makes everything that is said from then on a line of the logger, if the options ask for JSON

@@ -14,9 +14,9 @@ import (
 )
 
 // errNoTerminal is the error if a passphrase is needed, and there is neither a file nor a terminal.
-var errNoTerminal = errors.New("there is no terminal to ask for the passphrase at: " +
-	"put it into a file of mode 0600, alone in its first line, and name that file " +
-	"(passphrase_file or passphrase_command in a party's configuration, --passphrase-file on the command line)")
+var errNoTerminal = errors.New("cannot prompt for the passphrase without a terminal: " +
+	"put it on the first line of a file with mode 0600 and use --passphrase-file, or set passphrase_file or " +
+	"passphrase_command in the party's configuration")
 
 // KnownPassphrase returns a function that gets the passphrase of something that is already
 // encrypted. The prompt shows name. The caller wipes the result.
@@ -25,7 +25,7 @@ func (u *UI) KnownPassphrase(ctx context.Context, from config.Passphrase, name s
 		if !from.Asked() {
 			return from.Read(ctx)
 		}
-		return readTerminal(ctx, u, "Passphrase of "+name)
+		return readTerminal(ctx, u, "Passphrase for "+name)
 	}
 }
 
@@ -35,7 +35,7 @@ func (u *UI) NewPassphrase(ctx context.Context, file, name string) ([]byte, erro
 	if file != "" {
 		return config.Passphrase{File: file}.ReadNew(ctx)
 	}
-	first, err := readTerminal(ctx, u, "New passphrase of "+name)
+	first, err := readTerminal(ctx, u, "New passphrase for "+name)
 	if err != nil {
 		return nil, fmt.Errorf("%s needs a passphrase: %w", name, err)
 	}
@@ -43,10 +43,10 @@ func (u *UI) NewPassphrase(ctx context.Context, file, name string) ([]byte, erro
 		clear(first)
 		return nil, err
 	}
-	second, err := readTerminal(ctx, u, "The same again")
+	second, err := readTerminal(ctx, u, "Repeat the passphrase")
 	defer clear(second)
 	if err == nil && !bytes.Equal(first, second) {
-		err = errors.New("the two passphrases differ: start again")
+		err = errors.New("the passphrases do not match")
 	}
 	if err != nil {
 		clear(first)
@@ -79,7 +79,7 @@ func readTerminal(ctx context.Context, u *UI, prompt string) ([]byte, error) {
 	case a := <-answers:
 		switch {
 		case errors.Is(a.err, io.EOF) || a.err == nil && len(a.text) == 0:
-			return nil, errors.New("no passphrase was given: start again")
+			return nil, errors.New("no passphrase was entered")
 		case a.err != nil:
 			return nil, fmt.Errorf("read the passphrase: %w", a.err)
 		}

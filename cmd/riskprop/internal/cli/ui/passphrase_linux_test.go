@@ -70,7 +70,7 @@ func TestInterruptAtThePrompt(t *testing.T) {
 	if !echoes(t) {
 		t.Error("the terminal is left without an echo")
 	}
-	if got := stderr.String(); got != "New passphrase of it: \n" {
+	if got := stderr.String(); got != "New passphrase for it: \n" {
 		t.Errorf("%q", got)
 	}
 	finish(t, control)

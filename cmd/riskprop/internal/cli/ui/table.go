@@ -45,7 +45,7 @@ func (u *UI) Matching(byBank map[string][]analysis.Match, warn bool) {
 		}
 	}
 	if agree {
-		u.Say("The books agree: 0 %% of the edges and of the money are unmatched between any two banks.\n")
+		u.Say("The books agree: no payments between the banks are unmatched.\n")
 		return
 	}
 	u.Text(t.String() + "\n")
@@ -68,7 +68,7 @@ func (u *UI) Cases(list []analysis.Case, most int) {
 		case first.ClearedEarlier != "":
 			line += " (cleared earlier: " + first.ClearedEarlier + ")"
 		case first.LocalOnly:
-			line += " (local only)"
+			line += " (only found alone)"
 		}
 		if len(c.Alerts) > 1 {
 			line += " + " + human.Count(len(c.Alerts)-1, "linked alert")

@@ -30,11 +30,11 @@ import (
 
 // DemoOptions are those of the command demo.
 type DemoOptions struct {
-	Data     flags.Folder `placeholder:"DIR" help:"Folder with a folder for each bank (default: an example that is built in, or with --setup a generated month)."`
-	Out      flags.Folder `xor:"out" placeholder:"DIR" help:"New folder for the results (default: scores, where they replace those before)."`
-	Evidence string       `xor:"evidence" placeholder:"FILE" help:"Write the log to this new file, too, for riskprop audit."`
+	Data     flags.Folder `placeholder:"DIR" help:"Folder with one subfolder per bank (default: the built-in example, or a generated month with --setup)."`
+	Out      flags.Folder `xor:"out" placeholder:"DIR" help:"New folder for the results (default: scores, replacing earlier results)."`
+	Evidence string       `xor:"evidence" placeholder:"FILE" help:"Also write the log to this new file, for riskprop audit."`
 
-	Setup    flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Run nothing, but write a folder for each party into this new one, and create their log on a NATS server. --alert-share is then 0.02 by default, and --hub-limit 100."`
+	Setup    flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Set up a trial instead of running: write each party's folder into this new folder and create the log on a NATS server. Defaults to --alert-share 0.02 and --hub-limit 100."`
 	Teardown flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Delete the log of the trial in this folder from its server. If the folder is gone, give the name of the log, and the servers as for --setup."`
 	trial.Servers
 
@@ -43,8 +43,8 @@ type DemoOptions struct {
 
 // PlainOptions are those of the command plain.
 type PlainOptions struct {
-	Data flags.Folder `required:"" placeholder:"DIR" help:"Folder with a folder for each bank."`
-	Out  flags.Folder `placeholder:"DIR" help:"New folder for the results (default: plain, where they replace those before)."`
+	Data flags.Folder `required:"" placeholder:"DIR" help:"Folder with one subfolder per bank."`
+	Out  flags.Folder `placeholder:"DIR" help:"New folder for the results (default: plain, replacing earlier results)."`
 	Shared
 }
 
@@ -52,10 +52,10 @@ type PlainOptions struct {
 type Shared struct {
 	flags.Model
 	Noise      float64  `default:"0" placeholder:"SIGMA" help:"Standard deviation of the noise on scores that leave a bank, 0 to 1, such as 0.05."`
-	OpenShare  float64  `default:"1" placeholder:"SHARE" help:"Share of each bank's accounts that is opened: those that rank first alone. For the method neighbourhood."`
-	AlertShare *float64 `placeholder:"SHARE" help:"Open only this share of each bank's accounts, such as 0.02: those that rank first jointly. Excludes --noise and --open-share."`
-	KeyBits    uint32   `default:"2048" help:"Bits of the shared key; below 2048 for tests only."`
-	Threshold  *uint32  `placeholder:"T" help:"Number of colluding banks that cannot decrypt; one more can (default: the largest number below half of the banks)."`
+	OpenShare  float64  `default:"1" placeholder:"SHARE" help:"Release joint scores only for this share of each bank's accounts, those that rank highest alone. Requires --method neighbourhood."`
+	AlertShare *float64 `placeholder:"SHARE" help:"Release joint scores only for this share of each bank's accounts (such as 0.02), those that rank highest jointly. Cannot be used with --noise or --open-share."`
+	KeyBits    uint32   `default:"2048" help:"Size of the shared key in bits. Use less than 2048 only for tests."`
+	Threshold  *uint32  `placeholder:"T" help:"Any T+1 banks can decrypt together, but T cannot (default: the largest number below half of the banks)."`
 	ui.Format
 }
 
@@ -104,7 +104,7 @@ func (o DemoOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 	case o.Teardown != "":
 		return trial.Teardown(ctx, u, string(o.Teardown), o.Servers)
 	}
-	defer context.AfterFunc(ctx, func() { u.Note("stopping; a second interrupt ends the process at once") })()
+	defer context.AfterFunc(ctx, func() { u.Note("stopping; interrupt again to exit immediately") })()
 	return o.run(ctx, u, riskprop.Local{Evidence: o.Evidence, Hooks: u.Hooks(logger)},
 		string(o.Data), o.Out.Results("scores"))
 }
@@ -217,7 +217,7 @@ func checkEvidencePath(evidence string, out disk.Output, results []string) error
 	for _, result := range results {
 		rest, err := filepath.Rel(evidence, out.Path(result))
 		if evidence != "" && err == nil && filepath.IsLocal(rest) {
-			return fmt.Errorf("--evidence %s is needed for the results: name a file such as %s",
+			return fmt.Errorf("--evidence %s conflicts with the path of the results: use another file, such as %s",
 				evidence, out.Path("demo.rplog"))
 		}
 	}
@@ -228,10 +228,10 @@ func checkEvidencePath(evidence string, out disk.Output, results []string) error
 // select the library's default.
 func (o Shared) setParameters(job *riskprop.Local) (key schema.KeygenManifest, err error) {
 	if o.OpenShare == 0 {
-		return key, errors.New("--open-share is 0, so nothing would be opened: choose a share up to 1, such as 0.25")
+		return key, errors.New("--open-share 0 would release no scores: use a share above 0 and up to 1, such as 0.25")
 	}
 	if o.AlertShare != nil && *o.AlertShare == 0 {
-		return key, errors.New("--alert-share is 0, so nothing would be opened: choose a share up to 1, such as 0.02")
+		return key, errors.New("--alert-share 0 would release no scores: use a share above 0 and up to 1, such as 0.02")
 	}
 	if job.Parameters, err = o.Parameters(); err == nil {
 		job.Parameters.Noise, job.Parameters.OpenShare = o.Noise, o.OpenShare

@@ -54,7 +54,7 @@ func showInput(u *ui.UI, in *folders.Input, plaintext bool) {
 		u.Say("%d banks propagate risk through %s without pooling their data.", len(in.Ledgers), in.Name)
 		return
 	}
-	u.Say("Risk of %d banks in %s, propagated in the clear on their pooled data.\n", len(in.Ledgers), in.Name)
+	u.Say("Propagating risk across %d banks in %s, pooled and unencrypted.\n", len(in.Ledgers), in.Name)
 	t := new(human.Table)
 	t.Add("bank", "accounts", "transactions")
 	for _, l := range in.Ledgers {
@@ -88,7 +88,7 @@ func risesTable(banks []string, results map[string]*analysis.Result) *human.Tabl
 // rises say little, since the initial score is a factor of the priority.
 func findsTable(banks []string, results map[string]*analysis.Result) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
-	t.Add("bank", "first unreported", "rank", "alone", "initial", "g", "priority")
+	t.Add("bank", "top unreported", "rank", "alone", "initial", "g", "priority")
 	for _, bank := range banks {
 		result, shown := results[bank], 0
 		for _, a := range result.Accounts {
@@ -160,7 +160,8 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 		table = findsTable
 	}
 	if opened != nil {
-		u.Say("Accounts opened: %s. The others are ranked by their value alone.\n", strings.Join(opened, ", "))
+		u.Say("Joint scores released: %s. Other accounts are ranked by their score alone.\n",
+			strings.Join(opened, ", "))
 	}
 	if run.Noise > 0 {
 		u.Say("Scores that left a bank were blurred with noise of σ = %v, which differs in every run.\n", run.Noise)

@@ -19,9 +19,9 @@ import (
 
 // AloneOptions are those of the command alone.
 type AloneOptions struct {
-	Data flags.Folder  `required:"" placeholder:"DIR" help:"Folder of the bank, named after it, with accounts.csv and transactions.csv."`
+	Data flags.Folder  `required:"" placeholder:"DIR" help:"Folder named after the bank, with its accounts.csv and transactions.csv."`
 	Out  flags.Folder  `placeholder:"DIR" help:"New folder for the results (default: alone, replacing earlier results)."`
-	With []config.Name `placeholder:"BANK,…" help:"Other banks that take part, whose accounts count (default: all that the transactions name)."`
+	With []config.Name `placeholder:"BANK,…" help:"Other participating banks (default: all banks in the transactions)."`
 	flags.Model
 	ui.Format
 }
@@ -59,7 +59,7 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	o.sayRanking(u, result, first)
 	if !parameters.MinAmount.IsZero() {
-		u.Say("Edges below the minimum amount of %s, which are left out: %d.",
+		u.Say("Edges excluded for being below the minimum amount of %s: %d.",
 			parameters.MinAmount, result.Run.LeftOut.Small)
 	}
 	u.Say("Wrote %s", out.Path(bank, config.ScoresFile))
@@ -104,13 +104,13 @@ func (o AloneOptions) sayRanking(u *ui.UI, r *analysis.Result, first []analysis.
 	default:
 		sayFlow(u, r, first)
 	}
-	u.Say("An account is new if its score has at least doubled, and known otherwise.")
+	u.Say("An account is listed as new if its score has at least doubled, and known otherwise.")
 }
 
 // sayFlow shows the first accounts by the method flow.
 func sayFlow(u *ui.UI, r *analysis.Result, first []analysis.Account) {
-	u.Say("Local baseline of %s, %d accounts. Payers at other banks count with a score of 0.",
-		r.Run.Bank, len(r.Accounts))
+	u.Say("Scored %s at %s alone. Payers at other banks are given a score of 0.",
+		human.Count(len(r.Accounts), "account"), r.Run.Bank)
 	t := &human.Table{Left: []int{1, 5}}
 	t.Add("rank", "account", "initial", "final", "rise", "list")
 	for _, a := range first {
@@ -122,10 +122,12 @@ func sayFlow(u *ui.UI, r *analysis.Result, first []analysis.Account) {
 
 // sayNeighbourhood shows the first accounts by the method neighbourhood.
 func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Result, first []analysis.Account) {
-	u.Say("Local baseline of %s, %d accounts, by the method neighbourhood. Accounts at other banks have a score of 0, "+
-		"and pass on those of %[1]s.", r.Run.Bank, len(r.Accounts))
+	u.Say("Scored %s at %s alone, with the neighbourhood method. Accounts at other banks have a score of 0, "+
+		"but pass on risk from %[2]s's accounts.",
+		human.Count(len(r.Accounts), "account"), r.Run.Bank)
 	if others := len(r.Run.Banks) - 1; len(o.With) == 0 && others > 0 {
-		u.Say("This assumes that all other banks in the data (%d) take part. Name those that do with --with.", others)
+		u.Say("This assumes that all other banks in the data (%d) take part. If not, list the participants in --with.",
+			others)
 	}
 	t := &human.Table{Left: []int{1, 6}}
 	t.Add("rank", "account", "initial", "g", "priority", "final", "list")
@@ -135,7 +137,7 @@ func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Result, first []ana
 	}
 	u.Table(t)
 	u.Say("The priority grows with the initial score and with g, the risk of the payers and payees. " +
-		"Rank and final score follow it.")
+		"It determines the rank and the final score.")
 }
 
 // compute reads the data of a bank, and computes its scores.
@@ -178,8 +180,8 @@ func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
 		}
 	}
 	if l.Periods() > 2*used+1 {
-		u.Warn("%s: the last period is %d, but only %d periods have payments: number the periods 0, 1, 2, …",
-			config.TransactionsFile, l.Periods()-1, used)
+		u.Warn("%s: the last period is %d, but payments occur in only %s: number the periods 0, 1, 2, …",
+			config.TransactionsFile, l.Periods()-1, human.Count(used, "period"))
 	}
 }
 

@@ -2,7 +2,6 @@ package results
 
 import (
 	"fmt"
-	"strings"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/analysis"
@@ -24,15 +23,16 @@ func (o CompareOptions) Run(u *ui.UI) error {
 	}
 	u.Say("Run 1: %s\nRun 2: %s", o.Run1, o.Run2)
 	showDifferences(u, "Parameters", c.Parameters)
-	showDifferences(u, "Data of this bank", c.Data)
+	showDifferences(u, "Input data", c.Data)
 	if c.Recounted {
-		u.Say("The files may be the same: with other banks or rules, other payments count.")
+		u.Say("The files may still be identical: the banks and rules determine which payments are included.")
 	}
 	if c.Noisy {
-		u.Say("Noise is drawn anew in each session, and moves ranks by itself.")
+		u.Say("Noise differs in every session, which is enough to change ranks.")
 	}
 	if c.Limited {
-		u.Say("With alert_share, most scores are those alone: a rank can move because only one run opened the account.")
+		u.Say("With alert_share, most accounts are scored alone: a rank can change because only one run released " +
+			"the account's joint score.")
 	}
 	correlation := "undefined, as their scores do not vary"
 	if c.Correlation != nil {
@@ -46,7 +46,7 @@ func (o CompareOptions) Run(u *ui.UI) error {
 
 func showDifferences(u *ui.UI, what string, list []analysis.Difference) {
 	if len(list) == 0 {
-		u.Say("The same %s.", strings.ToLower(what))
+		u.Say("%s are the same.", what)
 		return
 	}
 	u.Say("%s differ:", what)

@@ -19,8 +19,8 @@ import (
 // ExplainOptions are those of the command explain.
 type ExplainOptions struct {
 	storedRun
-	ID  string `arg:"" help:"Id of the account. With --month all, it is searched in all kept months."`
-	All bool   `help:"Also list every payment of the account, in the order of time."`
+	ID  string `arg:"" help:"Account id. Use --month all to search every stored month."`
+	All bool   `help:"Also list every payment of the account, oldest first."`
 	ui.Format
 }
 
@@ -32,9 +32,9 @@ func (o ExplainOptions) Validate() error {
 	switch {
 	case o.Month != allMonths:
 	case o.All:
-		return errors.New("--all lists the payments of one month: name that month, or leave --all out")
+		return errors.New("--all cannot be used with --month all: specify one month, or omit --all")
 	case strings.TrimSpace(o.ID) == "" || !utf8.ValidString(o.ID):
-		return errors.New("the id is empty, or not UTF-8: name an account")
+		return errors.New("the account id is empty or not valid UTF-8")
 	}
 	return o.storedRun.Validate()
 }
@@ -49,23 +49,23 @@ func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	if err := r.ReadLabels(); err != nil {
-		u.Warn("%v; until then, no customer is shown as reported", err)
+		u.Warn("%v; until this is fixed, no customer is shown as reported", err)
 	}
-	u.Show("  measuring what is typical of the accounts …")
+	u.Show("  computing typical account behaviour …")
 	u.WarnEach(r.Warnings())
 	account, ok := r.Find(o.ID)
 	if !ok {
-		return fmt.Errorf("%s has no account %s: write its id as it is there; for an account at another bank, "+
-			"search %s", o.Scores, human.Printable(o.ID), r.Run.FileName(analysis.ReportFile))
+		return fmt.Errorf("%s has no account %s: check the spelling or, for an account at another bank, search %s",
+			o.Scores, human.Printable(o.ID), r.Run.FileName(analysis.ReportFile))
 	}
 	u.Text(r.Explain(account))
 	report := map[string]any{"account": fields(account), "payers": r.Payers(account.ID, math.MaxInt)}
 	reference, err := r.CaseOf(filepath.Join(o.folder(), r.Run.FileName(analysis.CasesFile)), account.ID)
 	if reference != "" {
 		report["reference"] = reference
-		u.Text("\nIt is an alert of the case " + reference + ".\n")
+		u.Text("\nIt is an alert in case " + reference + ".\n")
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		u.Warn("%v; its case is not shown until riskprop report writes the cases again", err)
+		u.Warn("%v; to see the account's case, run riskprop report first", err)
 	}
 	report["reasons"] = r.Reasons(account)
 	report["incoming"], report["outgoing"] = r.Transfers(account.ID)

@@ -71,7 +71,8 @@ type problem struct {
 // the search, and is listed under Unreadable.
 func readHistory(ctx context.Context, u *ui.UI, p *config.Party, id string) (*history, error) {
 	if p.Data == "" || p.Scores == "" {
-		return nil, fmt.Errorf("the configuration of %s lacks data or scores: use that of a member", p.Name)
+		return nil, fmt.Errorf("the configuration of %s does not set both data and scores: "+
+			"use a member bank's configuration", p.Name)
 	}
 	forgotten, err := p.Forgotten()
 	h := &history{ID: id, Rows: []historyRow{}, Labels: []labelLine{}, Files: []string{}, Searched: []string{},
@@ -186,7 +187,7 @@ func (h *history) addRun(month, data, dir string) (string, error) {
 		h.Rows = append(h.Rows, row)
 	}
 	if err != nil {
-		err = fmt.Errorf("%w; its case is not shown until riskprop report writes the cases again", err)
+		err = fmt.Errorf("%w; to see the account's case, run riskprop report first", err)
 	}
 	return run.Data, err
 }

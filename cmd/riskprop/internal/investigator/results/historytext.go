@@ -44,9 +44,9 @@ func (row *historyRow) cells() []string {
 
 func (h *history) show(u *ui.UI) {
 	if len(h.Rows)+len(h.Files) == 0 {
-		u.Say("No file that was read names %s.\n", human.Uncut(h.ID))
+		u.Say("%s was not found in any file searched.\n", human.Uncut(h.ID))
 	} else {
-		u.Say("%s in the files of %s. This can show suspicions: do not hand it to a customer as it is.",
+		u.Say("%s in the files of %s. This output can reveal suspicions: do not give it to a customer unedited.",
 			human.Uncut(h.ID), h.party.Name)
 		h.showRows(u)
 		h.showFiles(u)

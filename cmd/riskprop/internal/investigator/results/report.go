@@ -3,7 +3,6 @@ package results
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 
@@ -17,12 +16,12 @@ import (
 // ReportOptions are those of the command report.
 type ReportOptions struct {
 	storedRun
-	Previous    flags.Folder `placeholder:"RUN" help:"The run before it (default: that of the latest earlier month in a folder beside it, if any)."`
-	Out         flags.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: that of the run, replacing them)."`
-	Top         int          `default:"1000" help:"Accounts in the table."`
-	Alerts      *int         `placeholder:"N" help:"Open alerts (default: monthly.alerts, or else a tenth of the accounts, from 10 to 100, as far as their scores stand out)."`
-	MinTurnover *float64     `placeholder:"AMOUNT" help:"The least that an alert has received or paid (default: a tenth of the median)."`
-	Ask         *int         `placeholder:"N" help:"Accounts to ask other banks about (default: at most 50, as far as they stand out)."`
+	Previous    flags.Folder `placeholder:"RUN" help:"Earlier run to compare with (default: the latest earlier month in a sibling folder)."`
+	Out         flags.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: overwrite them in the run's folder)."`
+	Top         int          `default:"1000" help:"Maximum number of accounts in the report's table."`
+	Alerts      *int         `placeholder:"N" help:"Maximum number of open alerts (default: monthly.alerts, or else a tenth of the accounts, from 10 to 100, if their scores stand out)."`
+	MinTurnover *float64     `placeholder:"AMOUNT" help:"Minimum amount that an alert must have received or paid (default: a tenth of the median)."`
+	Ask         *int         `placeholder:"N" help:"Number of accounts to ask other banks about (default: up to 50 that stand out)."`
 	ui.Format
 }
 
@@ -36,13 +35,13 @@ const (
 func (o ReportOptions) Validate() error {
 	switch {
 	case o.Top < 1 || o.Top > maxTop:
-		return fmt.Errorf("--top is %d: choose 1 to %d; scores.csv has all accounts", o.Top, maxTop)
+		return fmt.Errorf("--top must be between 1 and %d, got %d; scores.csv lists all accounts", maxTop, o.Top)
 	case o.Alerts != nil && (*o.Alerts < 1 || *o.Alerts > maxAlerts):
-		return fmt.Errorf("--alerts is %d: choose 1 to %d", *o.Alerts, maxAlerts)
+		return fmt.Errorf("--alerts must be between 1 and %d, got %d", maxAlerts, *o.Alerts)
 	case o.Ask != nil && (*o.Ask < 1 || *o.Ask > maxAlerts):
-		return fmt.Errorf("--ask is %d: choose 1 to %d", *o.Ask, maxAlerts)
+		return fmt.Errorf("--ask must be between 1 and %d, got %d", maxAlerts, *o.Ask)
 	case o.MinTurnover != nil && !(*o.MinTurnover >= 0 && *o.MinTurnover <= math.MaxInt64):
-		return errors.New("--min-turnover is an amount of 0 or more, such as 1000")
+		return fmt.Errorf("invalid --min-turnover %v: expected an amount of 0 or more, such as 1000", *o.MinTurnover)
 	}
 	return o.storedRun.Validate()
 }

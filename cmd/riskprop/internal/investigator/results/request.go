@@ -18,10 +18,10 @@ import (
 // RequestOptions are those of the command request write.
 type RequestOptions struct {
 	storedRun
-	Case  []string     `required:"" placeholder:"REFERENCE,…" help:"References of the cases, as in report.html and cases.csv. Their numbers work too, but change at each rebuild."`
+	Case  []string     `required:"" placeholder:"REFERENCE,…" help:"Case references from report.html or cases.csv. Case numbers also work, but can change when the report is rebuilt."`
 	Out   flags.Folder `required:"" placeholder:"DIR" help:"New folder for the requests."`
-	All   bool         `help:"Ask about all counterparties that the cases have at other banks, not only those that they ask about."`
-	Cases string       `placeholder:"FILE" help:"The cases.csv that has the cases (default: that of the run)."`
+	All   bool         `help:"Ask about all of the cases' counterparties at other banks, not just the suggested ones."`
+	Cases string       `placeholder:"FILE" help:"File to read the cases from (default: the run's cases.csv)."`
 	ui.Format
 }
 
@@ -29,7 +29,7 @@ type RequestOptions struct {
 func (o RequestOptions) Validate() error {
 	for _, name := range o.Case {
 		if caseNumber(name) == "" && !strings.Contains(name, "-") {
-			return fmt.Errorf("--case is %.40q: copy a whole reference, such as KXQTM-RBDFH", name)
+			return fmt.Errorf("invalid --case %.40q: expected a full reference, such as KXQTM-RBDFH", name)
 		}
 	}
 	return o.storedRun.Validate()
@@ -65,7 +65,8 @@ func (o RequestOptions) Run(ctx context.Context, u *ui.UI) error {
 		if caseNumber(names[i]) == "" {
 			u.Say("%s.", human.Capitalize(note))
 		} else {
-			u.Warn("%s; numbers change at each rebuild, so check the accounts, and prefer the reference", note)
+			u.Warn("%s; case numbers can change when the report is rebuilt, so check the accounts or use the reference",
+				note)
 		}
 	}
 	out := o.Out.Results("")
@@ -101,7 +102,7 @@ func (o AskedOptions) Run(u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	u.Say("The request names %s. What follows is confidential to %s, and is no answer.",
+	u.Say("The request names %s. This output is confidential to %s: do not send it as a reply.",
 		human.Count(len(list), "account"), r.Run.Bank)
 	for _, a := range list {
 		sayAsked(u, r, a)
@@ -112,7 +113,7 @@ func (o AskedOptions) Run(u *ui.UI) error {
 func sayAsked(u *ui.UI, r *analysis.Result, a *analysis.Asked) {
 	standing := "not in the data of this run"
 	if a.Known {
-		standing = cmp.Or(string(a.Status), "no alert")
+		standing = cmp.Or(string(a.Status), "not an alert")
 	}
 	if a.Rank > 0 {
 		standing += fmt.Sprintf(", rank %d of %d", a.Rank, len(r.Accounts))
@@ -134,22 +135,23 @@ func sayBooks(u *ui.UI, a *analysis.Asked) {
 	money := func(amount float64, currency string) string {
 		return human.Printable(strings.TrimSpace(fmt.Sprintf("%.2f %s", amount, currency)))
 	}
-	u.Say("The request lists payments of %s, and our books have %s with the same accounts.",
+	u.Say("The request lists payments of %s, and our books show %s with the same accounts.",
 		money(a.Listed, a.ListedCurrency), money(a.Booked+a.InMargin, a.BookedCurrency))
 	if a.InMargin > 0 {
 		u.Say("We booked %s of that in the margin, just outside the month.", money(a.InMargin, a.BookedCurrency))
 	}
 	if a.NearEdge > 0 {
-		u.Say("The request lacks %s that we booked at the edge of the month: the other bank may have that in the "+
-			"adjacent month.", money(a.NearEdge, a.BookedCurrency))
+		u.Say("The request omits %s that we booked near the start or end of the month: "+
+			"the other bank may have booked it in the adjacent month.", money(a.NearEdge, a.BookedCurrency))
 	}
 	causes := map[string]string{
-		"amount": "the prepared data lack the single payments at the edge of the month, so look them up in the export",
-		"count":  "a row adds up several payments",
-		"date":   "some are missing, or the order of day and month is ambiguous",
+		"amount": "the prepared data do not itemize payments near the start or end of the month; " +
+			"look them up in the export",
+		"count": "a row combines several payments",
+		"date":  "some are missing, or the order of day and month is ambiguous",
 	}
 	if !tabular.SameCurrency(a.ListedCurrency, a.BookedCurrency) {
-		causes["amount"] = "the banks count in two currencies"
+		causes["amount"] = "the banks use different currencies"
 	}
 	for _, aspect := range a.Unchecked {
 		u.Say("The %ss are not compared: %s.", aspect, causes[aspect])
@@ -165,6 +167,6 @@ func sayBooks(u *ui.UI, a *analysis.Asked) {
 			u.Say("  and %d more", len(a.Unmatched)-shown)
 		}
 	} else if len(a.Unchecked) == 0 {
-		u.Say("Our books have the listed payments.")
+		u.Say("Our books match the listed payments.")
 	}
 }

@@ -75,7 +75,7 @@ func (s search) files(path string) (found []string, errs []error) {
 
 func (s search) inFile(path string, info os.FileInfo) (bool, error) {
 	if !info.Mode().IsRegular() {
-		return false, fmt.Errorf("%s is no regular file: move it elsewhere", path)
+		return false, fmt.Errorf("%s is not a regular file: move it elsewhere", path)
 	}
 	file, err := os.Open(path)
 	if err != nil {

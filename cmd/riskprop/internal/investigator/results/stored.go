@@ -18,10 +18,10 @@ import (
 
 // storedRun has the flags that name a run and its data.
 type storedRun struct {
-	Month  string       `placeholder:"2026-11" help:"The month whose latest finished run to use, or last; in place of --data and --scores."`
+	Month  string       `placeholder:"2026-11" help:"Use the latest finished run of this month (YYYY-MM or last) instead of --data and --scores."`
 	Config string       `placeholder:"FILE" help:"The bank's configuration, for --month or for the run of a trial (default: config.yaml)."`
-	Data   flags.Folder `placeholder:"DIR" help:"Folder of the bank's data, as they were in the run, and of labels.csv with the outcomes so far (default: the one that the run has used)."`
-	Scores flags.Folder `placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or that scores.csv."`
+	Data   flags.Folder `placeholder:"DIR" help:"Folder with the run's original input data and the current labels.csv (default: the folder that the run used)."`
+	Scores flags.Folder `placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or the path of scores.csv."`
 
 	loaded *config.Party // with --month, once it is resolved
 }
@@ -30,9 +30,9 @@ type storedRun struct {
 func (s storedRun) Validate() error {
 	switch {
 	case s.Month == "" && s.Scores == "" && s.configuredRun() == "":
-		return errors.New("missing flags: name a run with --month, such as --month last, or its folder with --scores")
+		return errors.New("missing flags: select a run with --month (such as --month last) or --scores")
 	case s.Month != "" && (s.Data != "" || s.Scores != ""):
-		return errors.New("--month takes the place of --data and --scores: leave them out")
+		return errors.New("--month cannot be used with --data or --scores")
 	}
 	return nil
 }
@@ -42,7 +42,7 @@ func (s storedRun) folder() string { return analysis.Folder(string(s.Scores)) }
 func (s storedRun) party() (*config.Party, error) {
 	p, err := config.Load(cmp.Or(s.Config, "config.yaml"), config.ParseParty)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: work in the bank's folder, or name its configuration with --config", err)
+		return nil, fmt.Errorf("%w: run this command in the bank's folder, or specify --config", err)
 	}
 	return p, err
 }
@@ -99,7 +99,7 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 			s.folder(), human.Printable(r.Run.SupersededBy))
 	}
 	if err == nil && r.Run.Local != nil {
-		u.Warn("%s has a local report, from the bank's own data, and no joint result", s.folder())
+		u.Warn("%s has no joint result, only a local report from the bank's own data", s.folder())
 	}
 	return r, err
 }
@@ -133,7 +133,7 @@ func (s storedRun) follow(r *analysis.Result, named flags.Folder) (string, error
 	}
 	this, _ := os.Stat(s.folder())
 	if other, _ := os.Stat(analysis.Folder(previous)); os.SameFile(this, other) {
-		return "", errors.New("--previous and --scores are the same run: name the one before it")
+		return "", errors.New("--previous and --scores are the same run: specify an earlier run for --previous")
 	}
 	return analysis.Folder(previous), r.Follow(previous)
 }
