@@ -248,7 +248,7 @@ func TestDeployedCommands(t *testing.T) {
 func understood(args []string) error {
 	err := cli.Parse(args)
 	incomplete := regexp.MustCompile(`^(([a-z ]+: )?missing flags|(server-config: )?expected|` +
-		`(audit )?replay: name a file|audit sessions: name a configuration)`)
+		`(audit )?replay: nothing to (replay|audit)|audit sessions: nothing to list)`)
 	if err != nil && incomplete.MatchString(err.Error()) {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"riskprop/cmd/riskprop/internal/auditor/audit"
+	auditcmd "riskprop/cmd/riskprop/internal/auditor/audit"
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/cmd/riskprop/internal/cli/ui"
@@ -262,7 +262,7 @@ func auditAtTerminal(t *testing.T, file string) string {
 	u := ui.New(&screen, io.Discard, nil)
 	u.SetLive(true)
 	u.Quiet(true)
-	options := audit.Options{Evidence: []string{file}}
+	options := auditcmd.Options{Evidence: []string{file}}
 	_ = options.Run(t.Context(), u, zerolog.Nop()) // a failed verification has a report too
 	return screen.String()
 }
