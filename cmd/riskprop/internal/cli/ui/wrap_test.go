@@ -11,7 +11,8 @@ func TestWrap(t *testing.T) {
 		"prose":      {"The banks agree on the terms, and match", "their payments."},
 		"diagnostic": {"riskprop: warning: a key of 512 bits is", "  not secure"},
 		"table row":  {"  setup  1 s  the banks agree on the", "              terms"},
-		"wide row":   {"  setup      2 rounds    1 s  the banks", "    agree"},
+		"setting":    {"  ca: " + strings.Repeat("folder/", 9)},
+		"percentage": {"It passed on, within two days, about", "97 % of it."},
 		"long word":  {"Wrote", strings.Repeat("folder/", 9), "today"},
 		"wide runes": {strings.Repeat("銀", 18), "payments"},
 		"quoted":     {"There is no column with the name", `"Betrag in EUR".`},
@@ -25,5 +26,12 @@ func TestWrap(t *testing.T) {
 		if got, want := wrap(text+"\n\n", 40), strings.Join(lines, "\n")+"\n\n"; got != want {
 			t.Errorf("%s: got\n%swant\n%s", name, got, want)
 		}
+	}
+}
+
+func TestWideRowBreaksBetweenCells(t *testing.T) {
+	const fits = "  setup      2 rounds    1 s"
+	if got := wrap(fits+"  the banks agree        all", 40); got != fits+"\n"+rowIndent+"the banks agree  all" {
+		t.Errorf("got\n%s", got)
 	}
 }

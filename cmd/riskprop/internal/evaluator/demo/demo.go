@@ -104,7 +104,11 @@ func (o DemoOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 	case o.Teardown != "":
 		return trial.Teardown(ctx, u, string(o.Teardown), o.Servers)
 	}
-	defer context.AfterFunc(ctx, func() { u.Note("stopping; interrupt again to exit immediately") })()
+	defer context.AfterFunc(ctx, func() {
+		if !u.Broken() {
+			u.Note("stopping; interrupt again to exit immediately")
+		}
+	})()
 	return o.run(ctx, u, riskprop.Local{Evidence: o.Evidence, Hooks: u.Hooks(logger)},
 		string(o.Data), o.Out.Results("scores"))
 }
