@@ -117,8 +117,8 @@ func (r *Result) remarks(a Account) (list []string) {
 		list = append(list, "Only one account at another bank has paid it, so this score may reveal the payer's score.")
 	}
 	if a.neighbourhood && a.Basis() == ledger.BasisJoint && r.Run.Noise == 0 && a.aloneRest >= 0.00005 {
-		list = append(list, fmt.Sprintf("Its score alone is %.4f. That can exceed the joint score: alone, %s "+
-			"has to estimate how much of its customers' risk comes back through other banks.", a.Alone(), r.Run.Bank))
+		list = append(list, fmt.Sprintf("Its score alone is %.4f. That includes an estimate, which can be too high, "+
+			"of the risk that comes back to %s through other banks.", a.Alone(), r.Run.Bank))
 	}
 	if r.Run.Noise > 0 && a.Basis() == ledger.BasisJoint {
 		list = append(list, fmt.Sprintf("Noise (σ = %v) blurs whatever comes from other banks, "+

@@ -55,9 +55,11 @@ func (k factKind) plainAmount() bool { return k.topic == "in" || k.topic == "out
 type fact struct {
 	factKind
 	claim    string // for a heading: it has no subject
+	lead     string // precedes the claim in a heading, if that does not speak for itself
 	sentence string
 	rows     []ledger.Payment // those that the sentence cites
 	others   endpoints        // the counterparties, if the fact sums the payments with them
+	reported bool             // they are reported customers
 	strong   bool             // it has much of the account's money, or is a count far above the typical one
 	weighed  bool             // the model has raised the score for it
 }
@@ -125,7 +127,8 @@ func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
 			start = "It "
 		}
 		sentence := start + claim + " (typical here: " + usual + ")" + r.cite(k, account, f.rows) + "."
-		list = slices.Insert(list, at, fact{k, claim, sentence, f.rows, nil, isStrong, weighed})
+		list = slices.Insert(list, at,
+			fact{factKind: k, claim: claim, sentence: sentence, rows: f.rows, strong: isStrong, weighed: weighed})
 	}
 	return list
 }

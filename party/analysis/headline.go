@@ -2,110 +2,87 @@ package analysis
 
 import (
 	"cmp"
-	"maps"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"riskprop/party/internal/store"
-	"riskprop/party/ledger"
 )
 
-// dominant is the share of their weight from which one counterparty is named in place of several.
-const dominant = 0.8
-
-// scorePart identifies one of the three parts of a score; see [Account].
-type scorePart int
+// riskSource is where most of an account's score comes from.
+type riskSource int
 
 const (
-	initialPart scorePart = iota
-	ownBankPart
-	otherBanksPart // including risk of the bank's own customers that returns through other banks
+	fromInitial   riskSource = iota
+	fromCustomers            // of the same bank
+	fromReturning            // the risk of its customers, by way of accounts at other banks
+	fromOtherBanks
 )
 
-// largestPart returns the part that contributes most to the score by which a is listed.
-func (a Account) largestPart() scorePart {
-	initial := a.Self
-	if a.neighbourhood { // the initial score is also a factor of the other parts
-		initial = max(initial, a.Initial)
+// sourceOf returns the largest source of the score by which a is listed.
+func (r *Result) sourceOf(a Account) riskSource {
+	added := a.working() - a.Alone()
+	// With the neighbourhood method, the initial score is a factor of all parts, and comes back
+	// through every counterparty. Unless the other banks have doubled the score, it then dominates.
+	if a.neighbourhood && added <= a.Alone() && a.Initial > min(a.working()/2, cmp.Or(a.G, 1)) {
+		return fromInitial
 	}
-	parts := []float64{initial, a.OwnBank, a.working() - a.Self - a.OwnBank - exactness}
-	return scorePart(slices.Index(parts, slices.Max(parts)))
+	own, returning := a.OwnBank, a.aloneRest
+	if g := r.network.baselines; a.neighbourhood && a.Local && g.Alone[a.number] > 0 { // OwnBank then has both
+		own *= g.Inside[a.number] / g.Alone[a.number]
+		returning = a.OwnBank - own
+	}
+	parts := []float64{min(a.Self, a.Initial), own, returning, added - exactness}
+	return riskSource(slices.Index(parts, slices.Max(parts)))
 }
 
 // mainSource says in a sentence where the largest part of a's score comes from.
 func (r *Result) mainSource(a Account) string {
 	const start = "Its score comes mainly from "
-	switch part := a.largestPart(); {
-	case !r.Run.hasRisk(a.working()):
+	switch source := r.sourceOf(a); {
+	case source == fromInitial && a.Initial == 0:
 		return "No risk has reached it."
-	case part == initialPart:
+	case source == fromInitial:
 		return start + "its own initial score."
-	case part == ownBankPart:
+	case source == fromCustomers:
 		return start + "risk passed on by other customers of " + r.Run.Bank + "."
-	case a.working()-a.Alone() < a.aloneRest:
+	case source == fromReturning:
 		return start + "customers of " + r.Run.Bank + " with whom it shares counterparties at other banks."
 	case r.Run.Noise > 0:
 		return start + "other banks, or their noise."
 	}
-	return start + "other banks."
+	return start + "other banks. The run does not show which account there passed it on."
 }
 
 // mainFact returns the fact behind the largest part of a's score: the payments along which that
 // risk can have arrived, or else the initial score.
 func (r *Result) mainFact(a Account, account uint32) fact {
-	part := a.largestPart()
-	if part == ownBankPart && r.neighbour(a, account).ID != "" {
-		return slices.Concat(r.neighbourFact(a, account), r.reportedFact(a, account))[0]
-	}
-	weights := r.senders(account, part)
-	if len(weights) == 0 {
+	source := r.sourceOf(a)
+	if source == fromInitial {
 		return r.initialFact(a)
 	}
-	// The bank does not know which account at another bank sent the risk, so the fact covers them
-	// all unless one has nearly all the weight.
-	sorted := slices.SortedFunc(maps.Keys(weights), ledger.Endpoint.Compare)
-	all, total := make(endpoints), 0.0
-	var banks []string
-	for _, e := range sorted {
-		all[e] = true
-		total += weights[e]
-		banks = append(banks, e.Bank)
+	reported := r.reportedFact(a, account)
+	customers := append(r.neighbourFact(a, account), reported...)
+	f := r.sendersFact(a, source != fromCustomers)
+	switch {
+	case source == fromCustomers && customers != nil:
+		return customers[0]
+	case r.gain(a) == 0 && reported != nil: // it would be an alert without the other banks
+		return reported[0]
+	case source == fromOtherBanks && isPetty(a, f) && customers != nil: // it came through that customer
+		f = customers[0]
+	case f.claim == "":
+		f = r.sendersFact(a, false)
 	}
-	largest := slices.MaxFunc(sorted, func(x, y ledger.Endpoint) int { return cmp.Compare(weights[x], weights[y]) })
-	if weights[largest] > dominant*total {
-		return r.dealings(a, endpoints{largest: true}, r.name(largest))
+	if f.claim == "" {
+		return r.initialFact(a)
 	}
-	return r.dealings(a, all, accountsAt(banks))
-}
-
-// senders returns the weights of the counterparties that can have contributed to a part of an
-// account's score. Widely used ones, such as a large employer, are included only if there is no
-// other: they would have raised many other accounts too.
-func (r *Result) senders(account uint32, part scorePart) map[ledger.Endpoint]float64 {
-	n, b := r.network, r.book()
-	weights := make(map[ledger.Endpoint]float64)
-	for t := range n.ties(int(account)) {
-		reaches := ownBankPart
-		if t.other >= len(b.accounts) {
-			reaches = otherBanksPart
-		}
-		if reaches != part || n.isUnconfirmed(t.edge) {
-			continue
-		}
-		weight := t.amount
-		if n.Rules.Neighbourhood {
-			weight = math.Sqrt(weight)
-		}
-		weights[r.origin(*b.accounts[account], source{entry: t.edge})] += weight
-	}
-	rare := maps.Clone(weights)
-	maps.DeleteFunc(rare, func(e ledger.Endpoint, _ float64) bool { return b.widelyUsedEndpoint(e) })
-	if len(rare) > 0 {
-		return rare
-	}
-	return weights
+	f.lead = map[riskSource]string{
+		fromCustomers:  "is close to risky customers: ",
+		fromReturning:  "shares counterparties with risky customers: ",
+		fromOtherBanks: "was raised by other banks: ",
+	}[source]
+	return f
 }
 
 // initialFact states the initial score of a, and where it is from.
@@ -126,14 +103,19 @@ func (r *Result) initialFact(a Account) fact {
 }
 
 // headline returns the claim of the first fact. Unless that is about behaviour itself, it adds the
-// next fact if that describes striking behaviour.
+// next striking one.
 func headline(facts []fact) string {
 	first := facts[0]
-	if first.topic != "" || len(facts) == 1 {
-		return first.claim
+	text := first.lead + first.claim
+	if first.topic != "" {
+		return text
 	}
-	if next := facts[1]; next.strong && next.topic != "" && !next.plainAmount() {
-		return first.claim + "; " + next.claim
+	for _, f := range facts[1:] {
+		// A second number of counterparties, counted differently, would look like a contradiction.
+		recount := first.others != nil && (f.topic == "payers" || f.topic == "payees" || f.topic == "both ways")
+		if f.reported || (f.strong && f.topic != "" && !f.plainAmount() && !recount) {
+			return text + "; " + f.claim
+		}
 	}
-	return first.claim
+	return text
 }

@@ -3,7 +3,7 @@ package analysis_test
 import (
 	"cmp"
 	"fmt"
-	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +16,8 @@ import (
 	"riskprop/party/plain"
 	"riskprop/schema"
 )
+
+const raised = "was raised by other banks: "
 
 func atPeer(id string) ledger.Endpoint { return ledger.Endpoint{Bank: consortium[1], ID: id} }
 
@@ -54,7 +56,7 @@ func TestSalaryIsNoHeadline(t *testing.T) {
 			b.pay(atPeer("x"), customer("c7"), 600)
 			r := b.withPeer(t, method, "x")
 			c := r.Cases()[0]
-			if c.Fact != "received 600 from x at "+consortium[1] || strings.Contains(c.Reason, "payroll") {
+			if c.Fact != raised+"received 600 from x at there" || strings.Contains(c.Reason, "payroll") {
 				t.Errorf("%s, %v: headline %q, reason %q", method, employer, c.Fact, c.Reason)
 			}
 			page := publish(t, r).page.find(".case")[0]
@@ -65,16 +67,45 @@ func TestSalaryIsNoHeadline(t *testing.T) {
 	}
 }
 
-// The headline uses only the bank's own payments, and does not single out the risky counterparty.
+// The headline uses only the bank's own payments, and does not single out a counterparty.
 func TestHeadlineDoesNotGuess(t *testing.T) {
 	t.Parallel()
 	b := salaried(atPeer("payroll"))
 	b.pay(atPeer("x"), customer("c7"), 600)
-	b.pay(atPeer("y"), customer("c7"), 900)
+	b.pay(atPeer("y"), customer("c7"), 9000)
 	for _, risky := range []string{"x", "y"} {
 		got := b.withPeer(t, schema.Flow, risky).Cases()[0].Fact
-		if want := "received 1,500 from 2 accounts at " + consortium[1]; got != want {
+		if want := raised + "received 600 from x at there and 9,000 from y at there"; got != want {
 			t.Errorf("%s: %q, want %q", risky, got, want)
+		}
+	}
+}
+
+func TestHeadlineKeepsReportedCustomer(t *testing.T) {
+	t.Parallel()
+	b := salaried(atPeer("payroll"))
+	b.outcomes["c1"] = ledger.Reported
+	b.pay(atPeer("x"), customer("c7"), 600)
+	b.pay(customer("c7"), customer("c1"), 500)
+	r := b.withPeer(t, schema.Flow, "x")
+	r.Labels.Outcomes = b.outcomes
+	if got := r.Cases()[0].Fact; got != raised+"received 600 from x at there; paid 500 to the reported customer c1" {
+		t.Error(got)
+	}
+}
+
+// A petty payment hides neither the customer nor the widely used account that brought the risk.
+func TestPettyPaymentIsNoHeadline(t *testing.T) {
+	t.Parallel()
+	b := salaried(atPeer("x"))
+	b.scores["next"] = 0
+	b.pay(customer("c7"), customer("next"), 2000)
+	b.pay(atPeer("y"), customer("c7"), 1)
+	b.pay(atPeer("y"), customer("next"), 1)
+	r := b.withPeer(t, schema.Flow, "x")
+	for id, want := range map[string]string{"c7": "3,000 from x at there", "next": "2,000 from the customer c7"} {
+		if a, _ := r.Find(id); !strings.HasPrefix(r.Reasons(a)[0], "It received "+want) {
+			t.Errorf("%s: %q", id, r.Reasons(a))
 		}
 	}
 }
@@ -124,26 +155,45 @@ func TestReturningRisk(t *testing.T) {
 	}
 }
 
-// checkSenders checks a sentence about the payments behind the largest part of a score.
-func (e explained) checkSenders(t *testing.T, where string, m []string) {
+const sendersEnding = timePattern + `(?:, not counting \d+ widely used accounts?)?\.$`
+
+var (
+	oneSender   = regexp.MustCompile(`^` + dealingsPattern + `(\w+)(?: at (\w+))?` + sendersEnding)
+	sendersItem = regexp.MustCompile(`(\d[\d,.]*) (from|to) (?:(\d+) accounts at (\w+(?: and \w+)?)|(\w+)(?: at (\w+))?)`)
+)
+
+// checkSenders checks a sentence about the payments that can have brought risk to the account.
+func (e explained) checkSenders(t *testing.T, where, text string) {
 	t.Helper()
-	if m[3] != "" {
-		e.checkSums(t, where, m[1], m[2], m[7], ledger.Endpoint{ID: m[3], Bank: cmp.Or(m[4], home)})
+	if strings.Contains(text, " far") {
+		t.Errorf("%s: a bank that is not a member sends no scores", where)
+	}
+	if m := oneSender.FindStringSubmatch(text); m != nil {
+		e.checkSums(t, where, m[1], m[2], m[5], ledger.Endpoint{ID: m[3], Bank: cmp.Or(m[4], home)})
 		e.seen["one sender"]++
 		return
 	}
-	self, banks := customer(e.account.ID), strings.Split(m[6], " and ")
-	rows := e.rows.to(self)
-	if e.Run.Rules.Neighbourhood {
-		rows = append(rows, e.rows.from(self).reversed()...)
+	self, items := customer(e.account.ID), sendersItem.FindAllStringSubmatch(text, -1)
+	if items == nil {
+		t.Errorf("%s: %q is of no known kind", where, text)
 	}
-	rows = rows.where(func(p booking) bool { return p.from != self && slices.Contains(banks, p.from.Bank) })
-	others := slices.Collect(maps.Keys(rows.byPayer()))
-	switch count, _ := strconv.Atoi(m[5]); {
-	case count > len(others):
-		t.Errorf("%s: it deals only with %v", where, others)
-	case count == len(others): // otherwise some are unconfirmed, unscored or widely used
-		e.checkSums(t, where, m[1], m[2], m[7], others...)
-		e.seen["several senders"]++
+	for _, m := range items {
+		rows := e.rows.to(self)
+		if m[2] == "to" {
+			rows = e.rows.from(self).reversed()
+		}
+		if m[5] != "" {
+			wantFigure(t, where, m[1], rows.from(ledger.Endpoint{ID: m[5], Bank: cmp.Or(m[6], home)}).sum())
+			continue
+		}
+		banks := strings.Split(m[4], " and ")
+		rows = rows.where(func(p booking) bool { return p.from != self && slices.Contains(banks, p.from.Bank) })
+		switch count, _ := strconv.Atoi(m[3]); {
+		case count > len(rows.byPayer()):
+			t.Errorf("%s: it has only the rows %v", where, rows)
+		case count == len(rows.byPayer()): // otherwise some are unconfirmed, unscored or widely used
+			wantFigure(t, where, m[1], rows.sum())
+			e.seen["several senders"]++
+		}
 	}
 }

@@ -131,7 +131,7 @@ func (r *Result) facts(a Account) (list []fact) {
 	}
 	list = slices.Insert(list, at, r.reportedFact(a, account)...)
 	list = append(strongFirst(list), r.neighbourFact(a, account)...)
-	if len(list) > 0 && list[0].weighed && (list[0].strong || a.largestPart() == initialPart) {
+	if len(list) > 0 && list[0].weighed && (list[0].strong || r.sourceOf(a) == fromInitial) {
 		return list
 	}
 	main := r.mainFact(a, account)
@@ -161,23 +161,15 @@ type source struct {
 	strength float64 // 0: there is none
 }
 
-// sources are the strongest ones of an account. The strength is what an own account adds to g or,
-// with the method flow, about what it adds to the score. Scores at other banks are unknown, so
-// there it is the amount.
-type sources struct{ own, foreign source }
-
-// sources returns those of an own account. It passes over an own account with less than a quarter of
-// the score, which would explain nothing to a reader.
-func (r *Result) sources(account uint32) (found sources) {
+// strongestSource returns the edge from the own account that adds most to g or, with the method
+// flow, about most to the score. It skips an account with less than a quarter of the score, which
+// would explain nothing to a reader.
+func (r *Result) strongestSource(account uint32) (best source) {
 	n, accounts := r.network, r.book().accounts
 	for t := range n.ties(int(account)) {
-		best, strength := &found.own, t.amount
+		strength := t.amount
 		switch {
-		case n.isUnconfirmed(t.edge):
-			continue
-		case t.other >= len(accounts):
-			best = &found.foreign
-		case accounts[t.other].working() < accounts[account].working()/4:
+		case t.other >= len(accounts), accounts[t.other].working() < accounts[account].working()/4:
 			continue
 		case n.Rules.Neighbourhood:
 			strength = n.baselines.Sends[t.other] * math.Sqrt(strength/n.degree[t.other]/n.degree[account])
@@ -185,15 +177,15 @@ func (r *Result) sources(account uint32) (found sources) {
 			strength *= accounts[t.other].working() / accounts[account].Income
 		}
 		if strength > best.strength {
-			*best = source{t.edge, strength}
+			best = source{t.edge, strength}
 		}
 	}
-	return found
+	return best
 }
 
-// origin returns the counterparty of a source.
-func (r *Result) origin(a Account, s source) ledger.Endpoint {
-	e := r.ledger.Entry(s.entry)
+// origin returns the counterparty of a in an entry of the ledger.
+func (r *Result) origin(a Account, entry int) ledger.Endpoint {
+	e := r.ledger.Entry(entry)
 	if e.Source == r.endpoint(a.ID) {
 		return e.Destination
 	}
@@ -228,12 +220,12 @@ func (r *Result) dealings(a Account, others endpoints, who string) fact {
 
 // neighbour returns the own account that has added most to a score, or the zero value.
 func (r *Result) neighbour(a Account, account uint32) ledger.Endpoint {
-	s := r.sources(account).own
+	s := r.strongestSource(account)
 	if r.network.hubs.Damp(int(account), s.strength) <= significant*max(0, cmp.Or(a.G, a.working())) ||
 		r.ledger.Entry(s.entry).Amount.Float() < petty*a.Turnover() {
 		return ledger.Endpoint{}
 	}
-	return r.origin(a, s)
+	return r.origin(a, s.entry)
 }
 
 // reportedFact returns an account's dealings with reported customers, if the sum is significant or
@@ -252,6 +244,7 @@ func (r *Result) reportedFact(a Account, account uint32) []fact {
 		who = prose.Count(len(reported), "reported customer")
 	}
 	if f := r.dealings(a, reported, who); who != "" && f.strong || reported[r.neighbour(a, account)] {
+		f.reported = true
 		return []fact{f}
 	}
 	return nil
@@ -288,20 +281,18 @@ func (r *Result) foreignReason(a Account, stated []fact) []string {
 	if r.Run.Noise > 0 {
 		text += ", or their noise,"
 	}
-	if r.placeAlone(a) > a.Rank {
-		text += fmt.Sprintf(" raised it from %s to %s in the ranking.",
-			ordinal(r.placeAlone(a), r.ranked()), ordinal(a.Rank, r.ranked()))
-	} else {
+	alone, joint := ordinal(r.placeAlone(a), r.ranked()), ordinal(a.Rank, r.ranked())
+	switch {
+	case r.placeAlone(a) > a.Rank:
+		text += fmt.Sprintf(" raised it from %s to %s in the ranking.", alone, joint)
+	case r.placeAlone(a) < a.Rank:
+		text += fmt.Sprintf(" raised its score, but others rose more: it fell from %s to %s.", alone, joint)
+	default:
 		text += " raised its score, but not its rank."
 	}
-	if s := r.sources(r.book().number(a.ID)).foreign; s.strength > significant*a.Turnover() {
-		other := r.origin(a, s)
-		f := r.dealings(a, endpoints{other: true}, r.name(other))
-		named := len(stated[0].others) == 1 && stated[0].others[other]
-		cited := slices.ContainsFunc(stated, func(earlier fact) bool { return earlier.others == nil && f.citedBy(earlier) })
-		if !named && !cited && !r.book().widelyUsedEndpoint(other) {
-			text += " " + f.sentence
-		}
+	f := r.sendersFact(a, true)
+	if f.strong && f.claim != stated[0].claim && !slices.ContainsFunc(stated, f.citedBy) {
+		text += " " + f.sentence
 	}
 	return []string{text}
 }

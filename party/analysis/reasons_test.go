@@ -174,7 +174,7 @@ func TestReasonsAreTrueOfThePayments(t *testing.T) {
 	t.Parallel()
 	things := []string{"unusual", "three facts", "reported", "initial score", "reported neighbour", "scored neighbour",
 		"withheld", "not released", "added nothing", "raised rank", "raised score", "noise", "foreign account",
-		"several reported", "one sender", "several senders", "other behaviour"}
+		"several reported", "overtaken", "one sender", "several senders", "other behaviour"}
 	for _, s := range factSentences {
 		things = append(things, s.behaviour)
 	}
@@ -191,11 +191,10 @@ func TestReasonsAreTrueOfThePayments(t *testing.T) {
 		}
 		for _, c := range x.Cases() {
 			reasons := strings.Join(x.Reasons(c.Alerts[0].Account), "\n")
-			facts := strings.Split(strings.TrimPrefix(reasons, "It has been reported.\n"), "\n")
-			for i, claim := range strings.Split(c.Fact, "; ") {
-				if claim == "" || !strings.Contains(facts[i], claim) {
-					t.Errorf("the heading has %q, and the facts are %q", c.Fact, facts)
-				}
+			first, rest, _ := strings.Cut(strings.TrimPrefix(reasons, "It has been reported.\n"), "\n")
+			claim, second, _ := strings.Cut(c.Fact[strings.Index(c.Fact, ":")+1:], "; ")
+			if claim == "" || !strings.Contains(first, claim) || !strings.Contains(rest, second) {
+				t.Errorf("the heading has %q, and the facts are %q", c.Fact, reasons)
 			}
 		}
 		for _, a := range x.Accounts {
@@ -221,12 +220,10 @@ var (
 	initialSentence   = regexp.MustCompile(`^It has an initial score of (\S+), from the bank's (data|model)\.$`)
 	neighbourSentence = regexp.MustCompile(`^` + dealingsPattern +
 		`(?:the (?:reported )?customer (\w+)(?: \(score (\S+)\))?|(\d+) reported customers)` + timePattern + `\.$`)
-	sendersSentence = regexp.MustCompile(`^` + dealingsPattern +
-		`(?:(\w+)(?: at (\w+))?|(\d+) accounts at (\w+(?: and \w+)?))` + timePattern + `\.$`)
 	exampleEnding  = regexp.MustCompile(`^\. For example, (\S+) came in (.*), and (\S+) went out (.*)$`)
 	raisedSentence = regexp.MustCompile(`^The other banks(, or their noise,)? raised ` +
-		`(?:it from (\w+) to (\w+) in the ranking|its score, but not its rank)\.` +
-		`(?: ` + dealingsPattern + `(\w+) at (\w+)` + timePattern + `\.)?$`)
+		`(?:it from (\w+) to (\w+) in the ranking|its score, but (?:not its rank|` +
+		`others rose more: it fell from (\w+) to (\w+)))\.(?: (It .*))?$`)
 )
 
 func (e explained) check(t *testing.T) {
@@ -250,6 +247,9 @@ func (e explained) check(t *testing.T) {
 		if (e.lines != nil) != (m[2] == "model") {
 			t.Errorf("%s: the model has the reasons %v", where, e.lines)
 		}
+		if at == 0 && e.account.Initial == 0 && e.Run.Noise == 0 && e.account.Final > e.account.Self+1e-6 {
+			t.Errorf("%s: an initial score of 0 is no reason", where)
+		}
 		list = slices.Delete(list, at, at+1)
 		e.seen["initial score"]++
 	}
@@ -259,12 +259,12 @@ func (e explained) check(t *testing.T) {
 	}
 	facts := 0
 	for i, text := range list {
-		dealings, senders := neighbourSentence.FindStringSubmatch(text), sendersSentence.FindStringSubmatch(text)
+		dealings := neighbourSentence.FindStringSubmatch(text)
 		switch {
 		case dealings != nil:
 			e.checkNeighbour(t, where, dealings)
-		case senders != nil && i == 0:
-			e.checkSenders(t, where, senders)
+		case i == 0 && !strings.Contains(text, "typical"):
+			e.checkSenders(t, where, text)
 		default:
 			e.checkFact(t, where, text)
 			facts++
@@ -509,8 +509,11 @@ func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 		}
 	case m == nil:
 		t.Fatalf("%s: %q is of no known kind", where, text)
+	case m[4] != "":
+		from, to := e.place(m[4]), e.place(m[5])
+		thing, holds = "overtaken", rise > 1e-9 && from == e.placeAlone(alone) && to == a.Rank && to > from
 	case m[2] == "":
-		thing, holds = "raised score", rise > 1e-9 && e.placeAlone(alone) <= a.Rank
+		thing, holds = "raised score", rise > 1e-9 && e.placeAlone(alone) == a.Rank
 	default:
 		from, to := e.place(m[2]), e.place(m[3])
 		thing, holds = "raised rank", rise > 1e-9 && from == e.placeAlone(alone) && to == a.Rank && to < from
@@ -528,8 +531,12 @@ func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 	} else if m[1] != "" {
 		e.seen["noise"]++
 	}
-	if other := (ledger.Endpoint{Bank: m[7], ID: m[6]}); other.ID != "" {
-		e.checkDealings(t, where, m[4], m[5], m[8], other)
+	if m[6] != "" {
+		e.checkSenders(t, where, m[6])
+	}
+	if m := oneSender.FindStringSubmatch(m[6]); m != nil {
+		other := ledger.Endpoint{Bank: m[4], ID: m[3]}
+		e.checkDealings(t, where, m[1], m[2], m[5], other)
 		if !slices.Contains(consortium[1:], other.Bank) {
 			t.Errorf("%s: %s sends no scores", where, other.Bank)
 		}

@@ -1,0 +1,99 @@
+package analysis
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"riskprop/party/human"
+	"riskprop/party/internal/prose"
+	"riskprop/party/ledger"
+)
+
+// namedSenders is the largest number of payers, or payees, that a fact names instead of counting.
+const namedSenders = 2
+
+// sendersFact states the payments that can have brought risk to a from other banks, or from its own.
+// It covers all of them, because the largest need not be the risky one. It returns the zero value
+// if there are none.
+func (r *Result) sendersFact(a Account, foreign bool) fact {
+	b, all := r.book(), r.senders(a, foreign)
+	if len(all) == 0 {
+		return fact{}
+	}
+	// A widely used account, such as a large employer, would have raised many other accounts too.
+	others := maps.Clone(all)
+	maps.DeleteFunc(others, func(e ledger.Endpoint, _ bool) bool { return b.widelyUsedEndpoint(e) })
+	if isPetty(a, r.dealings(a, others, "")) {
+		others = all
+	}
+	f := r.dealings(a, others, r.name(slices.Collect(maps.Keys(others))[0]))
+	if len(others) > 1 {
+		f.claim = r.itemize(a, f.rows)
+	}
+	omitted := ""
+	if len(others) < len(all) {
+		omitted = ", not counting " + prose.Count(len(all)-len(others), "widely used account")
+	}
+	f.sentence = "It " + f.claim + b.during(f.rows...) + omitted + "."
+	return f
+}
+
+// isPetty reports whether the payments of f are too small a part of a's turnover to be a reason.
+func isPetty(a Account, f fact) bool {
+	sum := 0.0
+	for _, row := range f.rows {
+		sum += row.Amount
+	}
+	return sum <= petty*a.Turnover()
+}
+
+// senders returns the accounts at other banks, or at a's own, whose scores are part of a's.
+func (r *Result) senders(a Account, foreign bool) endpoints {
+	all := make(endpoints)
+	for t := range r.network.ties(int(a.number)) {
+		isForeign := t.other >= len(r.ledger.Accounts)
+		counts := a.Local || a.Withheld || !r.network.isUnconfirmed(t.edge) // alone, nothing is confirmed
+		if isForeign == foreign && counts {
+			all[r.origin(a, t.edge)] = true
+		}
+	}
+	return all
+}
+
+// itemize says from whom a received money in rows, and to whom it paid.
+func (r *Result) itemize(a Account, rows []ledger.Payment) string {
+	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)
+	for _, row := range rows {
+		if row.To == a.number {
+			received[r.book().Endpoints[row.From]] += row.Amount
+		} else {
+			paid[r.book().Endpoints[row.To]] += row.Amount
+		}
+	}
+	var clauses []string
+	if len(received) > 0 {
+		clauses = append(clauses, "received "+r.amountsWith(" from ", received))
+	}
+	if len(paid) > 0 {
+		clauses = append(clauses, "paid "+r.amountsWith(" to ", paid))
+	}
+	return strings.Join(clauses, ", and ")
+}
+
+// amountsWith lists the amounts of a few accounts, or gives the sum and the number of many.
+func (r *Result) amountsWith(preposition string, amounts map[ledger.Endpoint]float64) string {
+	var items, banks []string
+	total := 0.0
+	for _, e := range slices.SortedFunc(maps.Keys(amounts), ledger.Endpoint.Compare) {
+		total += amounts[e]
+		banks = append(banks, e.Bank)
+		if len(amounts) <= namedSenders {
+			items = append(items, prose.Roughly(amounts[e])+preposition+r.name(e))
+		}
+	}
+	if items == nil {
+		return prose.Roughly(total) + preposition + accountsAt(banks)
+	}
+	return human.List(items)
+}
