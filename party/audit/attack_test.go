@@ -92,7 +92,7 @@ func TestGrantedCheats(t *testing.T) {
 	o.Scores = "scores.csv"
 	refuted(t, o, "scores.csv is not what the session gave: run-2026 gave alice no scores")
 	o.All = true
-	if text, _ := run(t, o); strings.Contains(text, "the scores of its own accounts") || strings.Contains(text, "if theirs is released: 0") {
+	if text, _ := run(t, o); strings.Contains(text, "were those of its own accounts") || strings.Contains(text, "if theirs is released: 0") {
 		t.Errorf("the report describes scores, and there are none: %s", text)
 	}
 	if text, err := run(t, request{File: o.File}); err != nil || !strings.Contains(text, "run-2026: the scores were released. Alice aborted with the reason ") {

@@ -16,6 +16,7 @@ var outcomeWording = []struct {
 }{
 	{regexp.MustCompile(`^the alerts were opened`), "the alerts' scores were released"},
 	{regexp.MustCompile(`^the scores were opened`), "the scores were released"},
+	{regexp.MustCompile(`^(no common end, but enough is on the log to) open`), "$1 decrypt"},
 	{regexp.MustCompile(`^(no result: \S+) ended the session([^"]*), with the words "`),
 		`$1 aborted the session$2 with the reason "`},
 	{regexp.MustCompile(`This replay has not come to the error; one of the side of ([^\s"]+) can$`),
