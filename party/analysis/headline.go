@@ -51,7 +51,7 @@ func (r *Result) mainSource(a Account) string {
 	case r.Run.Noise > 0:
 		return start + "other banks, or their noise."
 	}
-	return start + "other banks. The run does not show which account there passed it on."
+	return start + "other banks."
 }
 
 // mainFact returns the fact behind the largest part of a's score: the payments along which that

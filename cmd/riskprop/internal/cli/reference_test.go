@@ -50,6 +50,8 @@ Wherever '--config' names a party's configuration, it also accepts the folder th
 ## Output
 
 Results and status messages go to standard output, warnings and errors to standard error. Progress is shown only at a terminal.
+Long lines are wrapped at spaces there, and not at all in a pipe or a file. If a pipe's reader stops early, the command
+ends with status 1, and says so only if that leaves files unwritten or undeleted.
 
 | Flag | Effect |
 |---|---|
