@@ -61,14 +61,11 @@ func (r *Result) mainFact(a Account, account uint32) fact {
 	if source == fromInitial {
 		return r.initialFact(a)
 	}
-	reported := r.reportedFact(a, account)
-	customers := append(r.neighbourFact(a, account), reported...)
+	customers := append(r.neighbourFact(a, account), r.reportedFact(a, account)...)
 	f := r.sendersFact(a, source != fromCustomers)
 	switch {
 	case source == fromCustomers && customers != nil:
 		return customers[0]
-	case r.gain(a) == 0 && reported != nil: // it would be an alert without the other banks
-		return reported[0]
 	case source == fromOtherBanks && isPetty(a, f) && customers != nil: // it came through that customer
 		f = customers[0]
 	case f.claim == "":
@@ -80,18 +77,14 @@ func (r *Result) mainFact(a Account, account uint32) fact {
 	f.lead = map[riskSource]string{
 		fromCustomers:  "is close to risky customers: ",
 		fromReturning:  "shares counterparties with risky customers: ",
-		fromOtherBanks: "was raised by other banks: ",
+		fromOtherBanks: "gets its score mainly via other banks: ",
 	}[source]
 	return f
 }
 
 // initialFact states the initial score of a, and where it is from.
 func (r *Result) initialFact(a Account) fact {
-	digits := 2
-	if a.Initial > 0 && a.Initial < 0.01 {
-		digits = 4
-	}
-	claim := "has an initial score of " + number(a.Initial, digits)
+	claim := "has an initial score of " + shortScore(a.Initial)
 	origin := "from the bank's data"
 	causes, _ := r.causes() // Warnings has the error
 	if _, err := os.Stat(filepath.Join(r.Folder, store.UnscaledFile)); err == nil && r.Folder != "" {
@@ -100,6 +93,14 @@ func (r *Result) initialFact(a Account) fact {
 		origin = "from the bank's model"
 	}
 	return fact{claim: claim, sentence: "It " + claim + ", " + origin + "."}
+}
+
+// shortScore formats a score with two decimals, or with four if it is below 0.01.
+func shortScore(score float64) string {
+	if score > 0 && score < 0.01 {
+		return number(score, 4)
+	}
+	return number(score, 2)
 }
 
 // headline returns the claim of the first fact. Unless that is about behaviour itself, it adds the

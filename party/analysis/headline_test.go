@@ -17,7 +17,9 @@ import (
 	"riskprop/schema"
 )
 
-const raised = "was raised by other banks: "
+const raised = "gets its score mainly via other banks: "
+
+var outsideEmployer = ledger.Endpoint{Bank: "far", ID: "payroll"}
 
 func atPeer(id string) ledger.Endpoint { return ledger.Endpoint{Bank: consortium[1], ID: id} }
 
@@ -51,12 +53,14 @@ func (b *books) withPeer(t *testing.T, method, risky string) *analysis.Result {
 func TestSalaryIsNoHeadline(t *testing.T) {
 	t.Parallel()
 	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
-		for _, employer := range []ledger.Endpoint{{Bank: "far", ID: "payroll"}, atPeer("payroll")} {
+		for employer, aside := range map[ledger.Endpoint]string{
+			outsideEmployer: "", atPeer("payroll"): " (besides 3,000 with 1 widely used account)",
+		} {
 			b := salaried(employer)
 			b.pay(atPeer("x"), customer("c7"), 600)
 			r := b.withPeer(t, method, "x")
 			c := r.Cases()[0]
-			if c.Fact != raised+"received 600 from x at there" || strings.Contains(c.Reason, "payroll") {
+			if c.Fact != raised+"received 600 from x at there"+aside || strings.Contains(c.Reason, "payroll") {
 				t.Errorf("%s, %v: headline %q, reason %q", method, employer, c.Fact, c.Reason)
 			}
 			page := publish(t, r).page.find(".case")[0]
@@ -70,7 +74,7 @@ func TestSalaryIsNoHeadline(t *testing.T) {
 // The headline uses only the bank's own payments, and does not single out a counterparty.
 func TestHeadlineDoesNotGuess(t *testing.T) {
 	t.Parallel()
-	b := salaried(atPeer("payroll"))
+	b := salaried(outsideEmployer)
 	b.pay(atPeer("x"), customer("c7"), 600)
 	b.pay(atPeer("y"), customer("c7"), 9000)
 	for _, risky := range []string{"x", "y"} {
@@ -83,7 +87,7 @@ func TestHeadlineDoesNotGuess(t *testing.T) {
 
 func TestHeadlineKeepsReportedCustomer(t *testing.T) {
 	t.Parallel()
-	b := salaried(atPeer("payroll"))
+	b := salaried(outsideEmployer)
 	b.outcomes["c1"] = ledger.Reported
 	b.pay(atPeer("x"), customer("c7"), 600)
 	b.pay(customer("c7"), customer("c1"), 500)
@@ -112,7 +116,7 @@ func TestPettyPaymentIsNoHeadline(t *testing.T) {
 
 func TestGainNamesItsAlert(t *testing.T) {
 	t.Parallel()
-	b := salaried(atPeer("payroll"))
+	b := salaried(outsideEmployer)
 	b.scores["first"] = 1
 	b.pay(atPeer("x"), customer("c7"), 9000)
 	b.pay(customer("c7"), customer("first"), 9000)
@@ -139,7 +143,7 @@ func TestScaledInitialScore(t *testing.T) {
 // A score that the joint run has lowered is not credited to the other banks.
 func TestReturningRisk(t *testing.T) {
 	t.Parallel()
-	b := salaried(ledger.Endpoint{Bank: "far", ID: "payroll"})
+	b := salaried(outsideEmployer)
 	b.scores["c1"] = 1
 	b.pay(customer("c1"), atPeer("x"), 600)
 	b.pay(atPeer("x"), customer("c7"), 600)
@@ -155,7 +159,7 @@ func TestReturningRisk(t *testing.T) {
 	}
 }
 
-const sendersEnding = timePattern + `(?:, not counting \d+ widely used accounts?)?\.$`
+const sendersEnding = `(?: \(besides \S+ with \d+ widely used accounts?\))?` + timePattern + `\.$`
 
 var (
 	oneSender   = regexp.MustCompile(`^` + dealingsPattern + `(\w+)(?: at (\w+))?` + sendersEnding)

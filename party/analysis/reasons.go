@@ -47,7 +47,7 @@ func (c *Case) grouping() string {
 	caveat := ""
 	if unrelated != nil {
 		links = append(links, human.Count(len(unrelated), "shared contact"))
-		caveat = " " + human.List(unrelated) + " paid them before being paid by them, so that link may be a coincidence."
+		caveat = " The money from " + human.List(unrelated) + " arrived before any was sent there."
 	}
 	return fmt.Sprintf("These %d accounts are linked by %s.%s", len(c.Alerts), human.List(links), caveat)
 }
@@ -258,7 +258,7 @@ func (r *Result) neighbourFact(a Account, account uint32) []fact {
 		return nil
 	}
 	score := r.book().accounts[r.book().number(e.ID)].working()
-	return []fact{r.dealings(a, endpoints{e: true}, fmt.Sprintf("the customer %s (score %.2f)", r.name(e), score))}
+	return []fact{r.dealings(a, endpoints{e: true}, "the customer "+r.name(e)+" (score "+shortScore(score)+")")}
 }
 
 // foreignReason says what the other banks have added to a score. It is empty without a session.
@@ -269,7 +269,7 @@ func (r *Result) foreignReason(a Account, stated []fact) []string {
 	case a.Withheld:
 		return []string{"Its joint score is withheld, since it could reveal that of an account at another bank."}
 	case a.Local:
-		return []string{"Its joint score was not released, so other banks added nothing."}
+		return []string{"Its joint score was not released, so it is ranked by its score alone."}
 	case !a.raised():
 		text := "Its joint score is no higher than its score alone"
 		if r.placeAlone(a) > a.Rank {

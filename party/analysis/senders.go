@@ -21,32 +21,41 @@ func (r *Result) sendersFact(a Account, foreign bool) fact {
 	if len(all) == 0 {
 		return fact{}
 	}
-	// A widely used account, such as a large employer, would have raised many other accounts too.
-	others := maps.Clone(all)
-	maps.DeleteFunc(others, func(e ledger.Endpoint, _ bool) bool { return b.widelyUsedEndpoint(e) })
+	// A widely used account, such as a large employer, would have raised many other accounts too, so
+	// its payments come last.
+	others, wide := make(endpoints), make(endpoints)
+	for e := range all {
+		if foreign && b.widelyUsedEndpoint(e) {
+			wide[e] = true
+		} else {
+			others[e] = true
+		}
+	}
 	if isPetty(a, r.dealings(a, others, "")) {
-		others = all
+		others, wide = all, nil
 	}
 	f := r.dealings(a, others, r.name(slices.Collect(maps.Keys(others))[0]))
 	if len(others) > 1 {
 		f.claim = r.itemize(a, f.rows)
 	}
-	omitted := ""
-	if len(others) < len(all) {
-		omitted = ", not counting " + prose.Count(len(all)-len(others), "widely used account")
+	if len(wide) > 0 {
+		f.claim += " (besides " + prose.Roughly(r.dealings(a, wide, "").sum()) + " with " +
+			prose.Count(len(wide), "widely used account") + ")"
 	}
-	f.sentence = "It " + f.claim + b.during(f.rows...) + omitted + "."
+	f.sentence = "It " + f.claim + b.during(f.rows...) + "."
 	return f
 }
 
-// isPetty reports whether the payments of f are too small a part of a's turnover to be a reason.
-func isPetty(a Account, f fact) bool {
-	sum := 0.0
+// sum returns the amount of the rows that f cites, in both directions.
+func (f fact) sum() (amount float64) {
 	for _, row := range f.rows {
-		sum += row.Amount
+		amount += row.Amount
 	}
-	return sum <= petty*a.Turnover()
+	return amount
 }
+
+// isPetty reports whether the payments of f are too small a part of a's turnover to be a reason.
+func isPetty(a Account, f fact) bool { return f.sum() <= petty*a.Turnover() }
 
 // senders returns the accounts at other banks, or at a's own, whose scores are part of a's.
 func (r *Result) senders(a Account, foreign bool) endpoints {
@@ -61,13 +70,16 @@ func (r *Result) senders(a Account, foreign bool) endpoints {
 	return all
 }
 
-// itemize says from whom a received money in rows, and to whom it paid.
+// itemize says from whom a received money in rows, and to whom it paid, the larger sum first.
 func (r *Result) itemize(a Account, rows []ledger.Payment) string {
 	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)
+	balance := 0.0
 	for _, row := range rows {
 		if row.To == a.number {
+			balance += row.Amount
 			received[r.book().Endpoints[row.From]] += row.Amount
 		} else {
+			balance -= row.Amount
 			paid[r.book().Endpoints[row.To]] += row.Amount
 		}
 	}
@@ -77,6 +89,9 @@ func (r *Result) itemize(a Account, rows []ledger.Payment) string {
 	}
 	if len(paid) > 0 {
 		clauses = append(clauses, "paid "+r.amountsWith(" to ", paid))
+	}
+	if balance < 0 {
+		slices.Reverse(clauses)
 	}
 	return strings.Join(clauses, ", and ")
 }
