@@ -85,7 +85,7 @@ kill() {
 	for _ in $(seq "$SIGNALS"); do
 		: >"$SERVER_LOG"
 		builtin kill "$@"
-		until grep -Eq 'Read .* again|Reloaded server conf' "$SERVER_LOG"; do sleep 0.1; done
+		until grep -Eq 'Reloaded .* and the certificates|Reloaded server conf' "$SERVER_LOG"; do sleep 0.1; done
 	done
 }
 `
@@ -248,7 +248,7 @@ func TestDeployedCommands(t *testing.T) {
 func understood(args []string) error {
 	err := cli.Parse(args)
 	incomplete := regexp.MustCompile(`^(([a-z ]+: )?missing flags|(server-config: )?expected|` +
-		`(audit )?replay: nothing to (replay|audit)|audit sessions: nothing to list)`)
+		`(audit )?replay: nothing to (replay|audit)|audit sessions: nothing to list|check: no data to check)`)
 	if err != nil && incomplete.MatchString(err.Error()) {
 		return nil
 	}
