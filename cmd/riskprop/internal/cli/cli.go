@@ -111,15 +111,17 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	warnOfIgnoredFlags(u, command, &line)
 	command.BindTo(ctx, (*context.Context)(nil))
+	deletes := line.Forget.Yes
+	incremental := deletes || command.Selected().Name == "monthly"
 	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {
 		// A reader such as head may stop early. That needs a message only if files are then missing.
-		if !outputIsAnswer || !stoppedByReader(ctx, err) {
-			u.Error(stopped(ctx, adviseConfig(err)))
+		if deletes || !outputIsAnswer || !stoppedByReader(ctx, err) {
+			u.Error(stopped(ctx, adviseConfig(err), incremental))
 		}
 		return statusOf(err)
 	}
 	if err := context.Cause(ctx); err != nil && u.Broken() {
-		if !stoppedByReader(ctx, err) {
+		if deletes || !stoppedByReader(ctx, err) {
 			u.Error(err)
 		}
 		return StatusFailed
@@ -165,15 +167,20 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 }
 
 // stopped returns the error of a run as a user should read it if the run was interrupted.
-func stopped(ctx context.Context, err error) error {
+// An incremental command may already have changed files.
+func stopped(ctx context.Context, err error, incremental bool) error {
+	format := "stopped, nothing was written: %w"
+	if incremental {
+		format = "stopped: %w; run the same command to resume"
+	}
 	cause := context.Cause(ctx)
 	switch {
 	case cause == nil, errors.As(err, new(*riskprop.Paused)), statusOf(err) == StatusEnded:
 		return err
 	case errors.Is(err, cause):
-		return fmt.Errorf("stopped, nothing was written: %w", err)
+		return fmt.Errorf(format, err)
 	case errors.Is(err, context.Canceled): // from a call that does not return the cause
-		return fmt.Errorf("stopped, nothing was written: %w", cause)
+		return fmt.Errorf(format, cause)
 	}
 	return err
 }

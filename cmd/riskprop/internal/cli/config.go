@@ -128,6 +128,8 @@ func impliedSession(c *kong.Context) (string, error) {
 // right.
 type configError struct{ error }
 
+const addConfig = "add -c FOLDER, with the folder that riskprop init created"
+
 // adviseConfig adds a remedy to an error about a missing configuration or consortium file of the
 // default name, unless the error already ends with one.
 func adviseConfig(err error) error {
@@ -137,7 +139,7 @@ func adviseConfig(err error) error {
 	}
 	switch name := filepath.Base(failed.Path); {
 	case failed.Path == defaultConfig:
-		return fmt.Errorf("%w: add -c FOLDER, with the folder that riskprop init created", err)
+		return fmt.Errorf("%w: %s", err, addConfig)
 	case name == defaultConfig:
 		return fmt.Errorf("%w: pass one party's folder or configuration file to --config", err)
 	case name == "consortium.yaml":

@@ -141,3 +141,29 @@ func TestClosedPipe(t *testing.T) {
 		}
 	}
 }
+
+// forget --yes reports a closed pipe, since its list of deletions is lost.
+func TestClosedPipeWhileDeleting(t *testing.T) {
+	clitest.ChdirTemp(t)
+	var output string
+	for _, line := range []string{
+		"init a", "init b", "init c", "init op --role=operator",
+		"consortium a/a.pub.yaml b/b.pub.yaml c/c.pub.yaml op/op.pub.yaml",
+	} {
+		got := clitest.Run(t, strings.Fields(line)...)
+		if got.Status != cli.StatusOK {
+			t.Fatal(got)
+		}
+		output = got.Stdout
+	}
+	if err := os.WriteFile("op/consortium.yaml", []byte(output), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	reader, writer := io.Pipe()
+	reader.CloseWithError(syscall.EPIPE)
+	var stderr bytes.Buffer
+	status := cli.Run(t.Context(), strings.Fields("forget -c op --hold=2026-01 --yes"), writer, &stderr)
+	if status != cli.StatusFailed || !strings.Contains(stderr.String(), "write to standard output") {
+		t.Errorf("status %d: %s", status, &stderr)
+	}
+}

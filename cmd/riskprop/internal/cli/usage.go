@@ -49,18 +49,29 @@ func usageError(args []string, err error) error {
 		command = parse.Context.Selected().FullPath()
 		err = adviseFolder(parse.Context.Selected(), err)
 	}
-	return fmt.Errorf("%w (see %s --help)", rewordMissingValue(err), command)
+	return fmt.Errorf("%s (see %s --help)", reword(err.Error()), command)
 }
 
-// missingValue matches the parser's error for a flag that ends the line or precedes another flag.
-var missingValue = regexp.MustCompile(`^(--[\w-]+): expected \w+ value but got ".*" \((?:<EOL>|\w+ flag)\)`)
+// rewordings are patterns of the parser's errors, with their replacements.
+var rewordings = [][2]string{
+	{`^(--[\w-]+): expected [\w ]+ but got ".*" \((?:<EOL>|\w+ flag)\)`, "$1: missing value"},
+	{`expected a float but got (".*%") \(string\)`, "expected a number without %, such as 0.02 for 2%, got $1"},
+	{`expected a float but got (".*") \(string\)`, "expected a number such as 0.5, got $1"},
+	{`expected a valid \d+ bit u?int but got ("-?\d+")`, "$1 is out of range"},
+	{`expected a valid \d+ bit u?int but got`, "expected a whole number, got"},
+	{`^--delta: delta\b`, "--delta"},
+	{`^missing flags: --config=FILE.*`, "$0: " + addConfig},
+	{`^missing flags: --from=PRESET or .*`, "missing flags: draft a mapping with --suggest, " +
+		"then convert with --map=FILE (or --from=PRESET) and --out=DIR"},
+	{`^missing flags: --suggest or --out=DIR`, "missing flags: --out=DIR"},
+}
 
-// rewordMissingValue replaces the parser's token names with plain words, and keeps its suggestion.
-func rewordMissingValue(err error) error {
-	if !missingValue.MatchString(err.Error()) {
-		return err
+// reword replaces the parser's jargon with plain words, and keeps its suggestions.
+func reword(text string) string {
+	for _, r := range rewordings {
+		text = regexp.MustCompile(r[0]).ReplaceAllString(text, r[1])
 	}
-	return errors.New(missingValue.ReplaceAllString(err.Error(), "$1: missing value"))
+	return text
 }
 
 // adviseFolder extends the error about a party's folder that was given without -c.
