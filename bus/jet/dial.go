@@ -215,6 +215,9 @@ func reconnectError(nc *nats.Conn) error {
 	return nil
 }
 
+const caAdvice = "for a private CA, the operator must run riskprop invite --ca FILE " +
+	"(without an invitation, set ca in the configuration)"
+
 // explain wraps the error of the latest attempt with its reason, if that is known.
 func (d *dialer) explain(err error) error {
 	var certificate *tls.CertificateVerificationError
@@ -238,8 +241,12 @@ func (d *dialer) explain(err error) error {
 	case errors.As(err, &certificate):
 		meaning = ErrCertificate
 		if d.credentials.CA == nil && noSystemRoots() {
-			return fmt.Errorf("no CA is configured, and the system's trust store is empty: "+
-				"install CA certificates, or set ca in the configuration (%w: %w)", meaning, err)
+			return problem("no CA is configured, and the system's trust store is empty",
+				"install CA certificates or, "+caAdvice, meaning, err)
+		}
+		if d.credentials.CA == nil && errors.As(err, new(x509.UnknownAuthorityError)) {
+			return problem("the server's certificate is signed by an unknown authority, and no CA is configured",
+				caAdvice, meaning, err)
 		}
 	case errors.Is(err, nats.ErrSecureConnWanted), errors.Is(err, nats.ErrNoInfoReceived), errors.As(err, &header),
 		errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error"): // TLS alerts

@@ -115,6 +115,9 @@ func TestDialExplainsErrors(t *testing.T) {
 				c.want != bus.ErrInvalid && !strings.Contains(err.Error(), "alice cannot connect to "+c.server) {
 				t.Errorf("Dial = %v, want %v and the server's address", err, c.want)
 			}
+			if c.want == jet.ErrCertificate && strings.Contains(err.Error(), "invite --ca") != (c.credentials.CA == nil) {
+				t.Errorf("Dial = %v, want advice on invite --ca exactly if no CA is configured", err)
+			}
 		})
 	}
 	if _, err := jet.Dial(t.Context(), nil, alice); !errors.Is(err, bus.ErrInvalid) {

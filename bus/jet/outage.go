@@ -12,7 +12,12 @@ import (
 )
 
 // errDisconnected means that the client library is trying to reconnect.
-var errDisconnected = fmt.Errorf("not connected to any server: %w", nats.ErrDisconnected)
+var errDisconnected = error(disconnectedError{errors.New("not connected to any server")})
+
+// disconnectedError wraps a cause and nats.ErrDisconnected, but prints only the cause.
+type disconnectedError struct{ error }
+
+func (e disconnectedError) Unwrap() []error { return []error{nats.ErrDisconnected, e.error} }
 
 // errClosed means that the connection is closed, or is being drained.
 var errClosed = fmt.Errorf("%w: %w", bus.ErrClosed, nats.ErrConnectionClosed)
@@ -114,7 +119,7 @@ func (l *Log) Outage() (Outage, bool) {
 		present, out = Outage{Err: errDisconnected, Since: time.Now()}, true
 	}
 	if err := reconnectError(l.nc); !connected && err != nil {
-		present.Err = fmt.Errorf("%w: %w", errDisconnected, err)
+		present.Err = disconnectedError{err}
 	} else if !connected && errors.Is(l.nc.LastError(), nats.ErrAuthorization) {
 		present.Err = ErrNotAdmitted
 	}

@@ -42,7 +42,7 @@ func (r *outageReporter) tick(now time.Time) {
 
 // report says how long the outage has lasted. It gives the cause only if that has changed.
 func (r *outageReporter) report(now time.Time, outage jet.Outage) {
-	format := "  no answer from the log for %v%s"
+	format := "  no answer from the log for %v, still retrying%s"
 	if errors.Is(outage.Err, jet.ErrFull) || errors.Is(outage.Err, jet.ErrBehind) ||
 		errors.Is(outage.Err, jet.ErrDamaged) {
 		format = "  waiting for %v%s" // the log does answer

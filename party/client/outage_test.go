@@ -41,7 +41,7 @@ func TestOutageReporter(t *testing.T) {
 	pass(25, 30)
 	down = nil
 	pass(30, 40)
-	const want = "  no answer from the log for 1s: nobody\n  no answer from the log for 10s\n  no answer from the log for 19s: refused\n  the log answers again, after 20s\n"
+	const want = "  no answer from the log for 1s, still retrying: nobody\n  no answer from the log for 10s, still retrying\n  no answer from the log for 19s, still retrying: refused\n  the log answers again, after 20s\n"
 	if out.String() != want {
 		t.Errorf("said\n%swant\n%s", &out, want)
 	}

@@ -312,7 +312,7 @@ func TestServer(t *testing.T) {
 		"no log": {func(s *site) {
 			s.timeout = 500 * time.Millisecond
 			s.start(false).Configure("alice")
-		}, []string{"log FAILED does not respond"}},
+		}, []string{"log FAILED ): the server is up, but the stream is missing or unavailable"}},
 		"two servers, one of which is down": {func(s *site) {
 			s.start(true).Configure("alice", "servers: [tls://127.0.0.1:1, "+s.URL+"]")
 		}, []string{"tcp FAILED", "account ok", "publish ok", "peers warning"}},

@@ -157,7 +157,11 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 		streams := []string{jet.HeadsStream(l.party.Log, name), jet.PartsStream(l.party.Log, name)}
 		for i, slot := range []schema.Slot{head, part} {
 			if _, err := l.log.Get(ctx, slot.Subject()); !errors.Is(err, bus.ErrNone) {
-				l.fail("log", remedy, "the log %s does not respond (stream %s): %v", l.party.Log, streams[i], err)
+				cause := fmt.Sprint(err)
+				if strings.Contains(cause, "the server is up, but") { // jet's text repeats the finding and the remedy
+					cause = "the server is up, but the stream is missing or unavailable"
+				}
+				l.fail("log", remedy, "the log %s does not respond (stream %s): %s", l.party.Log, streams[i], cause)
 				return false
 			}
 		}
@@ -273,8 +277,8 @@ func (l *logCheck) checkPublish(ctx context.Context) bool {
 		err = l.log.Append(ctx, part.Subject(), []byte(schema.NoteProbe))
 	}
 	if err != nil {
-		l.report("publish", reconfigure+" from the current consortium.yaml, and to check that the disk is not full",
-			err)
+		l.report("publish", reconfigure+" from the current "+l.consortiumSource()+
+			", and to check that the disk is not full", err)
 		return false
 	}
 	l.ok("publish", "the log accepted the record %s", l.slot.Subject())

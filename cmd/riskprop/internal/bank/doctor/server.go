@@ -164,6 +164,14 @@ func (c *checker) checkCertificate(chain []*x509.Certificate, host string, roots
 	return false
 }
 
+// consortiumSource names the document from which the operator configures the servers.
+func (c *checker) consortiumSource() string {
+	if c.party.Invitation != nil {
+		return "invitation"
+	}
+	return "consortium.yaml"
+}
+
 // checkAccount checks whether a server admits the party's key.
 func (c *checker) checkAccount(ctx context.Context, server string) bool {
 	if c.id == nil {
@@ -177,7 +185,7 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 	connection, err := jet.Dial(ctx, []string{server}, credentials, c.logError)
 	switch _, explained := errors.AsType[*jet.Problem](err); {
 	case errors.Is(err, jet.ErrNotAdmitted) && !explained:
-		remedy := reconfigure + " from the current consortium.yaml, and to load it"
+		remedy := reconfigure + " from the current " + c.consortiumSource() + ", and to load it"
 		if strings.HasPrefix(server, "wss:") {
 			remedy += " (wss:// needs accounts with the connection type WEBSOCKET)"
 		}

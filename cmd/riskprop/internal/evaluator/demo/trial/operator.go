@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"net/url"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -37,9 +38,12 @@ func connect(ctx context.Context, p config.Party, id *config.Identity) (*operato
 		return nil, err
 	}
 	connection, err := logspec.Dial(ctx, p.Servers, credentials, patience, zerolog.Nop())
-	switch {
+	switch problem, explained := errors.AsType[*jet.Problem](err); {
 	case errors.Is(err, jet.ErrUnreachable):
-		return nil, fmt.Errorf("%w; to start a server on this machine, run nats-server -js or riskprop server", err)
+		return nil, fmt.Errorf("%w; to start a server on this machine, run %s", err, serverCommands(p.Servers[0]))
+	case errors.Is(err, jet.ErrCertificate) && explained:
+		problem.Remedy = "specify the server's CA with --ca or NATS_CA" // a trial has no invitation
+		return nil, problem
 	case errors.Is(err, jet.ErrCertificate) && p.CA == "":
 		return nil, fmt.Errorf("%w; no CA is configured: specify a private CA with --ca or NATS_CA", err)
 	case errors.Is(err, jet.ErrNoTLS) && p.CA != "":
@@ -48,6 +52,15 @@ func connect(ctx context.Context, p config.Party, id *config.Identity) (*operato
 		return nil, err
 	}
 	return &operator{party: &p, credentials: credentials, connection: connection}, nil
+}
+
+// serverCommands returns the commands that start a server on the port of address.
+func serverCommands(address string) string {
+	port := ""
+	if u, err := url.Parse(address); err == nil && u.Scheme == "nats" && u.Port() != "" && u.Port() != "4222" {
+		port = " --port " + u.Port()
+	}
+	return "nats-server -js" + port + " or riskprop server" + port
 }
 
 // connectWithoutFolder connects with a temporary identity. Unless p has an inbox prefix, it tries
