@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"regexp"
 
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
@@ -68,6 +69,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	return report(u, string(o.Out), result, o.Bank == "")
 }
 
+// formatMismatch matches the problems that a mapping's decimal mark or date layout can cause.
+var formatMismatch = regexp.MustCompile(`the decimal mark is set to|time\.layout`)
+
 // convert loads the mapping, and has the banks' folders written.
 func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 	show func(activity string, percent int)) (*convert.Result, error) {
@@ -91,6 +95,10 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 		Log: u, Progress: show,
 	})
 	if refused, ok := errors.AsType[*convert.InputError](err); ok {
+		if o.Map != "" && formatMismatch.MatchString(fmt.Sprint(refused.Problems.First)) {
+			defer u.Note("if the data are right, correct decimal or time.layout in %s, "+
+				"or redraft it with riskprop prepare --suggest", o.Map) // below the list of problems
+		}
 		return nil, reportProblems(u, refused.Problems)
 	}
 	if err != nil {

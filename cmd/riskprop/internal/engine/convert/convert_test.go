@@ -336,7 +336,7 @@ accounts: {id: id}
 		t.Errorf("%s, want %s", o.stderr, want)
 	}
 	prepare(t, plainMap, header+"1.23457E+15,a,2,b,3,2026-10-01\n").wantProblem(t,
-		`t1.csv:2: column from: a spreadsheet or data frame has rounded this account number: export the ids again, as text, found "1.23457E+15"`)
+		`t1.csv:2: column from: a spreadsheet or data frame has rounded this account number (export the ids again as text), found "1.23457E+15"`)
 	prepare(t, plainMap, header+"#N/A,a,2,b,3,2026-10-01\n").wantProblem(t,
 		`t1.csv:2: column from: the account id is a failed spreadsheet lookup (correct it in the spreadsheet), found "#N/A"`)
 }
@@ -354,7 +354,8 @@ func TestManyProblems(t *testing.T) {
 	if o.err == nil || o.err.Error() != "found 61 problems (the first 20 are shown above); nothing was written" {
 		t.Errorf("%v", o.err)
 	}
-	if strings.Count(o.stderr, "\n") != 20 || !strings.Contains(o.stderr, "riskprop: t1.csv:2: column date: expected a date like") {
+	if strings.Count(o.stderr, "\n") != 21 || strings.Count(o.stderr, "--suggest") != 1 ||
+		!strings.Contains(o.stderr, "riskprop: t1.csv:2: column date: expected a date like") {
 		t.Errorf("%s", o.stderr)
 	}
 }
