@@ -1,7 +1,6 @@
 package month
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -61,15 +60,12 @@ func (f *Fold) advise(v *View, now int64) {
 				"run riskprop monthly, or tell the operator if it has deleted the month's data", v.Edition)
 		case b.Standing == Silent:
 			b.Action = "has not started " + v.Month
-			v.Action = cmp.Or(v.Action, howToStart)
 		default:
 			b.Action = action(*b, v.Edition)
 		}
 		b.Awaited = v.Phase == PhaseWaiting && b.Action != "" && b.Standing != Absent
 	}
 }
-
-const howToStart = "to start, a bank runs riskprop monthly with its export, the latest invitation and no open alarms"
 
 const ifEnded = ": if its process has exited, it must run riskprop monthly again"
 

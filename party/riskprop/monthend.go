@@ -29,9 +29,11 @@ func (w *monthWork) end(s step.Snapshot, last step.Step) (string, error) {
 		return "idle", nil
 	case step.NoExport:
 		if s.Uploading {
-			w.Hooks.Notify(Info, "Waiting for the files of %s to be complete.", w.month)
+			w.Hooks.Notify(Info, "The export of %s is incomplete: run riskprop monthly again once it is copied.",
+				w.month)
 		} else {
-			w.Hooks.Notify(Info, "Waiting for the export of %s in %s.", w.month, inputs.ExportDir(w.Config, w.month))
+			w.Hooks.Notify(Info, "There is no export of %s: put it in %s, and run riskprop monthly again.",
+				w.month, inputs.ExportDir(w.Config, w.month))
 		}
 		return "export", nil
 	case step.Alarm:
@@ -150,6 +152,8 @@ func (w *monthWork) endDryRun(view month.View) (string, error) {
 	}
 	if view.Action != "" {
 		w.Hooks.Notify(Info, "%s", human.Capitalize(view.Action))
+	} else if awaitsSilent(w.Config.Name, view) {
+		w.Hooks.Notify(Info, howToStart)
 	}
 	if differ != nil {
 		return "", fmt.Errorf("the terms of %s differ from those of %s: ask the operator for the latest invitation",

@@ -33,13 +33,25 @@ func overview(all monitor.Overview) string {
 		}
 		blocks = append(blocks, text)
 	}
+	if slices.ContainsFunc(all.Months, func(m monitor.Month) bool { return awaitsSilent(m.View) }) {
+		blocks = append(blocks, howToStart+"\n")
+	}
 	return strings.Join(blocks, "\n")
+}
+
+const howToStart = "To start a month, a bank runs riskprop monthly with its export, the latest invitation " +
+	"and no open alarms."
+
+// awaitsSilent reports whether the next step is for a bank to start the month.
+func awaitsSilent(v month.View) bool {
+	return v.Phase == month.PhaseWaiting && v.Action == "" && v.Names(month.Silent) != nil
 }
 
 func hasAction(b month.Bank) bool { return b.Action != "" }
 
-// monthText describes a month with a line for each bank, and all closed attempts or only the last.
-func monthText(v month.View, allAttempts bool) string {
+// monthText describes a month with a line for each bank. If the month is shown alone, it adds
+// the earlier closed attempts and the advice on how to start.
+func monthText(v month.View, alone bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s.\n", v.Month, headline(v))
 	if v.Phase != month.PhaseWaiting && v.Action != "" && v.HasLaterEdition() {
@@ -61,7 +73,7 @@ func monthText(v month.View, allAttempts bool) string {
 		b.WriteString("No bank has written to the log for this run.\n")
 	}
 	for i, attempt := range v.Closed {
-		if allAttempts || i == len(v.Closed)-1 {
+		if alone || i == len(v.Closed)-1 {
 			verb := "withdrew from"
 			if attempt.Failed() {
 				verb = "aborted"
@@ -77,6 +89,8 @@ func monthText(v month.View, allAttempts bool) string {
 	b.WriteString("\n" + table.String())
 	if v.Action != "" {
 		b.WriteString("\n" + human.Capitalize(v.Action) + "\n")
+	} else if alone && awaitsSilent(v) {
+		b.WriteString("\n" + howToStart + "\n")
 	}
 	return b.String()
 }
