@@ -57,8 +57,8 @@ func (a *audit) findMonth(ctx context.Context) error {
 		a.Session = latest
 	}
 	if a.Session == "" {
-		return fmt.Errorf("%s has no session of %s: riskprop status --month %s shows where the month stands",
-			a.sources.first().name, a.Month, a.Month)
+		return fmt.Errorf("%s has no session of %s: riskprop audit sessions lists the sessions, "+
+			"and riskprop status --month %s shows the month's state", a.sources.first().name, a.Month, a.Month)
 	}
 	if a.Agreed != nil {
 		a.Agreed = a.Agreed.Renamed(a.Session)

@@ -122,8 +122,9 @@ func LoadInvitation(path, fingerprint string) (*Invitation, error) {
 		}
 	}
 	// The error does not show the right one, which would only be copied.
-	return nil, fmt.Errorf("%s does not match this fingerprint: check the %d digits with the operator; "+
-		"if they are correct, the file is another edition or was modified, so ask for it again as an attachment",
+	return nil, fmt.Errorf("%s does not match this fingerprint: check with the operator that the %d digits are "+
+		"the invitation fingerprint from riskprop invite, not the consortium fingerprint; "+
+		"if so, the file is another edition or was modified, so ask for it again as an attachment",
 		path, 2*len(want))
 }
 

@@ -152,8 +152,8 @@ func (m *mapping) keygen() schema.KeygenManifest {
 func (m *mapping) keySize() (bits, threshold uint32) {
 	bits = m.count32Or("key_bits", DefaultKeyBits)
 	threshold = m.count32Or("threshold", 0)
-	if m.has("threshold") {
-		m.check("threshold", schema.ValidateThreshold(int(threshold), schema.MaxMembers))
+	if m.has("threshold") && schema.ValidateThreshold(int(threshold), schema.MaxMembers) != nil {
+		m.refuse("threshold", fmt.Sprintf("must be at least 1 and below half the number of members, got %d", threshold))
 	}
 	return bits, threshold
 }

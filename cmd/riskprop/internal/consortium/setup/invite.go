@@ -109,14 +109,14 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		"such as by telephone:", j.report.Invitation, edition(v))
 	u.Answer("%s", v.Fingerprint())
 	if p.Invitation == nil || o.Repeat != "" {
-		u.Note("next, run riskprop log create")
+		u.Note("next, run riskprop log create%s", j.configFlag())
 	}
 	if changed {
 		admit := "give the servers the accounts.conf that --accounts writes, send them SIGHUP,"
 		if *cmp.Or(o.SharedAccount, &p.SharedAccount) {
 			admit = "give new parties a login to the shared account, replace any login that a former party knows,"
 		}
-		u.Say("The parties have changed: %s and run riskprop log create.", admit)
+		u.Say("The parties have changed: %s and run riskprop log create%s.", admit, j.configFlag())
 	}
 	return u.Report(j.report)
 }

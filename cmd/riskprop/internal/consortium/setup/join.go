@@ -23,6 +23,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/export"
+	"riskprop/party/human"
 )
 
 // JoinOptions are those of the command join.
@@ -85,6 +86,14 @@ type joining struct {
 	former     []config.Public // earlier identities for which the party vouches
 	role       config.Role
 	report     joinReport
+}
+
+// configFlag returns the -c flag for a suggested command, or "" for the default configuration.
+func (j *joining) configFlag() string {
+	if j.file == "config.yaml" {
+		return ""
+	}
+	return " -c " + human.ShellWord(j.file)
 }
 
 // joinReport is the JSON object of invite and join.
@@ -247,7 +256,8 @@ func (j *joining) startFiles(ctx context.Context) error {
 	}
 	draft = onePeriod.ReplaceAll(draft, []byte("  period: month"))
 	draft = j.withoutRates(draft, filepath.Base(months[0]))
-	j.Say("Drafted %s from %s. Check its lines marked UNSURE, then run riskprop monthly --dry-run.", m.Mapping, from)
+	j.Say("Drafted %s from %s. Check its lines marked UNSURE, then run riskprop monthly%s --dry-run.",
+		m.Mapping, from, j.configFlag())
 	return disk.Create(m.Mapping, shared.ReplaceAll(draft, nil), disk.Secret)
 }
 

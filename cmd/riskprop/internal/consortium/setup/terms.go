@@ -87,8 +87,12 @@ func describeRelease(v *config.Invitation, month string) string {
 	if share == 0 {
 		return "each bank can get joint scores for all of its accounts."
 	}
-	return fmt.Sprintf("each bank gets joint scores for at most %g %% of its accounts (rounded up) per run.",
-		100*float64(share)/schema.ShareUnit)
+	format := "each bank gets joint scores for at most %g %% of its accounts (rounded up) per run."
+	if m.AlertShare == 0 {
+		format = "each bank chooses %g %% of its accounts (rounded up) for joint scores per run (open_share). " +
+			"A cheating bank can decrypt other scores, which only an audit of its data reveals."
+	}
+	return fmt.Sprintf(format, 100*float64(share)/schema.ShareUnit)
 }
 
 // restates reports whether an accepted term says the same about all of t's months.
@@ -97,14 +101,22 @@ func (t mainTerm) restates(accepted mainTerm) bool {
 	return t.text == accepted.text && accepted.From <= t.From && endsWithin
 }
 
+// overlaps reports whether two terms have a month in common.
+func (t mainTerm) overlaps(other mainTerm) bool {
+	return (t.Until == "" || other.From <= t.Until) && (other.Until == "" || t.From <= other.Until)
+}
+
 // sayTerms prints the main terms that the accepted invitation lacks, or all with --verbose.
 func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
 	var known []mainTerm
 	if accepted != nil && !u.Verbose() {
 		known = mainTerms(accepted)
 	}
+	isKnown := func(t mainTerm) bool { return slices.ContainsFunc(known, t.restates) }
+	newShares := slices.DeleteFunc(releaseTerms(offered), isKnown)
 	terms := slices.DeleteFunc(mainTerms(offered), func(t mainTerm) bool {
-		return slices.ContainsFunc(known, t.restates)
+		qualifiesNewShare := t.text == withoutCeilings+"." && slices.ContainsFunc(newShares, t.overlaps)
+		return isKnown(t) && !qualifiesNewShare
 	})
 	slices.SortStableFunc(terms, func(a, b mainTerm) int {
 		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Until, b.Until))
