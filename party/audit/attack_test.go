@@ -95,7 +95,7 @@ func TestGrantedCheats(t *testing.T) {
 	if text, _ := run(t, o); strings.Contains(text, "were those of its own accounts") || strings.Contains(text, "if theirs is released: 0") {
 		t.Errorf("the report describes scores, and there are none: %s", text)
 	}
-	if text, err := run(t, request{File: o.File}); err != nil || !strings.Contains(text, "run-2026: the scores were released. Alice aborted with the reason ") {
+	if text, err := run(t, request{File: o.File}); err != nil || !strings.Contains(text, "run-2026: the scores were opened. Alice aborted with the reason ") {
 		t.Errorf("%v in %s", err, text)
 	}
 

@@ -100,7 +100,7 @@ func TestUnpublished(t *testing.T) {
 	s.Play(map[string]int{"alice": 0})
 	s.Abort("bob", "", "the deadline has passed")
 	text, err := run(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
-	if err != nil || !strings.Contains(text, "bob aborted the session in round") {
+	if err != nil || !strings.Contains(text, "bob ended the session in round") {
 		t.Errorf("%v in %s", err, text)
 	}
 }
@@ -261,7 +261,7 @@ func TestRenewedAccess(t *testing.T) {
 	s.write("renewed.yaml", string(s.Consortium.Marshal()))
 	for _, consortium := range []string{"", "consortium.yaml", "renewed.yaml"} {
 		text, err := run(t, request{File: []string{before, after}, Consortium: consortium})
-		if err != nil || consortium == "renewed.yaml" && !strings.Contains(text, "Consortium fingerprint: "+s.Consortium.Fingerprint()) {
+		if err != nil || consortium == "renewed.yaml" && !strings.Contains(text, "Consortium: "+s.Consortium.Fingerprint()) {
 			t.Errorf("%q: %v in %s", consortium, err, text)
 		}
 	}

@@ -86,9 +86,9 @@ func TestLogins(t *testing.T) {
 		"another server's login": {token, shared, env{"NATS_URL": "s3cret%204711@127.0.0.1:1"},
 			"requires a login"},
 		"a file that others can read":      {token, shared + "token_file: " + readable, nil, "chmod 600"},
-		"a secret in place of its file":    {token, shared + "token_file: " + secret, nil, "token_file names no"},
-		"a seed in place of its file":      {nkey, shared, env{"NATS_NKEY": string(seed)}, "NATS_NKEY names no"},
-		"credentials in place of the file": {nkey, shared, env{"NATS_CREDS": string(seed)}, "NATS_CREDS names no"},
+		"a secret in place of its file":    {token, shared + "token_file: " + secret, nil, "token_file: file not found"},
+		"a seed in place of its file":      {nkey, shared, env{"NATS_NKEY": string(seed)}, "NATS_NKEY: file not found"},
+		"credentials in place of the file": {nkey, shared, env{"NATS_CREDS": string(seed)}, "NATS_CREDS: file not found"},
 		"a file without a seed":            {nkey, shared + "nkey_file: " + secretFile, nil, "no valid user seed"},
 	} {
 		t.Run(name, func(t *testing.T) {
