@@ -67,6 +67,16 @@ func (f *Fold) advise(v *View, now int64) {
 	}
 }
 
+// StartAdvice says how a bank starts the month. It is empty unless that is the next step for a bank
+// other than self.
+func (v View) StartAdvice(self string) string {
+	isSilent := func(b Bank) bool { return b.Standing == Silent && b.Name != self }
+	if v.Phase != PhaseWaiting || v.Action != "" || !slices.ContainsFunc(v.Banks, isSilent) {
+		return ""
+	}
+	return "To start a month, a bank runs riskprop monthly with its export, the latest invitation and no open alarms."
+}
+
 const ifEnded = ": if its process has exited, it must run riskprop monthly again"
 
 // mayPause reports whether the protocol can explain that a bank is not ready, so that the member

@@ -152,8 +152,8 @@ func (w *monthWork) endDryRun(view month.View) (string, error) {
 	}
 	if view.Action != "" {
 		w.Hooks.Notify(Info, "%s", human.Capitalize(view.Action))
-	} else if awaitsSilent(w.Config.Name, view) {
-		w.Hooks.Notify(Info, howToStart)
+	} else if advice := view.StartAdvice(w.Config.Name); advice != "" {
+		w.Hooks.Notify(Info, "%s", advice)
 	}
 	if differ != nil {
 		return "", fmt.Errorf("the terms of %s differ from those of %s: ask the operator for the latest invitation",

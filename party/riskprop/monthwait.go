@@ -42,23 +42,13 @@ func (n *waitNotices) show(view month.View) {
 	for _, action := range actions {
 		n.notifier.Notify(Info, "  %s", action)
 	}
-	if first && awaitsSilent(n.self, view) {
-		n.notifier.Notify(Info, howToStart)
+	if advice := view.StartAdvice(n.self); first && advice != "" {
+		n.notifier.Notify(Info, "%s", advice)
 	}
 	if first && view.Spare > 0 {
 		n.notifier.Notify(Info, "After start_by (%s) and the grace period, %d of the %d banks are enough.",
 			n.startBy.Format(human.Time), len(view.Banks)-view.Spare, len(view.Banks))
 	}
-}
-
-const howToStart = "To start a month, a bank runs riskprop monthly with its export, the latest invitation " +
-	"and no open alarms."
-
-// awaitsSilent reports whether the month waits for another bank that has not started it.
-func awaitsSilent(self string, view month.View) bool {
-	return slices.ContainsFunc(view.Banks, func(b month.Bank) bool {
-		return b.Awaited && b.Standing == month.Silent && b.Name != self
-	})
 }
 
 // awaitedBy returns the other banks for which the month waits, and a line for each thing to do.

@@ -33,18 +33,13 @@ func overview(all monitor.Overview) string {
 		}
 		blocks = append(blocks, text)
 	}
-	if slices.ContainsFunc(all.Months, func(m monitor.Month) bool { return awaitsSilent(m.View) }) {
-		blocks = append(blocks, howToStart+"\n")
+	for _, m := range all.Months {
+		if advice := m.View.StartAdvice(""); advice != "" {
+			blocks = append(blocks, advice+"\n")
+			break
+		}
 	}
 	return strings.Join(blocks, "\n")
-}
-
-const howToStart = "To start a month, a bank runs riskprop monthly with its export, the latest invitation " +
-	"and no open alarms."
-
-// awaitsSilent reports whether the next step is for a bank to start the month.
-func awaitsSilent(v month.View) bool {
-	return v.Phase == month.PhaseWaiting && v.Action == "" && v.Names(month.Silent) != nil
 }
 
 func hasAction(b month.Bank) bool { return b.Action != "" }
@@ -89,8 +84,8 @@ func monthText(v month.View, alone bool) string {
 	b.WriteString("\n" + table.String())
 	if v.Action != "" {
 		b.WriteString("\n" + human.Capitalize(v.Action) + "\n")
-	} else if alone && awaitsSilent(v) {
-		b.WriteString("\n" + howToStart + "\n")
+	} else if advice := v.StartAdvice(""); alone && advice != "" {
+		b.WriteString("\n" + advice + "\n")
 	}
 	return b.String()
 }
