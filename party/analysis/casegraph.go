@@ -60,7 +60,9 @@ func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 			return cmp.Compare(byEndpoint[b].Flow().Amount, byEndpoint[a].Flow().Amount)
 		})
 	}
-	groups := [][]ledger.Endpoint{headed[:min(len(headed), 1)], largest[:min(len(largest), drawnLargest)], reported, joining}
+	groups := [][]ledger.Endpoint{
+		headed[:min(len(headed), 1)], largest[:min(len(largest), drawnLargest)], reported, joining,
+	}
 	for _, inquiry := range c.Ask {
 		var asked []ledger.Endpoint
 		for _, id := range htmlreport.First(inquiry.Accounts) {
