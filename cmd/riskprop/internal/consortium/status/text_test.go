@@ -12,7 +12,7 @@ func TestStartAdviceAppearsOnce(t *testing.T) {
 	v := month.View{Phase: month.PhaseWaiting, Banks: []month.Bank{{Name: "bob", Standing: month.Silent}}}
 	two := monitor.Overview{Months: []monitor.Month{{View: v}, {View: v}}}
 	for _, text := range []string{monthText(v, true), overview(two)} {
-		if n := strings.Count(text, howToStart); n != 1 {
+		if n := strings.Count(text, "To start a month"); n != 1 {
 			t.Errorf("the advice appears %d times in\n%s", n, text)
 		}
 	}
