@@ -125,9 +125,8 @@ func (network Network) major(links []link) (drawn []link, omitted float64) {
 		}
 		return n
 	}
-	largest := scale(links)
 	for _, l := range links {
-		least := 0.05 * largest
+		least := 0.05 * links[0].Amount
 		essential := isAlert(l.from) && !pays[l.from] || isAlert(l.to) && !receives[l.to]
 		switch {
 		case l.from.sum, l.to.sum:
