@@ -66,6 +66,9 @@ func NewConsortium(publics []Public, threshold int) (*Consortium, error) {
 		c.Threshold = (len(c.Members) - 1) / 2
 	}
 	if err := c.complete(); err != nil {
+		if len(c.Members) < schema.MinMembers {
+			err = fmt.Errorf("%w: add another bank's public file (the operator and the auditor are not members)", err)
+		}
 		return nil, err
 	}
 	return c, nil

@@ -116,7 +116,7 @@ func checkKind(path string) error {
 		return fmt.Errorf("%w: %s is empty: use another copy, or export it again", ErrOther, path)
 	}
 	if err != nil || begin[0] != 0x1f || begin[1] != 0x8b { // gzip
-		return fmt.Errorf("%w: %s is not a file from riskprop audit export", ErrOther, path)
+		return fmt.Errorf("%w: %s is not a file from riskprop audit export or demo --evidence", ErrOther, path)
 	}
 	return nil
 }

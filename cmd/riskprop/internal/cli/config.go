@@ -141,7 +141,7 @@ func adviseConfig(err error) error {
 	case failed.Path == defaultConfig:
 		return fmt.Errorf("%w: %s", err, addConfig)
 	case name == defaultConfig:
-		return fmt.Errorf("%w: pass one party's folder or configuration file to --config", err)
+		return fmt.Errorf("%w: --config needs one party's folder, which riskprop init creates", err)
 	case name == "consortium.yaml":
 		return fmt.Errorf("%w: get this file from the operator, or accept an invitation with riskprop join", err)
 	}

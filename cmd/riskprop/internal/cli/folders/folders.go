@@ -63,7 +63,12 @@ func Find(dir string) (string, Banks, error) {
 		}
 		banks[entry.Name()] = riskprop.Dir(path)
 	}
-	if own := singleBank(dir, banks); own != "" {
+	own := singleBank(dir, banks)
+	if own == dir {
+		return "", nil, fmt.Errorf("%s is one bank's folder: for a joint run, pass the folder that contains all "+
+			"the banks; to rank this bank by itself, run riskprop alone --data %s", dir, human.ShellWord(own))
+	}
+	if own != "" {
 		return "", nil, fmt.Errorf("%s contains 1 bank, but a joint run needs at least %d: to split a pooled file "+
 			"among banks, run riskprop prepare without --bank, and omit the bank columns if they name only one bank "+
 			"(docs/data.md#from-one-file-to-a-report); to rank this bank by itself, run riskprop alone --data %s",

@@ -169,7 +169,7 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 		for i, a := range n.accounts.all {
 			if _, listed := n.accounts.listed[i]; chosen[a.bank] && a.cash+a.income > 0 && !listed {
 				p.Addf("account %s of bank %s receives money on line %d but is not in any accounts table: "+
-					"add it with its score",
+					"add it with its score, or pass the file that lists it",
 					ledger.Quote(a.id), ledger.Quote(n.banks.names[a.bank]), a.line)
 			}
 		}

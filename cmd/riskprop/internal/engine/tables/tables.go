@@ -165,7 +165,7 @@ func randomAccess(file *os.File, content io.Reader, start []byte) (*io.SectionRe
 	}
 	data, err := io.ReadAll(io.LimitReader(content, limit+1))
 	if len(data) > limit {
-		err = fmt.Errorf("Parquet or xlsx from a pipe, gzip or zstd is limited to %d MB: pass the unpacked file",
+		err = fmt.Errorf("a Parquet or xlsx file from a pipe, gzip or zstd is limited to %d MB: pass the unpacked file",
 			limit>>20)
 	}
 	return io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), err
