@@ -21,6 +21,9 @@ const (
 
 // sourceOf returns the largest source of the score by which a is listed.
 func (r *Result) sourceOf(a Account) riskSource {
+	if a.Initial >= a.working() && r.gain(a) == 0 { // it stood out before any risk reached it
+		return fromInitial
+	}
 	added := a.working() - a.Alone()
 	// With the neighbourhood method, the initial score is a factor of all parts, and comes back
 	// through every counterparty. Unless the other banks have doubled the score, it then dominates.
@@ -42,6 +45,8 @@ func (r *Result) mainSource(a Account) string {
 	switch source := r.sourceOf(a); {
 	case source == fromInitial && a.Initial == 0:
 		return "No risk has reached it."
+	case source == fromInitial && a.Initial >= a.working():
+		return "Its score was already as high, or higher, before the run."
 	case source == fromInitial:
 		return start + "its own initial score."
 	case source == fromCustomers:

@@ -10,8 +10,10 @@ import (
 	"riskprop/party/ledger"
 )
 
-// namedSenders is the largest number of payers, or payees, that a fact names instead of counting.
-const namedSenders = 2
+const (
+	namedSenders = 2   // the largest number of payers, or payees, that a fact names instead of counting
+	nearlyAll    = 0.9 // the share of a sum from which it also names one of many
+)
 
 // sendersFact states the payments that can have brought risk to a from other banks, or from its own.
 // It covers all of them, because the largest need not be the risky one. It returns the zero value
@@ -31,18 +33,25 @@ func (r *Result) sendersFact(a Account, foreign bool) fact {
 			others[e] = true
 		}
 	}
-	if isPetty(a, r.dealings(a, others, "")) {
-		others, wide = all, nil
-	}
-	f := r.dealings(a, others, r.name(slices.Collect(maps.Keys(others))[0]))
-	if len(others) > 1 {
-		f.claim = r.itemize(a, f.rows)
+	f := r.sumFact(a, others)
+	if isPetty(a, f) {
+		f, wide = r.sumFact(a, all), nil
 	}
 	if len(wide) > 0 {
 		f.claim += " (besides " + prose.Roughly(r.dealings(a, wide, "").sum()) + " with " +
 			prose.Count(len(wide), "widely used account") + ")"
 	}
 	f.sentence = "It " + f.claim + b.during(f.rows...) + "."
+	return f
+}
+
+// sumFact returns the rows and the claim of a's payments with others.
+func (r *Result) sumFact(a Account, others endpoints) fact {
+	if len(others) == 1 {
+		return r.dealings(a, others, r.name(slices.Collect(maps.Keys(others))[0]))
+	}
+	f := r.dealings(a, others, "")
+	f.claim = r.itemize(a, f.rows)
 	return f
 }
 
@@ -98,17 +107,25 @@ func (r *Result) itemize(a Account, rows []ledger.Payment) string {
 
 // amountsWith lists the amounts of a few accounts, or gives the sum and the number of many.
 func (r *Result) amountsWith(preposition string, amounts map[ledger.Endpoint]float64) string {
+	accounts := slices.SortedFunc(maps.Keys(amounts), ledger.Endpoint.Compare)
 	var items, banks []string
 	total := 0.0
-	for _, e := range slices.SortedFunc(maps.Keys(amounts), ledger.Endpoint.Compare) {
+	for _, e := range accounts {
 		total += amounts[e]
 		banks = append(banks, e.Bank)
-		if len(amounts) <= namedSenders {
+	}
+	few := len(accounts) <= namedSenders
+	for _, e := range accounts {
+		if few || amounts[e] > nearlyAll*total {
 			items = append(items, prose.Roughly(amounts[e])+preposition+r.name(e))
 		}
 	}
-	if items == nil {
-		return prose.Roughly(total) + preposition + accountsAt(banks)
+	if few {
+		return human.List(items)
 	}
-	return human.List(items)
+	text := prose.Roughly(total) + preposition + accountsAt(banks)
+	if items != nil {
+		text += " (" + items[0] + ")"
+	}
+	return text
 }

@@ -23,6 +23,11 @@ func TestChainInReadme(t *testing.T) {
 	if strings.Count(got, "\n") > 23 || regexp.MustCompile(`.{81}`).MatchString(got) {
 		t.Errorf("more than one screen:\n%s", got)
 	}
+	// The mule's risk comes back to it through the other banks, but is not why it is an alert.
+	report := clitest.MustRun(t, "report", "--scores=scores/alice", "--json")
+	if !strings.Contains(report, `"fact":"has an initial score of 0.95`) {
+		t.Error(report)
+	}
 }
 
 func TestChainFollowsParameters(t *testing.T) {
