@@ -60,18 +60,19 @@ func (r *Result) mainSource(a Account) string {
 }
 
 // mainFact returns the fact behind the largest part of a's score: the payments along which that
-// risk can have arrived, or else the initial score.
-func (r *Result) mainFact(a Account, account uint32) fact {
+// risk can have arrived, or else the initial score. customers are the facts about a's payments with
+// the bank's own customers, the largest contributor first.
+func (r *Result) mainFact(a Account, customers []fact) fact {
 	source := r.sourceOf(a)
 	if source == fromInitial {
 		return r.initialFact(a)
 	}
-	customers := append(r.neighbourFact(a, account), r.reportedFact(a, account)...)
+	if source == fromCustomers && len(customers) > 0 {
+		return customers[0]
+	}
 	f := r.sendersFact(a, source != fromCustomers)
 	switch {
-	case source == fromCustomers && customers != nil:
-		return customers[0]
-	case source == fromOtherBanks && isPetty(a, f) && customers != nil: // it came through that customer
+	case source == fromOtherBanks && isPetty(a, f) && len(customers) > 0: // it came through that customer
 		f = customers[0]
 	case f.claim == "":
 		f = r.sendersFact(a, false)
@@ -92,12 +93,18 @@ func (r *Result) initialFact(a Account) fact {
 	claim := "has an initial score of " + shortScore(a.Initial)
 	origin := "from the bank's data"
 	causes, _ := r.causes() // Warnings has the error
-	if _, err := os.Stat(filepath.Join(r.Folder, store.UnscaledFile)); err == nil && r.Folder != "" {
+	if r.scaled() {
 		origin = "after scaling to the banks' common mean"
 	} else if causes[a.ID] != nil {
 		origin = "from the bank's model"
 	}
 	return fact{claim: claim, sentence: "It " + claim + ", " + origin + "."}
+}
+
+// hasScaledScores reports whether monthly has scaled the mapping's scores in a folder of data.
+func hasScaledScores(folder string) bool {
+	_, err := os.Stat(filepath.Join(folder, store.UnscaledFile))
+	return err == nil && folder != ""
 }
 
 // shortScore formats a score with two decimals, or with four if it is below 0.01.

@@ -129,12 +129,13 @@ func (r *Result) facts(a Account) (list []fact) {
 	if len(list) > 0 && !list[0].plainAmount() {
 		at = 1
 	}
-	list = slices.Insert(list, at, r.reportedFact(a, account)...)
-	list = append(strongFirst(list), r.neighbourFact(a, account)...)
+	reported, neighbour := r.reportedFact(a, account), r.neighbourFact(a, account)
+	list = slices.Insert(list, at, reported...)
+	list = append(strongFirst(list), neighbour...)
 	if len(list) > 0 && list[0].weighed && (list[0].strong || r.sourceOf(a) == fromInitial) {
 		return list
 	}
-	main := r.mainFact(a, account)
+	main := r.mainFact(a, slices.Concat(neighbour, reported))
 	return append([]fact{main}, without(list, func(f fact) bool { return f.claim == main.claim })...)
 }
 

@@ -241,6 +241,7 @@ type Result struct {
 	book          func() *book
 	distributions func() map[string][]float64
 	causes        func() (map[string][]cause, error)
+	scaled        func() bool
 	prepareFacts  func() // causes and distributions, concurrently
 	work          func() *casework
 }
@@ -295,6 +296,7 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	r.book = sync.OnceValue(func() *book { return newBook(r) })
 	r.distributions = sync.OnceValue(func() map[string][]float64 { return r.book().distributions() })
 	r.causes = sync.OnceValues(r.readCauses)
+	r.scaled = sync.OnceValue(func() bool { return hasScaledScores(r.Folder) })
 	r.prepareFacts = sync.OnceFunc(func() { parallel.Do(func() { r.causes() }, func() { r.distributions() }) })
 	r.work = sync.OnceValue(func() *casework { return newCasework(r) })
 	for _, a := range r.Accounts[r.ranked():] {
