@@ -56,13 +56,11 @@ func (b *Bank) finding() string {
 
 // verdict says in a sentence whether everything holds.
 func (r *Report) verdict() string {
-	var names, without []string
+	var without []string
 	for _, s := range r.Sessions {
-		name := s.title()
 		if !s.Holds && !s.Unfinished {
-			return fmt.Sprintf("The %s failed verification: %s", name, s.Problem)
+			return fmt.Sprintf("The %s failed verification: %s", s.title(), s.Problem)
 		}
-		names = append(names, "the "+name)
 		if s.State != session.Ended {
 			without = append(without, s.Session+" gave "+s.Outcome)
 		}
@@ -82,7 +80,7 @@ func (r *Report) verdict() string {
 	if at := slices.IndexFunc(r.Sessions, (*Session).failedOpening); at >= 0 {
 		return fmt.Sprintf("The opening of %s has failed, so do not use any scores of it. %s. "+
 			"The records of %s are complete and unchanged",
-			r.Sessions[at].Session, strings.Join(without, ". "), human.List(names))
+			r.Sessions[at].Session, strings.Join(without, ". "), r.sessionTitles())
 	}
 	text := holdsPrefix + r.verified()
 	if len(without) > 0 {
@@ -91,17 +89,22 @@ func (r *Report) verdict() string {
 	return text
 }
 
+// sessionTitles lists the sessions for a sentence.
+func (r *Report) sessionTitles() string {
+	var titles []string
+	for _, s := range r.Sessions {
+		titles = append(titles, "the "+s.title())
+	}
+	return human.List(titles)
+}
+
 // verified says what was verified, for a report that holds.
 func (r *Report) verified() string {
-	var names []string
-	for _, s := range r.Sessions {
-		names = append(names, "the "+s.title())
-	}
 	verb := "is"
-	if len(names) > 1 {
+	if len(r.Sessions) > 1 {
 		verb = "are"
 	}
-	return fmt.Sprintf("%s %s complete and unchanged%s", human.List(names), verb, r.bankVerified())
+	return fmt.Sprintf("%s %s complete and unchanged%s", r.sessionTitles(), verb, r.bankVerified())
 }
 
 // bankVerified returns the sentence to append to the verdict if a bank's side was replayed, or "".

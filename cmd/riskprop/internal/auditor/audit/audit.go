@@ -116,9 +116,11 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 			return err
 		}
 	}
-	text := report.Summary()
+	var text string
 	if o.All || u.Verbose() {
 		text = report.Text(true)
+	} else {
+		text = report.Summary()
 	}
 	if u.Live() { // in a pipe, the verdict keeps the words that scripts look for
 		_, details, _ := strings.Cut(text, "\n\n")
