@@ -67,7 +67,7 @@ func Match(filter, subject string) bool {
 	for {
 		want, filterRest, filterMore := strings.Cut(filter, ".")
 		have, subjectRest, subjectMore := strings.Cut(subject, ".")
-		if want != wildcard && want != have || filterMore != subjectMore {
+		if (want != wildcard && want != have) || filterMore != subjectMore {
 			return false
 		}
 		if !filterMore {

@@ -36,7 +36,7 @@ func TestSubjectsAndFilters(t *testing.T) {
 			{"CheckSubject", bus.CheckSubject(s), subjectPattern.MatchString(s)},
 			{"CheckFilter", bus.CheckFilter(s), filterPattern.MatchString(s)},
 		} {
-			if ok := c.err == nil; ok != c.want || !ok && !errors.Is(c.err, bus.ErrInvalid) {
+			if ok := c.err == nil; ok != c.want || (!ok && !errors.Is(c.err, bus.ErrInvalid)) {
 				t.Fatalf("%s(%q) = %v, want it accepted: %t", c.name, s, c.err, c.want)
 			}
 		}

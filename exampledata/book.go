@@ -63,7 +63,7 @@ func (b book) open(bank, number, score int) account {
 // unless the book is labelled. More are the values of any more columns.
 func (b book) pay(period int, from, to account, cents int, kind string, more ...string) {
 	for i, bank := range [2]int{to.bank, from.bank} {
-		if bank == noBank || bank == len(b) || i == 1 && bank == to.bank {
+		if bank == noBank || bank == len(b) || (i == 1 && bank == to.bank) {
 			continue
 		}
 		line := b[bank].Transactions

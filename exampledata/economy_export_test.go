@@ -73,7 +73,7 @@ func TestSchemes(t *testing.T) {
 		labels, _ := ledger.ParseLabels(ledger.File{Data: f.Labels})
 		for id, role := range labels {
 			shape, _, _ := strings.Cut(role, " ")
-			if known, found := shapes[schemes[id]]; schemes[id] == 0 || found && known != shape {
+			if known, found := shapes[schemes[id]]; schemes[id] == 0 || (found && known != shape) {
 				t.Errorf("%s (%s) has the scheme %d (%s)", id, role, schemes[id], known)
 			}
 			shapes[schemes[id]] = shape

@@ -229,7 +229,7 @@ func TestRoundErrors(t *testing.T) {
 			if errors.As(err, &blame) {
 				culprit = blame.Party
 			}
-			if !errors.Is(err, c.is) || culprit != c.culprit || culprit != "" && blame.Private != c.private {
+			if !errors.Is(err, c.is) || culprit != c.culprit || (culprit != "" && blame.Private != c.private) {
 				t.Errorf("%v", err)
 			}
 			if m.Number() != 0 {

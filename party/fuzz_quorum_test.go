@@ -75,8 +75,8 @@ type voteSession struct {
 func (v *voteSession) apply(p *voteParty, event schema.Event) error {
 	before, beside := p.StateDigest(), p.DigestBesideObjections()
 	err := p.Apply(event)
-	ignored := errors.Is(err, party.ErrStale) || errors.Is(err, schema.ErrUntrusted) && !errors.Is(err, party.ErrInput)
-	if ignored && p.StateDigest() != before || err != nil && p.DigestBesideObjections() != beside {
+	ignored := errors.Is(err, party.ErrStale) || (errors.Is(err, schema.ErrUntrusted) && !errors.Is(err, party.ErrInput))
+	if (ignored && p.StateDigest() != before) || (err != nil && p.DigestBesideObjections() != beside) {
 		v.t.Fatalf("member %d: %v: the state has changed", p.member, err)
 	}
 	if p.member != v.cheat && !p.Done() && !p.HeadsComplete() && len(p.Waiting()) == 0 {
@@ -150,7 +150,7 @@ func (v *voteSession) prefetch(p *voteParty) bool {
 	fetched := false
 	for _, slot := range p.Prefetch() {
 		event, err := v.log.Event(slot.Subject())
-		fetched = err == nil && v.apply(p, event) == nil || fetched
+		fetched = (err == nil && v.apply(p, event) == nil) || fetched
 	}
 	return fetched
 }

@@ -160,7 +160,7 @@ func TestEveryFuzzHasSeeds(t *testing.T) {
 		if err != nil || !entry.IsDir() {
 			return err
 		}
-		if name := entry.Name(); folder != ".." && strings.HasPrefix(name, ".") || name == "testdata" {
+		if name := entry.Name(); (folder != ".." && strings.HasPrefix(name, ".")) || name == "testdata" {
 			return filepath.SkipDir
 		}
 		if found, err := filepath.Glob(filepath.Join(folder, "*_test.go")); err != nil || len(found) == 0 {

@@ -174,7 +174,7 @@ func TestSession(t *testing.T) {
 
 func checkInbox(t *testing.T, i, count int, in, public party.Inbox) {
 	t.Helper()
-	if i == 3 && in.Self != -1 || i < 3 && in.Self != i {
+	if (i == 3 && in.Self != -1) || (i < 3 && in.Self != i) {
 		t.Errorf("machine %d has index %d in its inbox", i, in.Self)
 	}
 	for from := range 3 {

@@ -171,7 +171,7 @@ func TestPartsAreJoinedInPlace(t *testing.T) {
 				t.Errorf("order %v: the message from %d differs", order, from)
 			}
 		}
-		if last := round.allocated - before; !m.Done() || order[parts-1] != 0 && last > parts*schema.MaxRecord {
+		if last := round.allocated - before; !m.Done() || (order[parts-1] != 0 && last > parts*schema.MaxRecord) {
 			t.Errorf("order %v: done %t; the last part allocated %d bytes", order, m.Done(), last)
 		}
 	}

@@ -159,7 +159,7 @@ func TestTwoPages(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := m.Apply(w.event(t, headSlot(0, "bob")))
-		if same && err != nil || !same && (!errors.Is(err, party.ErrSplit) || party.Culprit(err) != "") {
+		if (same && err != nil) || (!same && (!errors.Is(err, party.ErrSplit) || party.Culprit(err) != "")) {
 			t.Errorf("the same page: %t: %v", same, err)
 		}
 	}

@@ -334,7 +334,7 @@ func TestPurityFinds(t *testing.T) {
 		for _, f := range inspect(t, l, fset, "p", []*ast.File{file}) {
 			rules = append(rules, f.rule)
 		}
-		if want == "" && rules != nil || want != "" && !slices.Contains(rules, want) {
+		if (want == "" && rules != nil) || (want != "" && !slices.Contains(rules, want)) {
 			t.Errorf("%s\nfound %q, want %q", code, rules, want)
 		}
 	}

@@ -142,7 +142,7 @@ func TestTooManyAbort(t *testing.T) {
 		for _, r := range []*partytest.Reader{alice, auditor} {
 			var aborted *party.Aborted
 			err := r.Machine.Apply(abort)
-			if last := i == 1; last != errors.As(err, &aborted) || !last && err != nil || last && aborted.By != name {
+			if last := i == 1; last != errors.As(err, &aborted) || (!last && err != nil) || (last && aborted.By != name) {
 				t.Errorf("abort of %s: %v", name, err)
 			}
 		}

@@ -49,7 +49,7 @@ func (m *Machine) newWriter(yield func(Effect, error) bool) *writer {
 }
 
 // firstWins reports whether a part of the message counts as the log holds it.
-func (m Message) firstWins(part int) bool { return m.Fresh || m.Pinned && part == 0 }
+func (m Message) firstWins(part int) bool { return m.Fresh || (m.Pinned && part == 0) }
 
 // lookup yields the slots of the party's own sealed parts, and returns false if the caller stops.
 // The caller answers each effect by a call of Restore before it asks for the next one, so

@@ -52,7 +52,7 @@ func checkFields[M anyManifest](t *testing.T, sample M, validate func(M) error) 
 			encoded := !slices.Equal(encoding, Encode(other))
 			compared := errors.Is(Compare(fields, other.Fields(), "bob"), ErrDisagree)
 			refused := validate(base) != nil || validate(other) != nil
-			if encoded && !compared || !encoded && !refused {
+			if (encoded && !compared) || (!encoded && !refused) {
 				t.Fatalf("%T of protocol %d, field %s: encoded %t, compared %t, refused %t\n%+v\n%+v",
 					base, base.Protocol(), field, encoded, compared, refused, base, other)
 			}

@@ -312,7 +312,7 @@ func (h *Head) Follows(pages *Head) error {
 		return nil
 	}
 	to, last := h.Parts[0].To, len(pages.Parts)-1
-	if int(h.First) != len(pages.For(to)) || last >= 0 && pages.Parts[last].To > to {
+	if int(h.First) != len(pages.For(to)) || (last >= 0 && pages.Parts[last].To > to) {
 		return fmt.Errorf("its list begins with part %d for %s, and does not continue that of the pages before",
 			h.First, to)
 	}

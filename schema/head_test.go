@@ -353,7 +353,7 @@ func TestForListsThePartsOfARecipient(t *testing.T) {
 				}
 			}
 			got := head.For(to)
-			if len(got) != len(want) || len(want) > 0 && !reflect.DeepEqual(got, want) {
+			if len(got) != len(want) || (len(want) > 0 && !reflect.DeepEqual(got, want)) {
 				t.Fatalf("For(%q) = %+v, want %+v", to, got, want)
 			}
 		}

@@ -249,7 +249,7 @@ func (m PropagateManifest) Validate() error {
 		return fmt.Errorf("disclosure.max_single_source is %d, but must be 0 if there is no limit", m.MaxSingleSource)
 	case m.LimitUnmatched && !m.extended():
 		return errors.New("max_unmatched needs version: 2")
-	case m.MaxUnmatched > ShareUnit || !m.LimitUnmatched && m.MaxUnmatched != 0:
+	case m.MaxUnmatched > ShareUnit || (!m.LimitUnmatched && m.MaxUnmatched != 0):
 		return errors.New("max_unmatched must be between 0 and 1, and 0 if there is no limit")
 	}
 	switch {

@@ -64,7 +64,7 @@ func (e MonthEvent) validate(slot Slot) error {
 	if slot.Proto != Keygen || slot.Round > 0 || !isMonth(e.Month) ||
 		!slices.Contains(states, e.State) || e.Edition < 1 || e.Edition > maxEdition ||
 		e.Time < 1 || e.Time > MaxDeadline ||
-		!e.Absent.Within(MaxMembers) || e.Absent != 0 && e.State != MonthStarting {
+		!e.Absent.Within(MaxMembers) || (e.Absent != 0 && e.State != MonthStarting) {
 		return errors.New("an invalid event of a month")
 	}
 	return ValidateSession(e.Session)

@@ -60,7 +60,7 @@ func TestCheckUintsAgreesWithUints(t *testing.T) {
 		}
 		data = data[:len(data)-rapid.IntRange(0, min(1, len(data))).Draw(t, "missing")]
 		_, want := Uints(data, width, bound)
-		if got := CheckUints(data, width, bound); (got == nil) != (want == nil) || got != nil && got.Error() != want.Error() {
+		if got := CheckUints(data, width, bound); (got == nil) != (want == nil) || (got != nil && got.Error() != want.Error()) {
 			t.Fatalf("%x, bound %x: got %v, want %v", data, bound, got, want)
 		}
 	})

@@ -46,7 +46,7 @@ func claim(file *os.File) (bool, error) {
 		return false, err
 	}
 	named, err := os.Lstat(file.Name())
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(opened, named) {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && !os.SameFile(opened, named)) {
 		return false, nil
 	}
 	if err != nil {

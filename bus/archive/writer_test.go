@@ -30,7 +30,7 @@ func TestGoOnAfterClose(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	for i, r := range c.records {
 		w := create(t, path, c.documents)
-		if i > 0 && !w.Has(c.records[i-1].Subject) || w.Has(r.Subject) {
+		if (i > 0 && !w.Has(c.records[i-1].Subject)) || w.Has(r.Subject) {
 			t.Errorf("the file does not end before record %d", i)
 		}
 		if err := errors.Join(w.Add(r), w.Close()); err != nil {

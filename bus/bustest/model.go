@@ -36,7 +36,7 @@ func model(t trial) {
 			}
 			want, ok := ref.data[subject]
 			got, err := log.Get(t.Context(), subject)
-			if !bytes.Equal(got, want) || ok != (err == nil) || !ok && !errors.Is(err, bus.ErrNone) {
+			if !bytes.Equal(got, want) || ok != (err == nil) || (!ok && !errors.Is(err, bus.ErrNone)) {
 				rt.Fatalf("Get(%s) = %x, %v, want %x", subject, got, err, want)
 			}
 		}

@@ -150,10 +150,10 @@ func TestCheck(t *testing.T) {
 		"for no handshake": {use, signed(func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageKeyEncipherment }), now, "digitalSignature", ""},
 	} {
 		warnings, err := c.use.Check(c.certificate, c.at)
-		if c.refused == "" && err != nil || c.refused != "" && (!errors.Is(err, ErrUseless) || !strings.Contains(err.Error(), c.refused)) {
+		if (c.refused == "" && err != nil) || (c.refused != "" && (!errors.Is(err, ErrUseless) || !strings.Contains(err.Error(), c.refused))) {
 			t.Errorf("%s: %v, want %q", name, err, c.refused)
 		}
-		if got := strings.Join(warnings, "; "); c.warn == "" && got != "" || !strings.Contains(got, c.warn) {
+		if got := strings.Join(warnings, "; "); (c.warn == "" && got != "") || !strings.Contains(got, c.warn) {
 			t.Errorf("%s: warnings %q, want %q", name, got, c.warn)
 		}
 	}

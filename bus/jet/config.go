@@ -212,7 +212,7 @@ func (o *operator) placement(ctx context.Context) (*jetstream.Placement, error) 
 func (o *operator) same(stream, heads string) bool {
 	member := strings.TrimPrefix(heads, HeadsStream(o.want.Name, ""))
 	mark, copied := strings.CutPrefix(stream, CopyStream(o.want.Name, member, ""))
-	return stream == heads || copied && len(mark) == markLength
+	return stream == heads || (copied && len(mark) == markLength)
 }
 
 // free are the fields of a configuration that an operator may choose.

@@ -112,7 +112,7 @@ func TestDialExplainsErrors(t *testing.T) {
 				nc.Close()
 			}
 			if !errors.Is(err, c.want) ||
-				c.want != bus.ErrInvalid && !strings.Contains(err.Error(), "alice cannot connect to "+c.server) {
+				(c.want != bus.ErrInvalid && !strings.Contains(err.Error(), "alice cannot connect to "+c.server)) {
 				t.Errorf("Dial = %v, want %v and the server's address", err, c.want)
 			}
 			if c.want == jet.ErrCertificate && strings.Contains(err.Error(), "invite --ca") != (c.credentials.CA == nil) {

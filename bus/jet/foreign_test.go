@@ -43,7 +43,7 @@ func TestForeignStreamsAreLeftAlone(t *testing.T) {
 			before := *foreign.CachedInfo()
 			log := jet.LogConfig{Name: "APP", Members: []string{"a"}, Quota: 1 << 20}
 			err = jet.Prepare(ctx, nc, log)
-			if _, explained := errors.AsType[*jet.Problem](err); explained != c.needed || err != nil && !explained {
+			if _, explained := errors.AsType[*jet.Problem](err); explained != c.needed || (err != nil && !explained) {
 				t.Errorf("Prepare = %v", err)
 			}
 			logs, err := s.handle(t, nc, jet.Config{Stream: "APP", Party: "operator", Operator: true}).Logs(ctx)

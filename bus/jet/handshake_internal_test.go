@@ -15,10 +15,10 @@ func FuzzGreeting(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		c := &greetedConn{r: bufio.NewReaderSize(bytes.NewReader(data), maxGreeting)}
 		rest, err := io.ReadAll(c)
-		if err != nil || c.line == nil && len(rest) == 0 {
+		if err != nil || (c.line == nil && len(rest) == 0) {
 			return
 		}
-		if !bytes.Equal(slices.Concat(c.line, rest), data) || c.line != nil && !c.info.TLSRequired && !c.info.TLSAvailable {
+		if !bytes.Equal(slices.Concat(c.line, rest), data) || (c.line != nil && !c.info.TLSRequired && !c.info.TLSAvailable) {
 			t.Errorf("greeting %q, then %q", c.line, rest)
 		}
 	})

@@ -187,7 +187,7 @@ func (o *operator) restoreOnce(ctx context.Context, s Saved, progress func(int64
 // just started: they have no leader yet, or it has not heard from all of them.
 func clusterStarting(err error) bool {
 	api := apiError(err)
-	return errors.Is(err, nats.ErrNoResponders) || api.ErrorCode == codeNoPeers && !noRoom(api)
+	return errors.Is(err, nats.ErrNoResponders) || (api.ErrorCode == codeNoPeers && !noRoom(api))
 }
 
 // sendFirstChunk repeats a chunk while nobody receives it. In a cluster, the reply that names the

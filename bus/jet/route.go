@@ -42,7 +42,7 @@ func (l link) close() {
 // reach connects to the server directly or through its proxy.
 func (t target) reach(ctx context.Context) link {
 	direct := func(ctx context.Context) link { return t.open(ctx, nil) }
-	if t.proxy.URL == nil || t.scheme == "nats" && loopback(t.address) {
+	if t.proxy.URL == nil || (t.scheme == "nats" && loopback(t.address)) {
 		return direct(ctx)
 	}
 	proxy, err := t.proxy.URL(t.address)

@@ -33,7 +33,7 @@ func (r *reader) sync(ctx context.Context) error {
 		switch {
 		case err == nil:
 			return nil
-		case !transient(err) && !errors.Is(err, errLost) || errors.Is(err, bus.ErrClosed):
+		case (!transient(err) && !errors.Is(err, errLost)) || errors.Is(err, bus.ErrClosed):
 			return err
 		case !r.answered && time.Since(r.begun) >= r.log.cfg.RetryFor:
 			return fmt.Errorf("gave up after %v: %w", r.log.cfg.RetryFor, err)
@@ -131,7 +131,7 @@ func (r *reader) unsubscribe() {
 // each reset: a server that is cut off knows only earlier heads, but can answer for some seconds.
 func (r *reader) findOwn(ctx context.Context) error {
 	l := r.log
-	if r.last > 0 && r.cached == nil || l.cfg.Auditor {
+	if (r.last > 0 && r.cached == nil) || l.cfg.Auditor {
 		r.own.seen = r.own.seen || r.own.last == ""
 		return nil
 	}

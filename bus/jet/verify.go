@@ -117,7 +117,7 @@ func (v *verifier) leader(c *jetstream.ClusterInfo) string {
 // plan finds the running replicas of a stream. Until ready, it waits for all to be up to date.
 func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
 	offline := func(r *jetstream.PeerInfo) bool {
-		return r.Offline || r.Active > scanSilence || r.Active == 0 && !r.Current
+		return r.Offline || r.Active > scanSilence || (r.Active == 0 && !r.Current)
 	}
 	unready := func(r *jetstream.PeerInfo) bool { return offline(r) || !r.Current }
 	for pauses := new(backoff); ; {

@@ -66,7 +66,7 @@ func (w *partWindow) acquire(ctx context.Context) (release func(size int, answer
 		case w.size > 1 && (!answered || took > 2*windowTime):
 			w.size--
 			return
-		case fast && (w.size < initialWindow || w.size < maxWindow && size >= bulkSize):
+		case fast && (w.size < initialWindow || (w.size < maxWindow && size >= bulkSize)):
 			w.size++
 			w.free <- struct{}{}
 		}

@@ -13,7 +13,7 @@ func TestFreePorts(t *testing.T) {
 	}
 	// Nobody listens on them yet, and they are not given out again.
 	for range 20 {
-		if port, err := FreePorts(1); err != nil || first <= port && port < first+6 || port >= 32768 {
+		if port, err := FreePorts(1); err != nil || (first <= port && port < first+6) || port >= 32768 {
 			t.Fatalf("after %d to %d: %d, %v", first, first+5, port, err)
 		}
 	}

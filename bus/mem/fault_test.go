@@ -56,7 +56,7 @@ func TestAppendFails(t *testing.T) {
 				t.Fatalf("another writer's Append = %v", other)
 			}
 			again := log.Append(t.Context(), subject, []byte("x"))
-			if (again == nil) != c.stored || !c.stored && !errors.Is(again, bus.ErrTaken) {
+			if (again == nil) != c.stored || (!c.stored && !errors.Is(again, bus.ErrTaken)) {
 				t.Fatalf("Append again = %v", again)
 			}
 		})

@@ -201,13 +201,13 @@ func forWorkers(opts *server.Options) bool {
 func admitsAnybody(opts *server.Options) bool {
 	users := len(opts.Nkeys) + len(opts.Users) + len(opts.TrustedOperators) + len(opts.TrustedKeys)
 	return opts.NoAuthUser != "" || opts.Websocket.NoAuthUser != "" ||
-		users == 0 && opts.Username == "" && opts.Authorization == ""
+		(users == 0 && opts.Username == "" && opts.Authorization == "")
 }
 
 // loopback reports whether a server that listens on host can be reached from this machine alone.
 func loopback(host string) bool {
 	address, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && address.IsLoopback()
+	return host == "localhost" || (err == nil && address.IsLoopback())
 }
 
 // CheckCertificates checks the certificates that a configuration file names. The error wraps

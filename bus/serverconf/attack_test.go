@@ -245,8 +245,8 @@ func (a *attacker) carryOut(t *testing.T, x attack, v *victims, denied bool) err
 		return err
 	}
 	for _, m := range answers {
-		refused := len(m.Data) == 0 && m.Header.Get("Status") == "503" || bytes.Contains(m.Data, []byte(`"error":`))
-		if bytes.Contains(m.Data, []byte(secret)) || !x.legal && !refused {
+		refused := (len(m.Data) == 0 && m.Header.Get("Status") == "503") || bytes.Contains(m.Data, []byte(`"error":`))
+		if bytes.Contains(m.Data, []byte(secret)) || (!x.legal && !refused) {
 			return fmt.Errorf("bob got %s", text(answers))
 		}
 	}
@@ -279,7 +279,7 @@ func (a *attacker) answers(expected bool) (answers []*nats.Msg, err error) {
 		}
 	}
 	limit := time.After(hang)
-	for missing := 2; missing > 0 || expected && len(answers) == 0; {
+	for missing := 2; missing > 0 || (expected && len(answers) == 0); {
 		select {
 		case m := <-a.in:
 			if m.Subject != last {

@@ -223,7 +223,7 @@ func (s Server) check(routes bool) error {
 		return fmt.Errorf("store folder %q, want a path", s.StoreDir)
 	case (s.Cert == "") != (s.Key == "") || !plain(s.Cert) || !plain(s.Key):
 		return fmt.Errorf("certificate %q and key %q, want two files or none", s.Cert, s.Key)
-	case routes && (s.Cert == "") != (s.RouteCert == "") || !plain(s.RouteCert):
+	case (routes && (s.Cert == "") != (s.RouteCert == "")) || !plain(s.RouteCert):
 		return fmt.Errorf("certificate %q for clients and %q for routes, want both or none", s.Cert, s.RouteCert)
 	case s.Cert == "" && !loopback(s.listen()):
 		return fmt.Errorf("no certificate: without TLS a server may listen on the loopback interface only, not on %s",

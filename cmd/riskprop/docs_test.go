@@ -234,7 +234,7 @@ func jsonKeys(of reflect.Type) []string {
 	case reflect.Struct:
 		for field := range of.Fields() {
 			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-			if key == "-" || key == "" && !field.Anonymous {
+			if key == "-" || (key == "" && !field.Anonymous) {
 				continue
 			}
 			if key != "" {

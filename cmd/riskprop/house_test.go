@@ -279,7 +279,7 @@ func (r row) check(path string) error {
 // matchesFolder tells whether a word of the column "ours" stands for a folder.
 func matchesFolder(allowed, folder string) bool {
 	parent, all := strings.CutSuffix(allowed, "/*")
-	return allowed == "*" || allowed == folder || all && strings.HasPrefix(folder, parent+"/")
+	return allowed == "*" || allowed == folder || (all && strings.HasPrefix(folder, parent+"/"))
 }
 
 // moduleRoot is the nearest folder above the test that holds a go.mod.
@@ -430,7 +430,7 @@ func TestArrowsRefuse(t *testing.T) {
 		}
 	}
 	for folder, r := range rows {
-		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || slices.Contains(strings.Fields(
+		core := (below(folder, "crypto") && folder != "crypto/modular/internal/choice") || slices.Contains(strings.Fields(
 			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest "+
 				"party/cases party/internal/job party/internal/page/layered party/parallel "+
 				"party/internal/idtable party/internal/snapshot party/month party/internal/step "+

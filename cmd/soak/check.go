@@ -89,7 +89,7 @@ func allVerified(audit []byte, want []string) error {
 	verified := make(map[string]bool)
 	for _, s := range sessions {
 		opening := len(s.Rounds) > 0 && lastRound.MatchString(s.Rounds[len(s.Rounds)-1].Name)
-		verified[s.Session] = s.Holds || s.Unfinished && opening
+		verified[s.Session] = s.Holds || (s.Unfinished && opening)
 	}
 	for _, id := range want {
 		if !verified[id] {

@@ -28,7 +28,7 @@ func (s Sums) Validate(n int) error {
 	}
 	last := 0
 	for k, o := range s.Offsets {
-		if o < last || k == 0 && o != 0 {
+		if o < last || (k == 0 && o != 0) {
 			return fmt.Errorf("modular: offset %d is %d, must not be below the one before and start with 0", k, o)
 		}
 		last = o

@@ -47,7 +47,7 @@ func (r *Ring) Modulus() *big.Int { return new(big.Int).Set(r.m) }
 func (r *Ring) Width() int { return r.width }
 
 func (r *Ring) same(q *Ring) bool {
-	return r == q || r.m.Cmp(q.m) == 0 && r.context.e.name == q.context.e.name
+	return r == q || (r.m.Cmp(q.m) == 0 && r.context.e.name == q.context.e.name)
 }
 
 // Vector returns the values reduced to [0, m). They can be negative and of any size. It panics if a

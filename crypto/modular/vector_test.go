@@ -85,7 +85,7 @@ func TestDecodeRejectsInvalidEncodings(t *testing.T) {
 			t.Errorf("%x: got %v, want %v", c.blob, err, c.want)
 		}
 		var at *ElementError
-		if errors.As(err, &at) != (c.index >= 0) || at != nil && at.Index != c.index {
+		if errors.As(err, &at) != (c.index >= 0) || (at != nil && at.Index != c.index) {
 			t.Errorf("%x: error %v does not name element %d", c.blob, err, c.index)
 		}
 	}

@@ -119,7 +119,7 @@ func (r *Result) settings() []row {
 	} else if run.Rules.HubLimit > 0 {
 		list = append(list, row{"Hub limit", run.hubLimit()})
 	}
-	if run.Withheld > 0 || run.AlertShare > 0 && run.minSources() > 0 {
+	if run.Withheld > 0 || (run.AlertShare > 0 && run.minSources() > 0) {
 		list = append(list, row{"Minimum sources at other banks",
 			run.Parameters["min_sources"] + ", on edges whose amounts agree"})
 	}

@@ -115,7 +115,7 @@ func (r *Result) ordered() iter.Seq[Account] {
 		slices.SortStableFunc(withheld, func(a, b Account) int { return a.RankAlone - b.RankAlone })
 		for len(open)+len(withheld) > 0 {
 			next := &open
-			if len(open) == 0 || len(withheld) > 0 && withheld[0].working() > open[0].working() {
+			if len(open) == 0 || (len(withheld) > 0 && withheld[0].working() > open[0].working()) {
 				next = &withheld
 			}
 			if !yield((*next)[0]) {
@@ -193,7 +193,7 @@ func (r *Result) addLocalOnly(s *selection) {
 		s.Alerts[i].LocalOnly = by[e.ID] == byLocal
 		delete(by, e.ID)
 	}
-	if r.Limits.Alerts != 0 || r.Run.Consortium == "" && r.month() == "" {
+	if r.Limits.Alerts != 0 || (r.Run.Consortium == "" && r.month() == "") {
 		return
 	}
 	open := 0

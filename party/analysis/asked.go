@@ -88,7 +88,7 @@ func (r *Result) reconcile(asked map[pair]*Asked, rows []booking, own map[pair][
 		if a := asked[b.pair]; len(all) > 1 {
 			a.ListedFrom = cmp.Or(a.ListedFrom, rows[i].when)
 			a.Unchecked = []string{aspectDate}
-		} else if a.ListedFrom == "" || !b.undated() && b.when < a.ListedFrom {
+		} else if a.ListedFrom == "" || (!b.undated() && b.when < a.ListedFrom) {
 			a.ListedFrom = b.when
 		}
 	}
@@ -160,7 +160,7 @@ func (r *Result) lookUp(a *Asked, asked map[pair]*Asked) (rows []booking) {
 	a.Reasons = r.Reasons(e.Account)
 	for _, c := range r.Cases() {
 		named := slices.ContainsFunc(c.Counterparties, func(p Contact) bool { return p.Own != nil && p.ID == e.ID })
-		if c.Number == e.Case || e.Case == 0 && named {
+		if c.Number == e.Case || (e.Case == 0 && named) {
 			a.Cases = append(a.Cases, c.Number)
 		}
 	}

@@ -93,7 +93,7 @@ func (c reconciler) doubtful(b booking, listed []booking) bool {
 		return c.atEdge(b)
 	}
 	return slices.ContainsFunc(listed, func(l booking) bool {
-		return !(math.Abs(l.day-b.day) > settlement || b.undated() && c.fromEdge(l) > settlement) // true for NaN
+		return !(math.Abs(l.day-b.day) > settlement || (b.undated() && c.fromEdge(l) > settlement)) // true for NaN
 	})
 }
 
@@ -115,7 +115,7 @@ func (c reconciler) compare(listed, own []booking) finding {
 		booked, f := move(own, doubtful, subset)
 		sum := totalOf(booked)
 		equal := math.Abs(c.size(sum)-c.size(wanted)) <= c.rounding && (listed == nil || booked != nil)
-		undated := listed != nil && listed[0].undated() || booked != nil && booked[0].undated()
+		undated := (listed != nil && listed[0].undated()) || (booked != nil && booked[0].undated())
 		switch excess := sum.count - wanted.count; {
 		case equal && undated:
 			f.unchecked = aspectDate

@@ -159,7 +159,7 @@ func randomBooks(random *rand.Rand, size int, times string, periods bool) *books
 		if b.clock == "date" {
 			p.day = math.Floor(day)
 		}
-		if times == "" || times == "some dates" && random.IntN(3) == 0 {
+		if times == "" || (times == "some dates" && random.IntN(3) == 0) {
 			p.day = math.NaN()
 		}
 		if from != to {
@@ -209,7 +209,7 @@ func randomBooks(random *rand.Rand, size int, times string, periods bool) *books
 			mule := own()
 			b.scores[mule.ID] = 0.9
 			for _, partner := range partners[:1+random.IntN(3)] {
-				if role == 0 || role == 2 && random.IntN(2) == 0 {
+				if role == 0 || (role == 2 && random.IntN(2) == 0) {
 					add(partner, mule, 3000+amount(), day())
 				} else {
 					add(mule, partner, 3000+amount(), day())

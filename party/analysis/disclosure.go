@@ -11,7 +11,7 @@ import (
 // DisclosureWarnings say what other banks can learn about the bank's customers in a session.
 // They name no account. Labels may be nil.
 func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.PropagateManifest) (list []string) {
-	marked := marksReported(l.Accounts, labels, 1) || l.HasPrivate() && marksReported(l.Accounts, labels, -1)
+	marked := marksReported(l.Accounts, labels, 1) || (l.HasPrivate() && marksReported(l.Accounts, labels, -1))
 	if m.OpenShare == 0 && marked {
 		remedy := "keep reports private with riskprop learn --hide-reports or the column private_score"
 		if l.HasPrivate() {

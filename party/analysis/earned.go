@@ -113,11 +113,11 @@ func (r *Result) ReadHistory(dir string) {
 	r.history = nil
 	seen := make(map[string]bool)
 	for i, run := range runs {
-		if !r.isOwn(run) || run.Dir == dir && run.Local == nil || seen[run.Dir] {
+		if !r.isOwn(run) || (run.Dir == dir && run.Local == nil) || seen[run.Dir] {
 			continue
 		}
 		seen[run.Dir] = true
-		if s := readStoredRun(run); i < len(chain) || s.month() != "" && s.month() <= r.month() {
+		if s := readStoredRun(run); i < len(chain) || (s.month() != "" && s.month() <= r.month()) {
 			r.history = append(r.history, s)
 		}
 	}
@@ -225,7 +225,7 @@ func nearestOutcome(outcomes []ledger.Outcome, month string) verdict {
 		if o.Reported && o.Month() != "" {
 			distance -= 0.5
 		}
-		if distance > v.distance || month != "" && later > caseMonths {
+		if distance > v.distance || (month != "" && later > caseMonths) {
 			continue
 		}
 		v = verdict{outcome: outcomeCleared, distance: distance}
@@ -247,7 +247,7 @@ func monthNumber(month string) int {
 func (all verdicts) merge(month verdicts) {
 	for id, v := range month {
 		old, listed := all[id]
-		if !listed || v.outcome > old.outcome || v.outcome == old.outcome && v.distance < old.distance {
+		if !listed || v.outcome > old.outcome || (v.outcome == old.outcome && v.distance < old.distance) {
 			all[id] = v
 		}
 	}

@@ -125,7 +125,7 @@ func (f caseFile) checkSide(t *testing.T, text, cash string, rows bookings) {
 		rest = rest[len(m[0]):]
 		switch share := m[5]; {
 		case m[1] != "":
-			if unnamed[m[1]] == 0 || share != "" && !states(share, unnamed[m[1]]/total) {
+			if unnamed[m[1]] == 0 || (share != "" && !states(share, unnamed[m[1]]/total)) {
 				t.Errorf("%s: %s has %v of %v", where, m[1], unnamed[m[1]], total)
 			}
 			delete(unnamed, m[1])
@@ -165,9 +165,9 @@ func findGroup(shares map[ledger.Endpoint]float64, who, banks, share string) []l
 			at[e.Bank] = true
 			sum += shares[e]
 		}
-		named := len(group) == 1 && who == group[0].ID || who == fmt.Sprint(len(group), " accounts")
+		named := (len(group) == 1 && who == group[0].ID) || who == fmt.Sprint(len(group), " accounts")
 		placed := banks == strings.Join(slices.Sorted(maps.Keys(at)), " and ") || banks == fmt.Sprint(len(at), " banks")
-		return named && placed && (share == "" || states(share, sum) && sum >= 0.5-1e-9)
+		return named && placed && (share == "" || (states(share, sum) && sum >= 0.5-1e-9))
 	}
 	all := slices.SortedFunc(maps.Keys(shares), ledger.Endpoint.Compare)
 	groups := [][]ledger.Endpoint{all}
@@ -360,7 +360,7 @@ func (f caseFile) checkLinks(t *testing.T) {
 	t.Helper()
 	label := func(e ledger.Endpoint) string { // empty unless the account makes a link
 		number, outcome := f.caseOf(e), f.outcomes[e.ID]
-		if e.Bank != home || number == 0 && outcome != ledger.Reported {
+		if e.Bank != home || (number == 0 && outcome != ledger.Reported) {
 			return ""
 		}
 		text := strings.TrimSpace(e.ID + " " + outcome)

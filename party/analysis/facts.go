@@ -103,9 +103,9 @@ func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
 		weighed := slices.Contains(causes[a.ID], cause{strings.TrimSuffix(k.behaviour, "_period"), behaviour.High})
 		wages := k.unit == "%" && r.book().widelyUsed(f.rows[0].From) // spending them is ordinary
 		isStrong := f.value >= strong && !wages
-		unusual := isRare(k.behaviour) || k.unit == "%" && isStrong && isRare(behaviour.In+behaviour.Sum)
+		unusual := isRare(k.behaviour) || (k.unit == "%" && isStrong && isRare(behaviour.In+behaviour.Sum))
 		knownTotal := k.plainAmount() && f.rows == nil && f.value <= differs*stated
-		if f.value < least || !weighed && !unusual || knownTotal {
+		if f.value < least || (!weighed && !unusual) || knownTotal {
 			continue
 		}
 		at := len(list)

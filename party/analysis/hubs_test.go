@@ -53,7 +53,7 @@ func TestHubLimitScalesGAndItsParts(t *testing.T) {
 		}
 		for i, c := range r.Counterparties(a.ID, all) {
 			if c.Share != list[i].Share ||
-				c.Contribution != nil && !(math.Abs(*c.Contribution-*list[i].Contribution*factor) <= 1e-12) {
+				(c.Contribution != nil && !(math.Abs(*c.Contribution-*list[i].Contribution*factor) <= 1e-12)) {
 				t.Errorf("%s: %+v, and before %+v", a.ID, c, list[i])
 			}
 		}

@@ -55,7 +55,7 @@ func TestPartsInRange(t *testing.T) {
 			if a.RankAlone != alone.Rank || !(math.Abs(a.Alone()-alone.Final) <= 1e-11) || alone.OtherBanks != 0 {
 				t.Errorf("%s: %+v, and alone %+v", name, a, alone)
 			}
-			if a.Local != (p.OpenShare > 0 && a.RankAlone > 10) || a.Local && (a.Final != alone.Final || a.OtherBanks != 0) {
+			if a.Local != (p.OpenShare > 0 && a.RankAlone > 10) || (a.Local && (a.Final != alone.Final || a.OtherBanks != 0)) {
 				t.Errorf("%s: basis of %+v", name, a)
 			}
 			if a.Final < a.Alone() {
@@ -86,7 +86,7 @@ func TestNeighbourhoodFile(t *testing.T) {
 		t.Fatalf("no negative g: %v", err)
 	}
 	for i, a := range r.Accounts {
-		if !slices.Contains(back, a.Score) || i > 0 && a.Priority() > r.Accounts[i-1].Priority()+1e-11 {
+		if !slices.Contains(back, a.Score) || (i > 0 && a.Priority() > r.Accounts[i-1].Priority()+1e-11) {
 			t.Errorf("row %d: %+v", i, a)
 		}
 	}

@@ -67,7 +67,7 @@ func (r *Result) FindPrevious(dir string) (folder string) {
 
 // isOwn reports whether a run is the bank's. A damaged one may be.
 func (r *Result) isOwn(run store.Run) bool {
-	return run.Bank == r.Run.Bank || run.Err != nil && !run.Missing()
+	return run.Bank == r.Run.Bank || (run.Err != nil && !run.Missing())
 }
 
 // compareRuns orders the runs of one month. A consortium may run several methods side by side, and

@@ -141,7 +141,7 @@ func (r *Result) facts(a Account) (list []fact) {
 
 // repeats reports whether a fact adds nothing to an earlier one.
 func (f fact) repeats(earlier fact) bool {
-	return f.topic == earlier.topic || f.plainAmount() && f.citedBy(earlier)
+	return f.topic == earlier.topic || (f.plainAmount() && f.citedBy(earlier))
 }
 
 // citedBy reports whether a fact is about a single row, which another fact cites.
@@ -244,7 +244,7 @@ func (r *Result) reportedFact(a Account, account uint32) []fact {
 	if len(reported) > 1 {
 		who = prose.Count(len(reported), "reported customer")
 	}
-	if f := r.dealings(a, reported, who); who != "" && f.strong || reported[r.neighbour(a, account)] {
+	if f := r.dealings(a, reported, who); (who != "" && f.strong) || reported[r.neighbour(a, account)] {
 		f.reported = true
 		return []fact{f}
 	}

@@ -467,7 +467,7 @@ func (e explained) checkNeighbour(t *testing.T, where string, m []string) {
 				reported = append(reported, customer(other))
 			}
 		}
-		if cmp.Or(m[5], "1") != strconv.Itoa(len(reported)) || id != "" && reported[0].ID != id {
+		if cmp.Or(m[5], "1") != strconv.Itoa(len(reported)) || (id != "" && reported[0].ID != id) {
 			t.Fatalf("%s: it deals with the reported customers %v", where, reported)
 		}
 		e.checkDealings(t, where, m[1], m[2], m[6], reported...)

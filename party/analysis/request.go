@@ -139,13 +139,13 @@ func (r *Result) readAsked(
 		byCase[number] = make(endpoints)
 	}
 	err := eachMember(path, text, func(m listedMember) error {
-		wanted := m.alert || m.Bank != r.Run.Bank && (all || m.ask)
+		wanted := m.alert || (m.Bank != r.Run.Bank && (all || m.ask))
 		if byCase[m.number] == nil || !wanted {
 			return nil
 		}
 		at := slices.Index(b.Endpoints, m.Endpoint)
 		switch {
-		case at < 0 || m.alert && at >= len(b.accounts):
+		case at < 0 || (m.alert && at >= len(b.accounts)):
 			return fmt.Errorf("the run has no account %s", ledger.Quote(m.ID))
 		case !m.alert:
 			byCase[m.number][m.Endpoint] = true

@@ -381,7 +381,7 @@ func TestAskedAccounts(t *testing.T) {
 		for _, a := range askedAbout(t, r, request) {
 			got = append(got, sums{a.ID, a.Known, a.Listed, a.Booked})
 			account, _ := r.Find(a.ID)
-			if a.Rank != account.Rank || a.Known && !slices.Equal(a.Reasons, r.Reasons(account)) {
+			if a.Rank != account.Rank || (a.Known && !slices.Equal(a.Reasons, r.Reasons(account))) {
 				t.Errorf("%+v has another rank or other reasons than %+v", a, account)
 			}
 			if e, found := alerts[a.ID]; found && (a.Status != e.Status || !slices.Equal(a.Cases, []int{e.Case})) {

@@ -69,7 +69,7 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: restore the original file", scoresFile, err)
 	}
-	foreign := func(s ledger.Score) bool { return s.G != 0 || s.Local && run.AlertShare == 0 }
+	foreign := func(s ledger.Score) bool { return s.G != 0 || (s.Local && run.AlertShare == 0) }
 	if !run.Rules.Neighbourhood && slices.ContainsFunc(scores, foreign) {
 		return nil, fmt.Errorf("%s does not match the method or alert_share in %s: use files from the same run",
 			scoresFile, RunFile)
@@ -234,7 +234,7 @@ func readRun(dir string) (Run, error) {
 	if err := json.Unmarshal(text, &run); err != nil {
 		return run, fmt.Errorf("%s: invalid run description: %w", path, err)
 	}
-	if len(run.Delta) == 0 && !run.Rules.Neighbourhood || run.Periods < 1 || run.Periods > ledger.MaxPeriod+1 {
+	if (len(run.Delta) == 0 && !run.Rules.Neighbourhood) || run.Periods < 1 || run.Periods > ledger.MaxPeriod+1 {
 		return run, fmt.Errorf("%s: invalid number of iterations or periods", path)
 	}
 	return run, nil

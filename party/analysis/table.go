@@ -166,7 +166,7 @@ func (a *Account) split(self, alone float64) {
 		return
 	}
 	a.OtherBanks = round(a.Final - alone)
-	if rest := math.Abs(a.OtherBanks); rest < exactness || a.limited && rest < min(alertExactness, a.Final/100) {
+	if rest := math.Abs(a.OtherBanks); rest < exactness || (a.limited && rest < min(alertExactness, a.Final/100)) {
 		if a.OwnBank > a.Self {
 			a.OwnBank = round(a.Final - a.Self)
 		} else {
@@ -179,7 +179,7 @@ func (a *Account) split(self, alone float64) {
 // confine corrects the parts where the score is not above what the own bank explains, as noise
 // can cause: they are filled in order, so that none is negative. A local score has no foreign part.
 func (a *Account) confine(self, inside float64) {
-	if a.Withheld || !a.Local && a.Final >= inside+exactness {
+	if a.Withheld || (!a.Local && a.Final >= inside+exactness) {
 		return
 	}
 	a.Self = min(self, a.Final)

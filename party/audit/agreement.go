@@ -109,7 +109,7 @@ func (g *agreement) absentNames() []string { return g.absent.Names(g.Consortium.
 
 // forEvidence returns nil if a file needs no terms, or could not prove them. g may be nil.
 func (g *agreement) forEvidence() *evidence.Terms {
-	if g == nil || g.absent == 0 && (g.Session.Ceilings == nil || !g.isSigned()) {
+	if g == nil || (g.absent == 0 && (g.Session.Ceilings == nil || !g.isSigned())) {
 		return nil
 	}
 	terms := &evidence.Terms{Excerpt: g.Excerpt(), Absent: g.absent}

@@ -106,7 +106,7 @@ func TestEnds(t *testing.T) {
 			s.BeginKeys()
 			c.play(s)
 			text, err := run(t, request{File: []string{s.export("x.rplog", "audrey")}})
-			if errors.Is(err, ErrRefuted) == c.holds || err != nil && c.holds || !strings.Contains(text, c.want) {
+			if errors.Is(err, ErrRefuted) == c.holds || (err != nil && c.holds) || !strings.Contains(text, c.want) {
 				t.Errorf("%v in %s", err, text)
 			}
 		})

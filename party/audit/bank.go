@@ -105,7 +105,7 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 	}
 	s.examineAccusation(failure)
 	result.Difference = s.otherEnd(machine, failure)
-	opened := s.State == session.Ended || s.voting && s.Holds
+	opened := s.State == session.Ended || (s.voting && s.Holds)
 	if result.Difference == "" && b.scoresFile != "" && opened && s.Protocol == schema.Propagate {
 		result.Scores = &Scores{File: b.scoresFile,
 			Difference: fmt.Sprintf("%s gave %s no scores: %v", s.Session, result.Party, failure)}

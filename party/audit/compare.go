@@ -158,7 +158,7 @@ func compareParts(shorter, longer *source, session party.Session, common []line,
 			same++
 		case one != record{}:
 			return same, lacks(longer, shorter, slot)
-		case !goesOn || slot.Round < last.Round && shorter.index.Has(head.Subject()):
+		case !goesOn || (slot.Round < last.Round && shorter.index.Has(head.Subject())):
 			return same, lacks(shorter, longer, slot)
 		}
 	}

@@ -61,7 +61,7 @@ func (b *bank) dataDifference(ctx context.Context, log bus.Log, s *session.Descr
 		return "", err
 	}
 	scores, err := b.message(ctx, log, keys, s, round)
-	if errors.Is(err, bus.ErrNone) || err == nil && len(scores) == 0 {
+	if errors.Is(err, bus.ErrNone) || (err == nil && len(scores) == 0) {
 		return "the log has no scores from the bank, so the difference cannot be located", nil
 	}
 	if err != nil {
@@ -210,7 +210,7 @@ func (b *bank) lineOf(name string, values map[string]string) (string, error) {
 		same := err == nil
 		for at, value := range wanted {
 			same = same && (rows.Row[at] == value || ledger.NormalizeID(rows.Row[at]) == value ||
-				at == period && sameValue(rows.Row[at], value))
+				(at == period && sameValue(rows.Row[at], value)))
 		}
 		if same {
 			return fmt.Sprintf("%s:%d", path, rows.Line), nil

@@ -118,7 +118,7 @@ func TestNeverWritten(t *testing.T) {
 	s.Abort("alice", "", "the log does not hold what bob has signed")
 	for _, reader := range []string{"alice", "charlie", "audrey"} {
 		text, err := run(t, request{File: []string{s.export(reader+".rplog", reader)}})
-		if err != nil || reader != "audrey" && !strings.Contains(text, "is missing, although its sender signed it") {
+		if err != nil || (reader != "audrey" && !strings.Contains(text, "is missing, although its sender signed it")) {
 			t.Errorf("%s: %v in %s", reader, err, text)
 		}
 	}
@@ -261,7 +261,7 @@ func TestRenewedAccess(t *testing.T) {
 	s.write("renewed.yaml", string(s.Consortium.Marshal()))
 	for _, consortium := range []string{"", "consortium.yaml", "renewed.yaml"} {
 		text, err := run(t, request{File: []string{before, after}, Consortium: consortium})
-		if err != nil || consortium == "renewed.yaml" && !strings.Contains(text, "Consortium: "+s.Consortium.Fingerprint()) {
+		if err != nil || (consortium == "renewed.yaml" && !strings.Contains(text, "Consortium: "+s.Consortium.Fingerprint())) {
 			t.Errorf("%q: %v in %s", consortium, err, text)
 		}
 	}

@@ -45,7 +45,7 @@ func (s *Session) judge(e *end, now time.Time) {
 		s.Problem = fmt.Sprintf("the log has an end in %s, and yet %s have signed later rounds",
 			where, human.List(later))
 	}
-	unconfirmed := e.machine.Done() || s.voting && party.VerdictOf(e.failure) != party.VerdictUnfit
+	unconfirmed := e.machine.Done() || (s.voting && party.VerdictOf(e.failure) != party.VerdictUnfit)
 	if finders := s.signed.unfit(); unconfirmed && s.Outcome != unknownOutcome && 2*len(finders) >= len(s.members) {
 		s.Outcome = unknownOutcome
 		s.refute(fmt.Sprintf("records are missing: %s have signed that the messages of a round do not fit "+

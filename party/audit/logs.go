@@ -58,7 +58,7 @@ func (a *audit) wantedMonth(p *config.Party) string {
 // findLog returns the log that has a.Session or a.Month. If nobody has begun such a session, that
 // is own, the log on which the invitation expects it.
 func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*source, error) {
-	if len(p.Logs(a.now())) < 2 || a.Session+a.Month == "" || a.Follow && a.wantedMonth(p) != "" {
+	if len(p.Logs(a.now())) < 2 || a.Session+a.Month == "" || (a.Follow && a.wantedMonth(p) != "") {
 		return own, nil
 	}
 	logs := register.ReadableLogs(p, a.now())
@@ -72,7 +72,7 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 	}
 	wanted := func(id string) bool {
 		ofMonth := a.Month != "" && strings.Contains(id, a.Month)
-		return id == a.Session || ofMonth && len(client.TermsOf(own.known, id)) > 0
+		return id == a.Session || (ofMonth && len(client.TermsOf(own.known, id)) > 0)
 	}
 	name, answered, err := client.FindLog(ctx, p, own.known, own.live, candidates, wanted)
 	if err != nil {
@@ -107,7 +107,7 @@ func (a *audit) liveLogs(ctx context.Context) (sources []*source, readable []str
 	logs := register.ReadableLogs(p, a.now())
 	readable = []string{p.Log}
 	sources = a.sources.list
-	if len(p.Logs(a.now())) > 1 || logs != nil && a.Evidence != nil {
+	if len(p.Logs(a.now())) > 1 || (logs != nil && a.Evidence != nil) {
 		readable = nil
 		sources, err = openLogs(ctx, p, a.sources.first(), logs)
 		if err != nil {

@@ -110,7 +110,7 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 // checkLag verifies that a log on servers delivers all heads of a session.
 func (a *audit) checkLag(ctx context.Context, session string) error {
 	s := a.sources.first()
-	if s.live == nil || session != client.AnySession && schema.ValidateSession(session) != nil {
+	if s.live == nil || (session != client.AnySession && schema.ValidateSession(session) != nil) {
 		return nil // the search reports an invalid id
 	}
 	return a.client.CheckLag(ctx, s.live, a.IgnoreLag, session)

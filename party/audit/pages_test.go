@@ -73,7 +73,7 @@ func TestReplayWithPages(t *testing.T) {
 			written++
 		}
 	}
-	if err != nil && !errors.Is(err, errReplayed) || w.difference != "" || w.records != written || !machine.Done() {
+	if (err != nil && !errors.Is(err, errReplayed)) || w.difference != "" || w.records != written || !machine.Done() {
 		t.Errorf("%v, %q, %d of %d records, done: %t", err, w.difference, w.records, written, machine.Done())
 	}
 }

@@ -218,7 +218,7 @@ func countText(count int, atMost bool) string {
 
 // readiness says who has offered to run a month that has had no run.
 func (r *row) readiness() (list texts) {
-	if r.State != register.StateOpen && r.State != register.StateMissed || r.Runs > 0 ||
+	if (r.State != register.StateOpen && r.State != register.StateMissed) || r.Runs > 0 ||
 		r.Basis == register.BasisExports {
 		return nil
 	}

@@ -204,5 +204,5 @@ func reasonsDifference(f ledger.File, accounts []analysis.Account) (difference s
 func sameValue(a, b string) bool {
 	x, errX := tabular.ParseScore(a)
 	y, errY := strconv.ParseFloat(b, 64)
-	return a == b || errX == nil && errY == nil && math.Abs(x-y) < max(1.5e-12, 1e-14*math.Abs(y))
+	return a == b || (errX == nil && errY == nil && math.Abs(x-y) < max(1.5e-12, 1e-14*math.Abs(y)))
 }

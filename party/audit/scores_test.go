@@ -57,7 +57,7 @@ func TestReasonsDifference(t *testing.T) {
 			t.Fatalf("%q is not in %s", from, right)
 		}
 		got, _ := reasonsDifference(ledger.File{Name: "S.csv", Data: []byte(strings.Replace(right, from, to, 1))}, accounts)
-		if same := from == "" || to == ",50," || to == "0.0625"; same != (got == "") || !same && !strings.HasPrefix(got, "S.csv:3: the scores match, but ") {
+		if same := from == "" || to == ",50," || to == "0.0625"; same != (got == "") || (!same && !strings.HasPrefix(got, "S.csv:3: the scores match, but ")) {
 			t.Errorf("%q in place of %q: %s in %s", to, from, got, right)
 		}
 	}

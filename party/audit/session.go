@@ -26,7 +26,7 @@ func (a *audit) session(ctx context.Context, s *source, described *session.Descr
 	if err != nil {
 		return nil, err
 	}
-	if a.bank == nil || !a.bank.covers(described.Session) || !one.Holds && !one.Unfinished {
+	if a.bank == nil || !a.bank.covers(described.Session) || (!one.Holds && !one.Unfinished) {
 		return one, nil // a replay on a log that lacks something would accuse the wrong party
 	}
 	return one, a.bank.replay(ctx, s, one, described)

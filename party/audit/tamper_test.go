@@ -70,15 +70,15 @@ func TestTampering(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if many := len(all) > 100 && slot.Proto == schema.Keygen; many && i%7 > 0 || isVote(r) {
+				if many := len(all) > 100 && slot.Proto == schema.Keygen; (many && i%7 > 0) || isVote(r) {
 					continue
 				}
 				changed := append([]bus.Record{}, all...)
 				changed[i].Data = append([]byte{}, r.Data...)
 				changed[i].Data[len(r.Data)/2] ^= 1
 				text, err := run(t, request{File: []string{refile(t, path, "changed.rplog", changed)}})
-				uncovered := !s.Reader("alice").Machine.Done() && (slot.Round >= last || slot.Round == last-1 && slot.To == "bob")
-				if !errors.Is(err, ErrRefuted) && !uncovered || !strings.Contains(text, r.Subject) {
+				uncovered := !s.Reader("alice").Machine.Done() && (slot.Round >= last || (slot.Round == last-1 && slot.To == "bob"))
+				if (!errors.Is(err, ErrRefuted) && !uncovered) || !strings.Contains(text, r.Subject) {
 					t.Errorf("%s changed: %v in %s", r.Subject, err, text)
 				}
 				text, err = run(t, request{All: true, File: []string{refile(t, path, "changed.rplog", slices.Delete(slices.Clone(all), i, i+1))}})

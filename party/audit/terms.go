@@ -82,7 +82,7 @@ func (s *Session) setCeilings(own map[string]int) {
 func (s *Session) announced() (list texts) {
 	for _, name := range s.members {
 		count, announced := s.Accounts[name]
-		if !announced || s.Ceilings[name] == 0 && s.Alerts == nil {
+		if !announced || (s.Ceilings[name] == 0 && s.Alerts == nil) {
 			continue
 		}
 		line := fmt.Sprintf("%s: %s announced", name, human.Count(count, "account"))

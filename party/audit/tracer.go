@@ -247,12 +247,12 @@ func (t *tracer) markMissingHeads(e Event) (found bool) {
 // markFinding marks the record for which a session does not hold, or else the round, if the replay
 // has only stopped there. On a log, the record may be yet to come.
 func (t *tracer) markFinding(s *Session) {
-	if t.view == nil || t.marked || s.Holds || s.Unfinished && !t.source.isExport() {
+	if t.view == nil || t.marked || s.Holds || (s.Unfinished && !t.source.isExport()) {
 		return
 	}
 	for _, f := range s.Findings {
 		slot, err := schema.ParseSubject(f.Subject)
-		if err != nil || !f.Serious && !(s.Unfinished && slot.Round == t.round && !f.unsigned) {
+		if err != nil || (!f.Serious && !(s.Unfinished && slot.Round == t.round && !f.unsigned)) {
 			continue
 		}
 		if f.unsigned { // a part whose head the file has lost

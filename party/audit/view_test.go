@@ -41,7 +41,7 @@ func watch(t *testing.T, path, id string) (*recorder, *Report, error) {
 	options.Trace.View = view
 	report, err := Verify(t.Context(), options)
 	if fmt.Sprint(err) != fmt.Sprint(want) || (report == nil) != (plain == nil) ||
-		report != nil && report.Text(true) != plain.Text(true) {
+		(report != nil && report.Text(true) != plain.Text(true)) {
 		t.Fatalf("with a view the audit gives %v, and without one %v", err, want)
 	}
 	return view, report, err
@@ -60,7 +60,7 @@ func TestViewShowsEveryRecordOnce(t *testing.T) {
 		if want := len(s.Log.Records[e.Subject]); e.Bytes != want {
 			t.Errorf("%s has %d bytes, want %d", e.Subject, e.Bytes, want)
 		}
-		if sealed := e.To != schema.All; sealed != (e.Kind == kindSealed) || sealed && e.Part != nil {
+		if sealed := e.To != schema.All; sealed != (e.Kind == kindSealed) || (sealed && e.Part != nil) {
 			t.Errorf("%s is shown as %s, with %v", e.Subject, e.Kind, e.Part)
 		}
 		if e.Kind == "head" && e.Round > 0 && e.Head.Transcript != transcript {
@@ -102,7 +102,7 @@ func TestViewMarksTheAlteredRecord(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if slot.Proto == schema.Keygen && (slot.Round > 4 || i%3 > 0) || isVote(r) {
+		if (slot.Proto == schema.Keygen && (slot.Round > 4 || i%3 > 0)) || isVote(r) {
 			continue
 		}
 		changed := slices.Clone(all)
@@ -265,7 +265,7 @@ func TestViewOfAnAbsentBank(t *testing.T) {
 		changed := refile(t, path, filepath.Join(t.TempDir(), "changed.rplog"), rest)
 		view, report, err := watch(t, changed, "")
 		faults := view.faults()
-		if (err != nil) != (len(faults) == 1) || err != nil && faults[0].From != "" ||
+		if (err != nil) != (len(faults) == 1) || (err != nil && faults[0].From != "") ||
 			strings.Contains(report.Verdict, ".bob.head") {
 			t.Errorf("without %s: %s, with the marks %+v", r.Subject, report.Verdict, faults)
 		}

@@ -121,7 +121,7 @@ func (w *witness) Append(ctx context.Context, subject string, data []byte) error
 		return err
 	}
 	lost := err != nil && w.lost(ctx, slot, data)
-	same := bytes.Equal(there, data) || head && schema.SameHead(there, data)
+	same := bytes.Equal(there, data) || (head && schema.SameHead(there, data))
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if lost {

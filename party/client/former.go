@@ -24,7 +24,7 @@ func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id str
 	best := cmp.Or(invited, c)
 	history := TermsOf(c, id)
 	history = slices.DeleteFunc(history, func(t config.Terms) bool { return t.Session.StartBy.IsZero() })
-	if c.Former == nil && len(history) == 0 || schema.ValidateSession(id) != nil {
+	if (c.Former == nil && len(history) == 0) || schema.ValidateSession(id) != nil {
 		return best, nil
 	}
 	var heads []bus.Record
@@ -42,7 +42,7 @@ func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id str
 		}
 	}
 	leading, complete := elect(candidates, heads, invited)
-	if len(history) == 0 || complete && leading == best {
+	if len(history) == 0 || (complete && leading == best) {
 		return leading, nil
 	}
 	starts, err := Starts(ctx, log, id)

@@ -133,7 +133,7 @@ func TestOneAccountWithoutTheChoice(t *testing.T) {
 		defer done()
 		found, err := log.Answers(t.Context(), []string{"alice"})
 		problem, explained := errors.AsType[*jet.Problem](err)
-		if found != works || explained == works || explained && !strings.Contains(problem.Cause, "imports") {
+		if found != works || explained == works || (explained && !strings.Contains(problem.Cause, "imports")) {
 			t.Errorf("%q: %t, %v", mappings, found, err)
 		}
 	}

@@ -125,8 +125,8 @@ func (m *MonthReader) open(ctx context.Context, log bus.Log, head bus.Record) (*
 // openStatement returns an event or a note about the month, or nil.
 func (m *MonthReader) openStatement(head bus.Record) *month.Record {
 	claimed, err := schema.DecodeHead(head.Data) // saves verifying the events of all other months
-	if err != nil || claimed.Month != nil && claimed.Month.Month != m.terms.Month ||
-		claimed.Note != nil && claimed.Note.Name != m.terms.Session.ID {
+	if err != nil || (claimed.Month != nil && claimed.Month.Month != m.terms.Month) ||
+		(claimed.Note != nil && claimed.Note.Name != m.terms.Session.ID) {
 		return nil
 	}
 	event, err := schema.Open(head.Subject, head.Data, m.terms.Consortium.Roster())

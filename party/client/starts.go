@@ -29,7 +29,7 @@ func Starts(ctx context.Context, log bus.Log, id string) (records []bus.Record, 
 	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
 		head, err := schema.DecodeHead(r.Data)
 		starts := err == nil && head.Month != nil && head.Month.State == schema.MonthStarting
-		if starts && head.Month.Session == id || strings.HasPrefix(r.Subject, schema.Prefix(id, schema.Propagate)) {
+		if (starts && head.Month.Session == id) || strings.HasPrefix(r.Subject, schema.Prefix(id, schema.Propagate)) {
 			records = append(records, r)
 		}
 		return nil

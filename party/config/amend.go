@@ -59,7 +59,7 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	if a.AllowNonTLS && a.Servers == nil {
 		return nil, errors.New("--allow-non-tls needs --server")
 	}
-	if v.versionAfter(a) == 1 && (a.AllowNonTLS || a.SharedAccount != nil && *a.SharedAccount) {
+	if v.versionAfter(a) == 1 && (a.AllowNonTLS || (a.SharedAccount != nil && *a.SharedAccount)) {
 		return nil, errors.New("--shared-account and --allow-non-tls need version 2 of the invitation: " +
 			"add --format 2 once every party runs this release")
 	}
@@ -93,8 +93,8 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	}
 	sections = slices.DeleteFunc(sections, func(s txtar.File) bool {
 		differs := func(month string) bool { return !bytes.Equal(s.Data, v.terms(max(month, from))[s.Name].data) }
-		return v.text != nil && !slices.ContainsFunc(v.months, differs) ||
-			s.Name == earlierSection && bytes.Contains(text, s.Data)
+		return (v.text != nil && !slices.ContainsFunc(v.months, differs)) ||
+			(s.Name == earlierSection && bytes.Contains(text, s.Data))
 	})
 	if v.text != nil && a.Version > v.terms(from).version() {
 		sections = append(sections, txtar.File{Name: version2Section})
@@ -273,7 +273,7 @@ func (v *Invitation) continues(earlier *Invitation) error {
 	switch {
 	case !continues && bytes.HasPrefix(earlier.text, v.text):
 		return errors.New("this invitation is older than the accepted one: ask the operator for the latest")
-	case !continues || len(rest) > 0 && !beginsEdition:
+	case !continues || (len(rest) > 0 && !beginsEdition):
 		return errors.New("this invitation is not based on the accepted one: " +
 			"the operator must join with a copy of the accepted one, then run riskprop invite again")
 	}

@@ -109,7 +109,7 @@ func wantSameConsortium(t reporter, a, b *Consortium) {
 	t.Helper()
 	if a.Threshold != b.Threshold ||
 		!slices.Equal(a.Members, b.Members) || a.Operator != b.Operator ||
-		(a.Auditor == nil) != (b.Auditor == nil) || a.Auditor != nil && *a.Auditor != *b.Auditor ||
+		(a.Auditor == nil) != (b.Auditor == nil) || (a.Auditor != nil && *a.Auditor != *b.Auditor) ||
 		a.Roster().Digest() != b.Roster().Digest() || a.Fingerprint() != b.Fingerprint() {
 		t.Fatalf("%+v is not %+v", a, b)
 	}

@@ -57,7 +57,7 @@ func TestMappingGetsTheAgreedRates(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = v.Complete(m, "alice", "2030-01")
-		if (err != nil) != (want == "") || err == nil && (fmt.Sprint(m.Rates) != want || m.Base != "EUR") {
+		if (err != nil) != (want == "") || (err == nil && (fmt.Sprint(m.Rates) != want || m.Base != "EUR")) {
 			t.Errorf("%s: %v, %v", rates, m.Rates, err)
 		}
 	}

@@ -11,7 +11,7 @@ func TestDeadlineSpellings(t *testing.T) {
 		"2026-12-31 18:00:00Z": true, "2026-12-31T19:00+01:00": true, "2026-12-31 18:00:00": false,
 	} {
 		s, err := ParseSession("s.yaml", []byte("version: 2\nkind: keygen\nsession: k\ndeadline: "+text+"\n"))
-		if (err == nil) != valid || valid && !s.Deadline.Equal(want) {
+		if (err == nil) != valid || (valid && !s.Deadline.Equal(want)) {
 			t.Errorf("%s: %+v, %v", text, s, err)
 		}
 	}

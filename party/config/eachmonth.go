@@ -58,7 +58,7 @@ func (c *comparison) bisect(a, b *monthComparison) []*monthComparison {
 	from, until := monthNumber(a.month), monthNumber(b.month)
 	now := monthNumber(dates.Month(c.Now))
 	same := func(v, w TermWarning) bool { // a kind of payment can have another name in every month
-		return v == w || v.Term == "leave_out" && w.Term == v.Term
+		return v == w || (v.Term == "leave_out" && w.Term == v.Term)
 	}
 	switch outside := until < now-monthsBack || from > now+monthsAhead; {
 	case outside && slices.EqualFunc(a.warnings, b.warnings, same):

@@ -109,7 +109,7 @@ func (c chain) apply(v *Invitation) (all []applied) {
 // baseline returns the terms with which docs/invitations.md has month i compared.
 func (c chain) baseline(known []applied, i int, firstJoin bool) (old applied, wasParty bool) {
 	at := slices.IndexFunc(known, applied.hasAlice)
-	wasParty = known[i].hasAlice() || firstJoin && 0 <= at && at <= i
+	wasParty = known[i].hasAlice() || (firstJoin && 0 <= at && at <= i)
 	for j := range i + 1 {
 		if !firstJoin && known[j].hasAlice() {
 			at = j

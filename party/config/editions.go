@@ -18,7 +18,7 @@ func (v *Invitation) MonthOf(session string) string {
 		}
 	}
 	only := Month(schema.PropagateManifest{Session: session})
-	if v == nil || len(candidates) == 1 && only != "" {
+	if v == nil || (len(candidates) == 1 && only != "") {
 		return only
 	}
 	names := func(t Terms) bool {

@@ -104,7 +104,7 @@ func LoadInvitation(path, fingerprint string) (*Invitation, error) {
 	separates := func(r rune) bool { return unicode.In(r, unicode.Dash, unicode.White_Space) }
 	groups := strings.FieldsFunc(fingerprint, separates)
 	want, err := hex.DecodeString(strings.Join(groups, ""))
-	if err != nil || len(want) != fingerprintSize && len(want) != sha256.Size {
+	if err != nil || (len(want) != fingerprintSize && len(want) != sha256.Size) {
 		return nil, errors.New("invalid invitation fingerprint: expected 32 hexadecimal digits, " +
 			"or 64 for the full fingerprint; check it with the operator")
 	}

@@ -162,7 +162,7 @@ func TestInvitationBackdated(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, c, err := v.Month("2030-02")
-	if err != nil || c.Roster().Len() != 3 && !strings.Contains(strings.Join(lines, ""), "dora") {
+	if err != nil || (c.Roster().Len() != 3 && !strings.Contains(strings.Join(lines, ""), "dora")) {
 		t.Errorf("dora is a member in February (%v), and the changes are %q", err, lines)
 	}
 }

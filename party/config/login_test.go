@@ -38,7 +38,7 @@ func TestParseServerURLs(t *testing.T) {
 		"a,,b":                            "",
 	} {
 		got, err := ParseServerURLs(list)
-		if (err != nil) != (want == "") || err == nil && fmt.Sprint(got) != want ||
+		if (err != nil) != (want == "") || (err == nil && fmt.Sprint(got) != want) ||
 			strings.Contains(fmt.Sprint(err), "s3cret") {
 			t.Errorf("%q: %v, %v", list, got, err)
 		}

@@ -69,8 +69,8 @@ func (v *Invitation) logTerm(a *Amendment, from string) ([]txtar.File, error) {
 		return nil, errors.New("a log for each period needs version 2 of the invitation: " +
 			"add --format 2 once no party runs riskprop 0.3.0")
 	}
-	allMonths := v.text == nil || a.From == "" && v.terms(lastMonth)[logSection].log == ""
-	if name == "" || v.versionAfter(*a) == 1 || allMonths && !isPeriodic(name) {
+	allMonths := v.text == nil || (a.From == "" && v.terms(lastMonth)[logSection].log == "")
+	if name == "" || v.versionAfter(*a) == 1 || (allMonths && !isPeriodic(name)) {
 		return nil, nil
 	}
 	a.Log = ""

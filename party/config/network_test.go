@@ -26,7 +26,7 @@ func TestProxySettings(t *testing.T) {
 	} {
 		_, err := ParseParty("p.yaml", []byte(party+fields))
 		if (err == nil) != (want == "") ||
-			err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret")) {
+			(err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret"))) {
 			t.Errorf("%q: %v, want %q", fields, err, want)
 		}
 	}

@@ -256,7 +256,7 @@ func hostAndOptionalPort(u *url.URL) bool {
 // checkMonitor returns an error if a text is not the address of a server's monitoring.
 func checkMonitor(text string) error {
 	address, err := bareURL(text)
-	if err != nil || address.Path != "" || address.Scheme != "http" && address.Scheme != "https" {
+	if err != nil || address.Path != "" || (address.Scheme != "http" && address.Scheme != "https") {
 		return errors.New("this must be a server's monitoring address such as http://127.0.0.1:8222")
 	}
 	return nil
@@ -281,7 +281,7 @@ func bareURL(text string) (*url.URL, error) {
 // loopback reports whether a host is this machine.
 func loopback(host string) bool {
 	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
+	return host == "localhost" || (err == nil && ip.IsLoopback())
 }
 
 // checkAddress returns an error if a text is not host:port.

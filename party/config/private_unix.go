@@ -24,7 +24,7 @@ func checkPrivate(info os.FileInfo) error {
 // root, and this process does not, its group may read it: so systemd and Kubernetes hand secrets to a
 // service.
 func checkMode(mode fs.FileMode, handed bool) error {
-	if handed && mode&0o037 == 0 || mode&0o077 == 0 {
+	if (handed && mode&0o037 == 0) || mode&0o077 == 0 {
 		return nil
 	}
 	return fmt.Errorf("mode %04o gives other users access to this secret: chmod 600 the file (for a Kubernetes "+

@@ -40,7 +40,7 @@ func (m *mapping) proxy() Proxy {
 		m.refuse("proxy_password_file", "add proxy_user")
 	case strings.Contains(p.User, ":"):
 		m.refuse("proxy_user", "a user name cannot contain a colon: the password belongs in proxy_password_file")
-	case p.CA != "" && (p.None || p.URL != nil && p.URL.Scheme != "https"):
+	case p.CA != "" && (p.None || (p.URL != nil && p.URL.Scheme != "https")):
 		m.refuse("proxy_ca", "this is only for an https:// proxy: the CA of a proxy that inspects TLS belongs in ca")
 	}
 	return p
@@ -55,8 +55,8 @@ func ParseProxy(text string) (*url.URL, error) {
 		text = "http://" + text
 	}
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !hostAndOptionalPort(u) ||
-		u.Path != "" && u.Path != "/" || strings.ContainsAny(text, "?#") {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || !hostAndOptionalPort(u) ||
+		(u.Path != "" && u.Path != "/") || strings.ContainsAny(text, "?#") {
 		return nil, errProxyForm
 	}
 	return u, nil

@@ -221,7 +221,7 @@ func TestEveryParameterIsClassified(t *testing.T) {
 		}
 		for _, f := range m.Fields() {
 			class, found := classes[f.Name]
-			if !found || class.effect != "" && weakening[f.Name] == nil {
+			if !found || (class.effect != "" && weakening[f.Name] == nil) {
 				t.Errorf("classify %s in safeguards, and add it to weakening if it protects a bank", f.Name)
 			}
 		}

@@ -38,7 +38,7 @@ func (s *Session) ScaleWarnings(l *ledger.Ledger) []string {
 	}
 	const tolerance = 1.1
 	agreed := s.MeanScore * float64(len(l.Accounts))
-	if agreed == 0 || sum > reported && sum*tolerance >= agreed && sum-reported <= agreed*tolerance {
+	if agreed == 0 || (sum > reported && sum*tolerance >= agreed && sum-reported <= agreed*tolerance) {
 		return nil
 	}
 	return []string{fmt.Sprintf("the initial scores of %s do not have the session's mean_score, which can distort "+

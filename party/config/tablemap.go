@@ -217,7 +217,7 @@ func (m *mapping) mapTransactions() TransactionColumns {
 	}
 	c.ID, c.IDPart = t.idColumns()
 	parties := t.has("source") || t.has("destination")
-	if t.has("account") && !parties || t.has("counterparty") || t.has("counterparty_bank") {
+	if (t.has("account") && !parties) || t.has("counterparty") || t.has("counterparty_bank") {
 		t.exclude("name either source and destination, or account and counterparty",
 			"source", "source_bank", "destination", "destination_bank")
 		c.Account = t.text("account")

@@ -108,7 +108,7 @@ func withCause(err error, data []byte) error {
 var plainSpace = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u00a0", " ", "\u202f", " ")
 
 // isControl reports whether a character is a control character that no text file needs.
-func isControl(r rune) bool { return r < ' ' && r != '\n' && r != '\r' && r != '\t' || r == 0x7f }
+func isControl(r rune) bool { return (r < ' ' && r != '\n' && r != '\r' && r != '\t') || r == 0x7f }
 
 // checkTokens returns an error for what the parser must not see.
 func checkTokens(file string, tokens token.Tokens, limit limits) error {
@@ -141,7 +141,7 @@ func checkTokens(file string, tokens token.Tokens, limit limits) error {
 		case token.MappingValueType:
 			key := t.Prev
 			if limit == mapLimits && key != nil &&
-				(len(key.Value) > maxKey || nested <= 0 && key.Position.Column > maxIndent+1) {
+				(len(key.Value) > maxKey || (nested <= 0 && key.Position.Column > maxIndent+1)) {
 				return errorAt(file, key,
 					fmt.Sprintf("a key must be at most %d bytes long and indented by at "+
 						"most %d spaces", maxKey, maxIndent))

@@ -134,7 +134,7 @@ func (c *Column) parse(layout, text string) uint32 {
 		c.parsers[layout] = NewParser(layout)
 	}
 	s, ok := c.parsers[layout].Parse(text)
-	if !ok || s.Unread && !s.Timed {
+	if !ok || (s.Unread && !s.Timed) {
 		return 0
 	}
 	return dayNumber(s.Wall)

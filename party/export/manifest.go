@@ -50,7 +50,7 @@ func isManifest(file string) bool {
 		return commit.MatchString(name)
 	}
 	start, ok := readStart(file)
-	return ok && (jsonObject.Match(start) || urlLine.Match(start) || len(start) == 0 && !trigger.MatchString(name))
+	return ok && (jsonObject.Match(start) || urlLine.Match(start) || (len(start) == 0 && !trigger.MatchString(name)))
 }
 
 // readManifest returns a manifest with all its parts in Entries. JSON of another form names none.

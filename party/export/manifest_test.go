@@ -32,8 +32,8 @@ func wantList(t *testing.T, awaited string, tables ...string) {
 				got = append(got, filepath.Join(path, f.Name))
 			}
 		}
-		if awaited == "" && (failed != nil || !slices.Equal(got, slices.Sorted(slices.Values(tables)))) ||
-			awaited != "" && (!errors.Is(failed, ErrUnfinished) || !strings.Contains(failed.Error(), awaited)) {
+		if (awaited == "" && (failed != nil || !slices.Equal(got, slices.Sorted(slices.Values(tables))))) ||
+			(awaited != "" && (!errors.Is(failed, ErrUnfinished) || !strings.Contains(failed.Error(), awaited))) {
 			t.Errorf("%q, awaiting %q: %q, %v", paths, awaited, got, failed)
 		}
 	}

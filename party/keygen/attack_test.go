@@ -238,7 +238,7 @@ func (l *latecomer) others() [][]byte {
 // the values with which it passes all tests.
 func (l *latecomer) alter(round string, chunk party.Chunk) party.Chunk {
 	others := l.others()
-	if chunk.To != party.Everybody || others == nil || round != "moduli" && !l.chosen {
+	if chunk.To != party.Everybody || others == nil || (round != "moduli" && !l.chosen) {
 		return chunk
 	}
 	element := func(from, width, at int) *big.Int {

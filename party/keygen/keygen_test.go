@@ -227,7 +227,7 @@ func TestNobodyIsFramed(t *testing.T) {
 	const inVain = 0 // the sums of the first pass are used modulo N only
 	for round, changes := range map[string]int{"product": inVain, "product.2": 1, "prove": 1} {
 		alice := c.altered(t, c.ids[0], c.manifest, func(name string, chunk party.Chunk) party.Chunk {
-			if name != round || chunk.To != 1 && chunk.To != party.Everybody {
+			if name != round || (chunk.To != 1 && chunk.To != party.Everybody) {
 				return chunk
 			}
 			if chunk.To == party.Everybody { // another verification key

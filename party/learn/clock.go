@@ -89,7 +89,7 @@ func (e extent) covers(d ledger.Date) bool {
 		return calendarMonth(e.first+margin) <= named && named <= calendarMonth(e.last-margin)
 	}
 	nearest := max(e.first, min(day, e.last))
-	return named == calendarMonth(e.middle()) || named == calendarMonth(nearest) && math.Abs(day-nearest) <= idle
+	return named == calendarMonth(e.middle()) || (named == calendarMonth(nearest) && math.Abs(day-nearest) <= idle)
 }
 
 // clock tells the time of a payment, in days or periods since the first.

@@ -107,7 +107,7 @@ func (m *Model) valid() bool {
 			return false
 		}
 	}
-	return m.Reported > 0 && len(m.repeats) == repeats || m.Reported == 0 && len(m.Experience) > 0
+	return (m.Reported > 0 && len(m.repeats) == repeats) || (m.Reported == 0 && len(m.Experience) > 0)
 }
 
 // ParseExperience parses and checks another bank's file. It cannot tell who wrote the file.

@@ -34,10 +34,10 @@ func TestReasonsNameThePlantedBehaviour(t *testing.T) {
 		if !known || score != scores[account] || score <= mean || odds < 0.05 {
 			t.Errorf("%q: the score is %v, and the mean %v", row, scores[account], mean)
 		}
-		if !slices.Contains(documented, row[2]) || row[3] != "high" && row[3] != "low" {
+		if !slices.Contains(documented, row[2]) || (row[3] != "high" && row[3] != "low") {
 			t.Errorf("%q has an unknown behaviour or level", row)
 		}
-		if account == last && odds > lastOdds || last >= 0 && score > scores[last] {
+		if (account == last && odds > lastOdds) || (last >= 0 && score > scores[last]) {
 			t.Errorf("%q is out of order", row)
 		}
 		if slices.ContainsFunc(stated[account], func(s string) bool { return strings.HasPrefix(s, row[2]+" ") }) {

@@ -81,7 +81,7 @@ func (l *Ledger) Amount(i int) (amount float64, counts bool) {
 // effect returns the effect of an arc of entry i that ends at this bank, or at the other.
 func (l *Ledger) effect(m Matching, i int, leftOut, inbound bool) Effect {
 	switch status := m.Status[i]; {
-	case leftOut || status == Excluded || !l.Rules.Reconcile && status != Agreed:
+	case leftOut || status == Excluded || (!l.Rules.Reconcile && status != Agreed):
 		return Ignored
 	case !inbound && status.inPeriod():
 		return Counted

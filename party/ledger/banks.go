@@ -66,7 +66,7 @@ func (r *reader) parseBank(t *Table, column int) (*bank, error) {
 	folded := tabular.Fold(text)
 	alike := r.members[folded]
 	member := slices.Contains(alike, text)
-	if !member && alike != nil && (r.ledger.Rules.Reconcile && folded != "" || Column(alike, text) >= 0) {
+	if !member && alike != nil && ((r.ledger.Rules.Reconcile && folded != "") || Column(alike, text) >= 0) {
 		return nil, t.errorf(column, "bank %s is spelled %s in the consortium: use the same spelling",
 			Quote(text), printable(alike[0]))
 	}
@@ -118,5 +118,5 @@ func resembles(a, b string) bool {
 		a, b = a[:len(a)-1], b[:len(b)-1]
 	}
 	swapped := len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]
-	return !strings.ContainsFunc(a+b, isDigit) && (len(a)+len(b) == 1 || swapped || inner && len(a) == 1 && len(b) == 1)
+	return !strings.ContainsFunc(a+b, isDigit) && (len(a)+len(b) == 1 || swapped || (inner && len(a) == 1 && len(b) == 1))
 }

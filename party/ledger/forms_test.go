@@ -63,7 +63,7 @@ func TestDoubtfulFilesInBothProtocols(t *testing.T) {
 		{"a2;alcie;a1;alice;5;", ">a1:5", ">a1:5"},
 	} {
 		old, err := readAs(false, goodAccounts, header+c.rows)
-		if got := describe(old, err); got != c.old || err == nil && (len(old.Warnings) != 1 || old.Warnings[0][:8] != "T.csv:2:") {
+		if got := describe(old, err); got != c.old || (err == nil && (len(old.Warnings) != 1 || old.Warnings[0][:8] != "T.csv:2:")) {
 			t.Errorf("protocol 4, %q: %s, %+v", c.rows, got, old)
 		}
 		if got := describe(readAs(true, goodAccounts, header+c.rows)); got != c.new {
@@ -119,7 +119,7 @@ func TestLargeInputsTakeLittleMemory(t *testing.T) {
 			runtime.ReadMemStats(&before)
 			_, err := readAs(reconcile, goodAccounts, text)
 			runtime.ReadMemStats(&after)
-			empty := unit == "\n" || unit == "," && !reconcile
+			empty := unit == "\n" || (unit == "," && !reconcile)
 			if size := after.TotalAlloc - before.TotalAlloc; size > 40<<20 || (err == nil) != empty {
 				t.Errorf("%q, reconcile %v: %d bytes, %v", unit, reconcile, size, err)
 			}

@@ -37,10 +37,10 @@ func mayChange(id string) bool {
 	seen := 0 // letters and digits
 	for _, c := range id {
 		letter := isUpper(c) || isLowerASCII(c)
-		if seen == 4 || c > unicode.MaxASCII || seen == 1 && (c == 'B' || c == 'b') { // perhaps I.B.A.N.
+		if seen == 4 || c > unicode.MaxASCII || (seen == 1 && (c == 'B' || c == 'b')) { // perhaps I.B.A.N.
 			break
 		}
-		if letter && seen >= 2 || isDigit(c) && seen < 2 {
+		if (letter && seen >= 2) || (isDigit(c) && seen < 2) {
 			return false
 		}
 		if letter || isDigit(c) {
@@ -80,8 +80,8 @@ func compactIBAN(id string) string {
 		return id
 	}
 	registered := strings.Contains(ibanLengths, iban[:2]+strconv.Itoa(len(iban)))
-	typical := prefixed || !punctuated && (spaced || !strings.ContainsFunc(iban[8:], isUpper))
-	if registered && typical || (registered || typical) && validChecksum(iban) {
+	typical := prefixed || (!punctuated && (spaced || !strings.ContainsFunc(iban[8:], isUpper)))
+	if (registered && typical) || ((registered || typical) && validChecksum(iban)) {
 		return strings.Clone(iban)
 	}
 	return id

@@ -33,14 +33,14 @@ func isRefused(id string) bool {
 // IsRounded reports whether an id is a number with an exponent, such as 1.23457E+15, 4.1e+17 or
 // 8.8041277E7. An id with neither a decimal mark nor a plus, such as 12e45678, may be hexadecimal.
 func IsRounded(id string) bool {
-	if id == "" || id[0] > '9' || !strings.Contains(id, "E") && !strings.Contains(id, "e") ||
+	if id == "" || id[0] > '9' || (!strings.Contains(id, "E") && !strings.Contains(id, "e")) ||
 		!strings.ContainsAny(id, ".,+") {
 		return false
 	}
 	id = strings.ToUpper(id)
 	mantissa, exponent, _ := strings.Cut(id, "E")
 	return isRefused(strings.TrimPrefix(id, "-")) ||
-		fractionOf(mantissa) != "" && consistsOf(strings.TrimPrefix(exponent, "-"), digits)
+		(fractionOf(mantissa) != "" && consistsOf(strings.TrimPrefix(exponent, "-"), digits))
 }
 
 // asNumber returns the cause and the remedy if an id has been written as a number, or nothing.

@@ -309,7 +309,7 @@ func (j *Journal) Doubts(l *Ledger, labels Labels, now string) (warnings, notice
 	covered, today := l.month(), parseDate(now)
 	var future []int
 	for _, e := range j.Events {
-		begun := e.Date <= today || e.NoDay && e.month() == month(today/100)
+		begun := e.Date <= today || (e.NoDay && e.month() == month(today/100))
 		if !begun && e.month() > covered && e.Line > 0 {
 			future = append(future, e.Line)
 		}

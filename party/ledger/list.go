@@ -81,7 +81,7 @@ func (p *list) parse(t *Table, w *row) error {
 // parsePayment parses the source and the amount that the ledger has passed over, and decides
 // whether the row is listed.
 func (p *list) parsePayment(t *Table, w *row) (err error) {
-	if w.form == withdrawal && !p.report || w.destination.placeholder && t.isBlank(sourceID, sourceBank) {
+	if (w.form == withdrawal && !p.report) || (w.destination.placeholder && t.isBlank(sourceID, sourceBank)) {
 		return nil
 	}
 	source := w.source
@@ -100,7 +100,7 @@ func (p *list) parsePayment(t *Table, w *row) (err error) {
 	if w.item.amount, err = t.money(amount, w.currency, p.report); err != nil {
 		return err
 	}
-	w.item.listed = source.scored || w.destination.scored && (p.report || !source.own)
+	w.item.listed = source.scored || (w.destination.scored && (p.report || !source.own))
 	return nil
 }
 
@@ -140,7 +140,7 @@ func (p *list) add(t *Table, w *row) {
 		t.warnOnce(&p.Warnings, "a date in an unsupported format is not shown in the report: use YYYY-MM-DD")
 	}
 	likeWithdrawal := w.form != withdrawal && w.destination.number == 0 && strings.EqualFold(w.kind, Withdrawal)
-	if !it.listed || w.source.own && !w.source.scored || w.source.badID || w.destination.badID || likeWithdrawal {
+	if !it.listed || (w.source.own && !w.source.scored) || w.source.badID || w.destination.badID || likeWithdrawal {
 		p.differs = true
 	}
 	if it.listed {

@@ -49,7 +49,7 @@ func TestDayAndCount(t *testing.T) {
 	} {
 		files := paymentFiles(accounts, paymentHeader+",Day,count"+row+","+values)
 		_, err := files.Payments("a")
-		if (err == nil) != (column == "") || err != nil && !strings.HasPrefix(err.Error(), "transactions.csv:2: column "+column) {
+		if (err == nil) != (column == "") || (err != nil && !strings.HasPrefix(err.Error(), "transactions.csv:2: column "+column)) {
 			t.Errorf("%s: %v", values, err)
 		}
 		files.Margin = files.Transactions
@@ -117,7 +117,7 @@ func TestItemizingLeavesTheDecimalMark(t *testing.T) {
 func TestWithdrawalNeedsItsKind(t *testing.T) {
 	for kind, accepted := range map[string]bool{Withdrawal: true, "": false, "rent": false} {
 		p, err := paymentFiles("id,risk_score\nz,0\n", paymentHeader+",kind\nz,a,,,5,"+kind).Payments("a")
-		if (err == nil) != accepted || accepted && len(p.List) > 0 {
+		if (err == nil) != accepted || (accepted && len(p.List) > 0) {
 			t.Errorf("%q: %+v, %v", kind, p, err)
 		}
 	}

@@ -412,7 +412,7 @@ func FuzzRead(f *testing.F) {
 		l, err := read(accounts, transactions)
 		if err != nil {
 			if text := err.Error(); len(text) > 4000 || !utf8.ValidString(text) || strings.ContainsAny(text, "\n\r\x1b\x00") ||
-				!strings.HasPrefix(text, "A.csv:") && !strings.HasPrefix(text, "T.csv:") {
+				(!strings.HasPrefix(text, "A.csv:") && !strings.HasPrefix(text, "T.csv:")) {
 				t.Fatalf("error %q", text)
 			}
 			return
@@ -436,7 +436,7 @@ func FuzzRead(f *testing.F) {
 					t.Fatalf("edge %v without a score", e)
 				}
 			}
-			if e.Amount.IsZero() || e.Source.Bank != "alice" && e.Destination.Bank != "alice" {
+			if e.Amount.IsZero() || (e.Source.Bank != "alice" && e.Destination.Bank != "alice") {
 				t.Fatalf("edge %v", e)
 			}
 		}

@@ -87,7 +87,7 @@ func FormatScores(scores []Score) []byte {
 // whose g is 0.
 func (s Score) hasG() bool {
 	isolated := Rules{Neighbourhood: true}.Score(Account{Score: s.Initial}, 0)
-	return decimals(s.G) != decimals(0) || s.Local && decimals(s.Final) == decimals(isolated.Final)
+	return decimals(s.G) != decimals(0) || (s.Local && decimals(s.Final) == decimals(isolated.Final))
 }
 
 // Row returns the first three values of the account's line in a scores file.

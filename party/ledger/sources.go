@@ -47,11 +47,11 @@ func (l *Ledger) hops(m Matching, agreed bool) iter.Seq[hop] {
 	return func(yield func(hop) bool) {
 		for i := range l.Len() {
 			k := l.graph.link(i)
-			if l.effect(m, i, k.leftOut, true) != Counted || agreed && m.Status[i] != Agreed || k.source == own {
+			if l.effect(m, i, k.leftOut, true) != Counted || (agreed && m.Status[i] != Agreed) || k.source == own {
 				continue
 			}
-			if k.destination < own && !yield(hop{int(k.period), k.source, k.destination}) ||
-				l.Rules.Neighbourhood && k.source < own && !yield(hop{int(k.period), k.destination, k.source}) {
+			if (k.destination < own && !yield(hop{int(k.period), k.source, k.destination})) ||
+				(l.Rules.Neighbourhood && k.source < own && !yield(hop{int(k.period), k.destination, k.source})) {
 				return
 			}
 		}
@@ -94,7 +94,7 @@ func (s *Sources) Withheld(least, periods, iterations int) []bool {
 		agreed = s.agreed.follow(least, periods, iterations)
 	}
 	for account := range withheld {
-		withheld[account] = s.Few(account, least) || len(all.of[account]) > 0 && len(agreed.of[account]) < least
+		withheld[account] = s.Few(account, least) || (len(all.of[account]) > 0 && len(agreed.of[account]) < least)
 	}
 	return withheld
 }

@@ -109,7 +109,7 @@ func (s *strictText) record() ([]byte, error) {
 func (s *strictText) join() (record []byte, err error) {
 	for quotes := 0; ; record = append(record, '\n') {
 		line, err := s.lines.Next(math.MaxInt)
-		if err == io.EOF && record != nil || !utf8.Valid(line) {
+		if (err == io.EOF && record != nil) || !utf8.Valid(line) {
 			return nil, errNotStrict
 		}
 		if err != nil {

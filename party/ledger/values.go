@@ -83,13 +83,13 @@ func (t *Table) isZero(column int) bool {
 		return strings.Trim(text, "0.") == ""
 	}
 	n, err := tabular.ParseNumber(text, 0)
-	return err == nil && n.IsZero() || t.isMissing(column)
+	return (err == nil && n.IsZero()) || t.isMissing(column)
 }
 
 // isMissing reports whether an optional value is empty, or a placeholder other than a failed lookup.
 func (t *Table) isMissing(column int) bool {
 	text := t.Text(column)
-	return text == "" || text == "." || tabular.IsPlaceholder(text) && text[0] != '#'
+	return text == "" || text == "." || (tabular.IsPlaceholder(text) && text[0] != '#')
 }
 
 // periodOf returns the period of the current transaction, 0 if the file has no such column.

@@ -17,7 +17,7 @@ func (d Date) String() string { return fmt.Sprintf("%04d-%02d-%02d", d/10000, d/
 
 // parseDate parses a date in ISO form, which a time may follow. It returns 0 for any other text.
 func parseDate(text string) Date {
-	if len(text) < 10 || text[4] != '-' || text[7] != '-' || len(text) > 10 && text[10] != 'T' && text[10] != ' ' {
+	if len(text) < 10 || text[4] != '-' || text[7] != '-' || (len(text) > 10 && text[10] != 'T' && text[10] != ' ') {
 		return 0
 	}
 	var n uint64

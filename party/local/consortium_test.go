@@ -106,7 +106,7 @@ func TestRefusal(t *testing.T) {
 	}
 	m.FailOnMismatch = true
 	_, err = c.Propagate(t.Context(), &m, keys, ledgers(t))
-	if err == nil || !strings.HasPrefix(err.Error(), "alice: ") && !strings.HasPrefix(err.Error(), "bob: ") || !strings.Contains(err.Error(), "the transactions with ") {
+	if err == nil || (!strings.HasPrefix(err.Error(), "alice: ") && !strings.HasPrefix(err.Error(), "bob: ")) || !strings.Contains(err.Error(), "the transactions with ") {
 		t.Errorf("%v", err)
 	}
 }

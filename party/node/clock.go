@@ -81,7 +81,7 @@ func (n *node) tick(now time.Time) error {
 	if n.Connected != nil && !n.Connected() {
 		n.clock.caughtUp = false // until it has been read to its end again
 	}
-	stale := !n.clock.caughtUp || n.Current != nil && !n.Current()
+	stale := !n.clock.caughtUp || (n.Current != nil && !n.Current())
 	if stale || n.sentRound < m.Number() || m.MustSend() || n.ctx.Err() != nil {
 		return nil
 	}
@@ -101,7 +101,7 @@ func (n *node) tick(now time.Time) error {
 		}
 	}
 	patient := m.Majority() && now.Sub(w.since) < n.Grace // the round may have begun after the deadline
-	if !waits && (n.clock.aborted > 0 || !n.clock.observing.IsZero() || !patient && n.deadlinePassed(now)) {
+	if !waits && (n.clock.aborted > 0 || !n.clock.observing.IsZero() || (!patient && n.deadlinePassed(now))) {
 		if err := n.giveUp(now); err != nil || !m.Observing() {
 			return err
 		}
@@ -167,7 +167,7 @@ func (n *node) waitForVotes(now time.Time) (bool, error) {
 	if expired() && n.othersAtWork() {
 		w.enough = now
 	}
-	if expired() || w.over.IsZero() && n.deadlinePassed(now) {
+	if expired() || (w.over.IsZero() && n.deadlinePassed(now)) {
 		w.over = now
 	}
 	if err := n.prefetch(); err != nil {

@@ -247,8 +247,8 @@ func TestCheatsThroughNodes(t *testing.T) {
 			_, errs := w.runAll(t, t.Context(), configs)
 			expectCulprit(t, []error{errs[0], errs[2], errs[3]}, c.culprit)
 			for i, err := range errs {
-				if i != 1 && !strings.Contains(fmt.Sprint(err), c.culprit+" broke the protocol in risk.s.keygen.") ||
-					i != 1 && !strings.Contains(err.Error(), c.want) {
+				if (i != 1 && !strings.Contains(fmt.Sprint(err), c.culprit+" broke the protocol in risk.s.keygen.")) ||
+					(i != 1 && !strings.Contains(err.Error(), c.want)) {
 					t.Errorf("node %d: %v", i, err)
 				}
 			}

@@ -112,7 +112,7 @@ func (n *node) getFound(slots iter.Seq[schema.Slot], each func(schema.Slot, []by
 			delete(n.found, slot)
 			queue = append(queue, schema.Event{Slot: slot, Raw: data})
 			drain()
-			if failure != nil || data == nil && !yield(slot) {
+			if failure != nil || (data == nil && !yield(slot)) {
 				return
 			}
 		}

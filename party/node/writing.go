@@ -37,9 +37,9 @@ func (w *writing) begin(effect party.Effect) error {
 	// Nothing may overtake a part that is likely to conflict: fresh randomness, which a twin may
 	// have written first, or a part that reveals changed input after a restart. Later parts would
 	// spoil their slots for the right data.
-	exclusive := effect.FirstWins || found || slot.Round == 0 && slot.To == schema.All
+	exclusive := effect.FirstWins || found || (slot.Round == 0 && slot.To == schema.All)
 	_, ahead := bus.Window(n.Log)
-	if exclusive || len(w.pending) > 0 && w.pending[0].exclusive {
+	if exclusive || (len(w.pending) > 0 && w.pending[0].exclusive) {
 		ahead = 0
 	}
 	if err := w.drainTo(ahead); err != nil {

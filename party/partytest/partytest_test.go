@@ -137,7 +137,7 @@ func TestRules(t *testing.T) {
 			switch {
 			case sabotage == "" && err != nil:
 				t.Errorf("%s of an honest protocol: %v", name, err)
-			case sabotage == freshRandomness || sabotage != "" && restarts:
+			case sabotage == freshRandomness || (sabotage != "" && restarts):
 				if !errors.Is(err, partytest.ErrDiffers) && !errors.Is(err, partytest.ErrTaken) && !errors.Is(err, party.ErrSplit) {
 					t.Errorf("%s of a protocol that %s: %v", name, sabotage, err)
 				}

@@ -51,7 +51,7 @@ func (r *recorded) step() (bool, error) {
 	next := r.subjects[0]
 	number := round(next)
 	before, heads := r.before[number], r.heads[number]
-	if r.written[before] < r.total[before] || heads.Has(r.member) && heads.Len() < r.from.roster.Len() {
+	if r.written[before] < r.total[before] || (heads.Has(r.member) && heads.Len() < r.from.roster.Len()) {
 		return false, nil
 	}
 	r.subjects = r.subjects[1:]

@@ -106,7 +106,7 @@ func local(l *ledger.Ledger, muted func(ledger.Edge) bool, throughOthers bool) *
 func (n *Network) localArcs(l *ledger.Ledger, edge int, muted func(ledger.Edge) bool, add func(arc)) {
 	from, to := l.Numbers(edge)
 	amount, counts := l.Amount(edge)
-	if !counts || l.Rules.Neighbourhood && (from == to || from == len(l.Accounts)) {
+	if !counts || (l.Rules.Neighbourhood && (from == to || from == len(l.Accounts))) {
 		return
 	}
 	var mutedForth, mutedBack bool

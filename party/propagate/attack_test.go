@@ -31,7 +31,7 @@ func runErrors(readers ...*partytest.Reader) []error {
 			}
 			stepped, err := r.Step()
 			errs[i] = err
-			moved = moved || stepped && err == nil
+			moved = moved || (stepped && err == nil)
 		}
 	}
 	return errs
@@ -148,7 +148,7 @@ func randomnessOf(t *testing.T, c *consortium, log *partytest.Log, configs []pro
 		name := c.roster.Member(i).Name
 		readers = append(readers, partytest.NewReader(log,
 			c.altered(t, i, config, func(round string, chunk party.Chunk) party.Chunk {
-				if round != "final" && !strings.HasPrefix(round, "scores") || chunk.To == i {
+				if (round != "final" && !strings.HasPrefix(round, "scores")) || chunk.To == i {
 					return chunk
 				}
 				ring := config.Key.Ring()

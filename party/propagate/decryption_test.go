@@ -86,7 +86,7 @@ func TestStandIns(t *testing.T) {
 							o.decryptedBy[owner][b], o.absent)
 					}
 					from, to := o.block(owner, b)
-					missing = missing || from < to && due&absent != 0
+					missing = missing || (from < to && due&absent != 0)
 				}
 			}
 			o = o.after(absent)

@@ -82,7 +82,7 @@ func TestLiesInProtocol6(t *testing.T) {
 		readers := s.readers(s.copyOf(test.log), nil, lie(test.round, test.to, test.change))
 		errs := runErrors(readers...)
 		errs[1] = nil
-		if err := errs[test.reader]; party.VerdictOf(err) != test.verdict || err == nil && !readers[0].Machine.Done() {
+		if err := errs[test.reader]; party.VerdictOf(err) != test.verdict || (err == nil && !readers[0].Machine.Done()) {
 			t.Errorf("%s to %d: %s: %v", test.round, test.to, readers[test.reader].Machine.Name(), err)
 		}
 		for _, err := range slices.Concat(errs, readers[3].Machine.Left()) {
@@ -170,7 +170,7 @@ func TestJacobiSymbolsAreRandom(t *testing.T) {
 		if chunk.To == party.Everybody {
 			ring = key.ResidueRing()
 		}
-		if chunk.To != 0 && (round[0] == 's' || round == "final" || round == "mask" && chunk.To == party.Everybody) {
+		if chunk.To != 0 && (round[0] == 's' || round == "final" || (round == "mask" && chunk.To == party.Everybody)) {
 			if symbols[round] == nil {
 				symbols[round] = make(map[int]int)
 			}

@@ -113,7 +113,7 @@ func TestLyingInAccept(t *testing.T) {
 		slot := schema.Slot{Session: "run", Proto: schema.Propagate, To: schema.All, From: "bob", Part: schema.HeadPart}
 		slot.Round, lie.head.Transcript = alice.Position()
 		err := alice.Apply(schema.Event{Slot: slot, Sender: 1, Head: &lie.head})
-		if party.VerdictOf(err) != lie.want || lie.want == party.VerdictBlame && party.Culprit(err) != "bob" {
+		if party.VerdictOf(err) != lie.want || (lie.want == party.VerdictBlame && party.Culprit(err) != "bob") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -209,7 +209,7 @@ func TestMaxUnmatched(t *testing.T) {
 			refused[i] = party.VerdictOf(err) == party.VerdictRefused
 		}
 		m, stopped := propagate.Unaccepted(r.machines[1])
-		if refused != want || stopped != want[1] || stopped != (r.sent == 0) || stopped && m.Peers[0].OnlyHere != 1 {
+		if refused != want || stopped != want[1] || stopped != (r.sent == 0) || (stopped && m.Peers[0].OnlyHere != 1) {
 			t.Errorf("limit %d: %v, %d scores sent, %+v", share, r.errs, r.sent, m)
 		}
 	}

@@ -91,7 +91,7 @@ func (r *scores) ownWidth() int {
 // as this party knows it.
 func (r *scores) expectedCount(from, to int) (low, high int) {
 	switch {
-	case r.self < 0 || from != r.self && to != r.self:
+	case r.self < 0 || (from != r.self && to != r.self):
 		return 0, r.announced[from]
 	case from == to:
 		return r.accounts(), r.accounts()

@@ -29,7 +29,7 @@ func TestPartyNamesNoAccount(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-c9,charlie,acc-b1,bob,20\n")
 	for name, a := range b.succeed(t, "run.yaml") {
-		if strings.Contains(a.out, "acc-") || name == "charlie" && !strings.Contains(a.out, "1 warning about the data") {
+		if strings.Contains(a.out, "acc-") || (name == "charlie" && !strings.Contains(a.out, "1 warning about the data")) {
 			t.Errorf("%s: %s", name, a.out)
 		}
 	}
@@ -90,7 +90,7 @@ func TestPartyThatMeetsNonsense(t *testing.T) {
 		if party.VerdictOf(again.err) != a.run.outcome.Verdict {
 			t.Errorf("%s: first %v, then %v", name, a.err, again.err)
 		}
-		if a.run.outcome.Verdict != "unfit" && a.run.outcome.Verdict != "aborted" || a.run.outcome.Reason != a.err.Error() {
+		if (a.run.outcome.Verdict != "unfit" && a.run.outcome.Verdict != "aborted") || a.run.outcome.Reason != a.err.Error() {
 			t.Errorf("%+v", a.run.outcome)
 		}
 	}

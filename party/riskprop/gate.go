@@ -104,7 +104,7 @@ func (g *scoreGate) passScores(ctx context.Context, w *sent.Watermark) error {
 func (g *scoreGate) resumes(ctx context.Context, w *sent.Watermark) (bool, error) {
 	r := g.member
 	h, err := sent.ReadHistory(r.Config, g.own.Covers, nil)
-	if err != nil || w.StartRound() < g.first && !slices.ContainsFunc(h.Runs, g.own.Is) {
+	if err != nil || (w.StartRound() < g.first && !slices.ContainsFunc(h.Runs, g.own.Is)) {
 		return false, err
 	}
 	return r.limit().HasParts(ctx, g.log, r.named(), g.first)

@@ -54,7 +54,7 @@ func TestRunKeepsItsHubLimit(t *testing.T) {
 			b.write(t, "elsewhere/empty", "")
 			recorded := b.succeed(t, "run.yaml")["bob"].run.outcome.Result.Run.Rules.HubLimit
 			got := b.read(t, "scores-bob/run/scores.csv")
-			if recorded != first || scores[first] != "" && got != scores[first] {
+			if recorded != first || (scores[first] != "" && got != scores[first]) {
 				t.Errorf("limits %v, stopped %s: the run has %d, and\n%s", limits, where, recorded, got)
 			}
 			scores[first] = got

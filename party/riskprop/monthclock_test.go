@@ -38,7 +38,7 @@ func TestCheckClock(t *testing.T) {
 			}
 			w.checkClock(t.Context())
 			w.checkClock(t.Context())
-			if w.call.WrongClock != c.wrong || asked != 1 && c.delay == 0 {
+			if w.call.WrongClock != c.wrong || (asked != 1 && c.delay == 0) {
 				t.Errorf("%s: wrong is %t after %d requests", c.name, w.call.WrongClock, asked)
 			}
 			w.clock.at = w.clock.at.Add(time.Hour) // as if the clock were set back

@@ -88,7 +88,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	s.Uploading = w.inputs.Upload() != nil
 	s.Inputs.Visible = s.Inputs.Visible && unloaded == nil // a misspelled "hidden" discloses nothing
 	w.unreadable = cmp.Or(unloaded, err)
-	s.Broken = w.unreadable != nil || w.failure != nil && !s.Uploading // an upload may begin during Prepare
+	s.Broken = w.unreadable != nil || (w.failure != nil && !s.Uploading) // an upload may begin during Prepare
 	var inherited int
 	s.Sent, inherited, err = sent.Sessions(w.Config, w.Name())
 	manifest, _ := w.Session.Propagation() // an invitation has no other sessions

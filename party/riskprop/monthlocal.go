@@ -55,7 +55,7 @@ func (w *monthWork) observe(e node.Event) {
 
 // concludeLocal gives the local report the reason for which the call ends.
 func (w *monthWork) concludeLocal(ctx context.Context, state string, err error) {
-	if w.DryRun || errors.Is(err, errReloaded) || w.Accept && err != nil {
+	if w.DryRun || errors.Is(err, errReloaded) || (w.Accept && err != nil) {
 		return
 	}
 	var reason string

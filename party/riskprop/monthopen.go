@@ -37,9 +37,9 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 			started = started || store.Exists(m.files().SentFile(string(name), 1))
 			continue
 		}
-		started = started || awaited && age == 0
+		started = started || (awaited && age == 0)
 		touched := store.Exists(filepath.Dir(m.files().DataDir(name))) ||
-			m.Config.Monthly != nil && store.Exists(inputs.ExportDir(m.Config, name))
+			(m.Config.Monthly != nil && store.Exists(inputs.ExportDir(m.Config, name)))
 		if !touched && !bounded && !(awaited && started) {
 			continue
 		}
@@ -59,7 +59,7 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 		}
 		switch state := record.Announced.State; {
 		case !slices.Contains(terms.Members, m.Config.Name):
-		case begun && (record.Finished() && state != schema.MonthSent || state == schema.MonthSpent):
+		case begun && ((record.Finished() && state != schema.MonthSent) || state == schema.MonthSpent):
 		case state == schema.MonthAbsent && terms.Owns(record.Announced.Session):
 		case !terms.Retries && record.Failed == terms.Session:
 		case !begun && record.Finished() && !slices.Contains(m.Config.Invitation.Repeated(), terms.Month):

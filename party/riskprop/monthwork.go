@@ -200,7 +200,7 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 // warnIfFrozen says that a changed export comes too late for a session. A dry run also says what a
 // repeat would make of the export.
 func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step.Step) {
-	frozen := next.Kind == step.TakePart && !s.Terms.Retries || next.Kind == step.Done
+	frozen := (next.Kind == step.TakePart && !s.Terms.Retries) || next.Kind == step.Done
 	if !frozen || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export {
 		return
 	}

@@ -273,7 +273,7 @@ func TestPartyFromKeyToScores(t *testing.T) {
 			t.Fatal(err)
 		}
 		secrets = append(secrets, share.Share.String(), fmt.Sprintf("%x", share.Share))
-		if a.run.outcome.Accounts != 1 || a.run.outcome.Scores != path || *a.run.outcome.Single == 0 && name == "bob" {
+		if a.run.outcome.Accounts != 1 || a.run.outcome.Scores != path || (*a.run.outcome.Single == 0 && name == "bob") {
 			t.Errorf("%s tells %+v", name, a.run.outcome)
 		}
 	}

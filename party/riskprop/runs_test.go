@@ -284,7 +284,7 @@ func TestDryRunAfterAPeerHasBegun(t *testing.T) {
 	b.succeed(t, "run.yaml")
 	b.edit(t, "run.yaml", "other.yaml", "min_sources: 2")
 	for session, passes := range map[string]bool{"run.yaml": true, "other.yaml": false} {
-		if err := b.dryRun(t, session); (err == nil) != passes || !passes && party.VerdictOf(err).Ended() {
+		if err := b.dryRun(t, session); (err == nil) != passes || (!passes && party.VerdictOf(err).Ended()) {
 			t.Errorf("%s: %v", session, err)
 		}
 	}

@@ -139,7 +139,7 @@ func TestGuardPrecedesRecordAndScores(t *testing.T) {
 			r.guard = func(scores bool) error { return call(fmt.Sprint("guard ", scores)) }
 			r.sending = func() error { return call("sending") }
 		})
-		if !slices.Equal(calls, want) || step != "" && (a.err != stop || len(b.store.Records()) != before) {
+		if !slices.Equal(calls, want) || (step != "" && (a.err != stop || len(b.store.Records()) != before)) {
 			t.Fatalf("at %q: %q, %v", step, calls, a.err)
 		}
 		return a.err
@@ -189,7 +189,7 @@ func TestSentUnderFormerKeys(t *testing.T) {
 		r := b.prepared(t, "second.yaml@2026-11")
 		r.Config.Invitation = v
 		_, err = r.setup(t.Context(), b.store.Open(nil))
-		if (err != nil) != sent || sent && !strings.Contains(err.Error(), "invite --repeat 2026-11") {
+		if (err != nil) != sent || (sent && !strings.Contains(err.Error(), "invite --repeat 2026-11")) {
 			t.Errorf("stopped in %s: %v", round, err)
 		}
 	}

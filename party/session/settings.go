@@ -11,7 +11,7 @@ import (
 // empty for a key generation, and for the method flow without such limits.
 func (s *Description) Settings() string {
 	m := s.Propagate
-	if s.Proto != schema.Propagate || !m.Neighbourhood && m.MinAmount == 0 && m.Noise == 0 && m.AlertShare == 0 {
+	if s.Proto != schema.Propagate || (!m.Neighbourhood && m.MinAmount == 0 && m.Noise == 0 && m.AlertShare == 0) {
 		return ""
 	}
 	value := make(map[string]string)

@@ -171,7 +171,7 @@ func (t *Tracker) roundReports() []Round {
 // sumUp sums up one round.
 func (t *Tracker) sumUp(tracked *trackedRound) Round {
 	r := Round{Round: tracked.number, Name: tracked.name, Heads: []Head{}, plan: tracked.plan}
-	over := tracked.number < t.number || tracked.number == t.number && t.failure != nil || t.plan.Final
+	over := tracked.number < t.number || (tracked.number == t.number && t.failure != nil) || t.plan.Final
 	for _, member := range t.session.Roster.Names() {
 		at := slices.IndexFunc(tracked.heads, func(e node.Event) bool { return e.Party == member })
 		if at < 0 {

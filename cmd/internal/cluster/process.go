@@ -50,7 +50,7 @@ func (p *Process) Start() {
 func (p *Process) start() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.over || p.run != nil && (p.running() || p.run.well) {
+	if p.over || (p.run != nil && (p.running() || p.run.well)) {
 		return nil
 	}
 	if err := os.MkdirAll(p.Dir, 0o700); err != nil {

@@ -133,7 +133,7 @@ func (f *File) readDocuments() error {
 		return fmt.Errorf("%s or %s is missing; %w", contentsFile, consortiumFile, archive.ErrDamaged)
 	}
 	err := json.Unmarshal(text, &f.Contents)
-	if f.Version > version || f.Protocol > 0 && !schema.Speaks(f.Protocol) {
+	if f.Version > version || (f.Protocol > 0 && !schema.Speaks(f.Protocol)) {
 		return fmt.Errorf("%w: it has version %d and protocol %d, "+
 			"but this program reads up to version %d and protocols %d to %d: use riskprop %s, which wrote it",
 			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Protocol6, schema.Version(f.Software))

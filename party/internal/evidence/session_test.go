@@ -38,7 +38,7 @@ func TestDescribe(t *testing.T) {
 			}
 			named := party.Session{Proto: schema.Keygen, ID: "keys-2026", Roster: s.Consortium.Roster()}
 			got, err := lookup.Describe(t.Context(), s.Store().Open(nil), named)
-			if !errors.Is(err, c.err) || err == nil && got.Keygen != want {
+			if !errors.Is(err, c.err) || (err == nil && got.Keygen != want) {
 				t.Errorf("%+v %v", got, err)
 			}
 		})

@@ -42,7 +42,7 @@ func (c *Chain) Contradiction(r evidence.Replay, described *session.Description)
 		return "the file records no replay of it"
 	case c.gap() != "":
 		return c.gap()
-	case described == nil || len(c.trail) > 1 && described.Signers < c.Roster.Len():
+	case described == nil || (len(c.trail) > 1 && described.Signers < c.Roster.Len()):
 		return "a member's signed terms are missing or changed"
 	case !c.leadsTo(r.Transcript, r.Without), r.Status == StatusResult && !c.endsIn(r.Transcript, r.Without):
 		return "the heads do not lead to the recorded transcript hash"

@@ -127,7 +127,7 @@ func (network Network) major(links []link) (drawn []link, omitted float64) {
 	}
 	for _, l := range links {
 		least := 0.05 * links[0].Amount
-		essential := isAlert(l.from) && !pays[l.from] || isAlert(l.to) && !receives[l.to]
+		essential := (isAlert(l.from) && !pays[l.from]) || (isAlert(l.to) && !receives[l.to])
 		switch {
 		case l.from.sum, l.to.sum:
 			least = min(4*least, network.Turnover/20)

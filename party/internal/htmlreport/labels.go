@@ -41,7 +41,7 @@ func placeLabels(arrows []arrow, down bool) (labels []label) {
 				}
 			}
 			lines := a.linesAt(spot, down, labels)
-			if room >= least && (len(lines) > len(best) || len(lines) == len(best) && room > bestRoom) {
+			if room >= least && (len(lines) > len(best) || (len(lines) == len(best) && room > bestRoom)) {
 				best, bestRoom = lines, room
 			}
 		}

@@ -94,7 +94,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	}
 	record := old.Rebuilt(next.Inputs, alarms)
 	record.Files = files
-	if sameFiles || old.Accepted != "" && samePayments(dir, b.Folders.Dir(month)) {
+	if sameFiles || (old.Accepted != "" && samePayments(dir, b.Folders.Dir(month))) {
 		b.carryOver(month, dir, old, &record)
 	}
 	if s != nil {
@@ -204,7 +204,7 @@ func (b *Builder) carryOver(month store.Month, dir string, old step.Record, reco
 	earlier := month != b.Month
 	isNew := func(a alarm.Alarm) bool {
 		return !slices.ContainsFunc(old.Alarms, func(known alarm.Alarm) bool {
-			return known == a || earlier && known.Subject == a.Subject
+			return known == a || (earlier && known.Subject == a.Subject)
 		})
 	}
 	if record.Alarms != nil && !slices.ContainsFunc(record.Alarms, isNew) {

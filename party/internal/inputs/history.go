@@ -72,7 +72,7 @@ func (b *Builder) earlierStep(month store.Month) (step.Step, error) {
 		return step.Step{Kind: step.NoExport}, nil
 	}
 	record, err := b.Folders.Record(month)
-	if err != nil || !record.Exists() && store.Exists(b.Folders.Dir(month)) { // not made by monthly
+	if err != nil || (!record.Exists() && store.Exists(b.Folders.Dir(month))) { // not made by monthly
 		return step.Step{Kind: step.Usable}, err
 	}
 	record.Alarms = record.Alarms.OfKind(alarm.Export) // lost labels do not make an earlier export unusable

@@ -74,7 +74,7 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 	in.Codes = hex.EncodeToString(r.Terms.Codes[:])
 	in.Export, err = r.Exports.Digest(r.Month)
 	err = r.noteUpload(err)
-	if err != nil || in.Export == "" && !current.Exists() {
+	if err != nil || (in.Export == "" && !current.Exists()) {
 		return in, err
 	}
 	text := fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn)

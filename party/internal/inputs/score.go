@@ -208,7 +208,7 @@ func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 		}
 		state := earlier.Announced.State
 		over := month != s.Month || s.late || state == schema.MonthAbsent || state == schema.MonthSpent
-		if earlier.Finished() || over && s.Config.Store().LocalPage(month) != "" {
+		if earlier.Finished() || (over && s.Config.Store().LocalPage(month) != "") {
 			latest = string(month)
 		}
 		for id, concerned := range earlier.Undated {

@@ -265,7 +265,7 @@ func FuzzCompute(f *testing.F) {
 		}
 		answer, _ := c.Answer(data)
 		_, err = c.Check(data, answer, func(n int) int { return n / 2 })
-		if err != nil && (kind(data[0]) < sums || v.NonUnit() < 0) || len(c.keys) > maxKeys {
+		if (err != nil && (kind(data[0]) < sums || v.NonUnit() < 0)) || len(c.keys) > maxKeys {
 			t.Fatal(err, len(c.keys))
 		}
 	})

@@ -78,7 +78,7 @@ func (r *Reader) Read() *Snapshot {
 	forgotten, _ := r.config.Forgotten() // the month reports the error
 	doubtful := err != nil || journal.Err() != nil || journal.DateErr() != nil
 	kept, events := r.kept.read(func(head keptOutcomes) bool {
-		return doubtful || !journal.HasDates && !head.Undated || head.Without != digestOf(forgotten)
+		return doubtful || (!journal.HasDates && !head.Undated) || head.Without != digestOf(forgotten)
 	})
 	hadDates := slices.ContainsFunc(events, ledger.Event.Dated)
 	if err == nil && hadDates && !journal.HasDates && journal.Events != nil {

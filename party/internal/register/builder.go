@@ -99,7 +99,7 @@ func (b *builder) wants(month string) bool {
 	if b.isAfterPeriod(month) {
 		return false
 	}
-	return b.Since.IsZero() || month != "" && (b.recent[month] || month >= b.Since.Format(dates.MonthLayout))
+	return b.Since.IsZero() || (month != "" && (b.recent[month] || month >= b.Since.Format(dates.MonthLayout)))
 }
 
 func (b *builder) isAfterPeriod(month string) bool { return b.Until != "" && month > b.Until }
@@ -111,13 +111,13 @@ func (b *builder) examineAll(ctx context.Context) ([]*Entry, error) {
 	}
 	var copies, unverified []*Entry
 	for _, e := range b.survey.entries {
-		if b.isAfterPeriod(e.month) || !b.wants(e.month) && e.joined.Before(b.Since) {
+		if b.isAfterPeriod(e.month) || (!b.wants(e.month) && e.joined.Before(b.Since)) {
 			continue
 		}
 		if err := b.examine(ctx, e); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Source, err)
 		}
-		e.Run = e.Run || e.isJoint() && b.survey.confirmsRun(e.month, e.Session)
+		e.Run = e.Run || (e.isJoint() && b.survey.confirmsRun(e.month, e.Session))
 		if e.Status == heads.StatusUnverified && (e.isJoint() || e.RecordedBy != "" || e.source.IsExport) {
 			unverified = append(unverified, e)
 		}

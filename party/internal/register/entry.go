@@ -90,7 +90,7 @@ func (e *Entry) readHeads(ctx context.Context) error {
 // isJoint reports whether several members took part, so that no single one can have made the
 // session up. If the signatures fit no known roster, it goes by the senders in the subjects.
 func (e *Entry) isJoint() bool {
-	return e.chain.IsJoint() || len(e.Members) < 2 && len(e.chain.Senders)-len(e.chain.Aborts) >= schema.MinMembers
+	return e.chain.IsJoint() || (len(e.Members) < 2 && len(e.chain.Senders)-len(e.chain.Aborts) >= schema.MinMembers)
 }
 
 // setReplay records the result of a replay. If that does not count the released scores, the
@@ -133,7 +133,7 @@ func merge(copies []*Entry) (entries []*Entry) {
 		at := places[e.Name][found]
 		best, other := entries[at], e
 		longer := e.chain.Len() - best.chain.Len()
-		if longer > 0 || longer == 0 && e.hasEnded() && !best.hasEnded() {
+		if longer > 0 || (longer == 0 && e.hasEnded() && !best.hasEnded()) {
 			best, other = e, best
 		}
 		best.signed = cmp.Or(best.signed, other.signed)

@@ -13,7 +13,7 @@ import (
 func (b *builder) checkEarlierRuns(r *Row) {
 	for _, t := range b.repeatedTerms(r) {
 		accounts := func(e *Entry) bool { // under version 1, a session has only one attempt
-			return e.isAttemptOf(t) && (e.Run || e.Status == heads.StatusLost || t.Version == 1 && e.hasEnded())
+			return e.isAttemptOf(t) && (e.Run || e.Status == heads.StatusLost || (t.Version == 1 && e.hasEnded()))
 		}
 		if slices.ContainsFunc(r.Sessions, accounts) {
 			continue
@@ -61,7 +61,7 @@ func (b *builder) mayBeStale(r *Row) bool {
 			return true
 		}
 		byBank := slices.Contains(r.Members, s.Saved.Saver) && r.Agreed.Spare() == 0
-		return byBank || !deadline.IsZero() && s.lastStored.After(deadline)
+		return byBank || (!deadline.IsZero() && s.lastStored.After(deadline))
 	}
 	return b.survey.hasLog(r.Log) && !slices.ContainsFunc(b.survey.logs, isFinal)
 }

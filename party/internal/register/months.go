@@ -68,7 +68,7 @@ func (b *builder) addRows(entries []*Entry) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(byMonth)) {
 		history := b.survey.History(name)
-		if len(history) == 0 || len(byMonth[name]) == 0 && b.isUnreadable(history[0].Excerpt().Log) {
+		if len(history) == 0 || (len(byMonth[name]) == 0 && b.isUnreadable(history[0].Excerpt().Log)) {
 			continue
 		}
 		one := b.newRow(history[0], byMonth[name])
@@ -157,7 +157,7 @@ func (b *builder) newRow(t config.Terms, entries []*Entry) *Row {
 	r.Basis = b.basisOf(r)
 	b.setState(r, t)
 	runsLeft := r.MaxRuns == 0 || r.Runs < r.MaxRuns
-	r.Incomplete = r.State == StateUnknown || runsLeft && (r.Basis == BasisExports || b.mayBeStale(r))
+	r.Incomplete = r.State == StateUnknown || (runsLeft && (r.Basis == BasisExports || b.mayBeStale(r)))
 	if r.Basis != BasisNone {
 		b.checkEarlierRuns(r)
 	}
@@ -227,7 +227,7 @@ func (b *builder) reportMissingLog(r *Row, subject string, overdue bool) {
 	case r.Basis == BasisHeads && r.State == StateUnknown:
 		const text = "%s has no result in the saved heads of %s, which may have been saved while it was open: " +
 			"pass the operator's copy with --evidence"
-		if slices.Contains(b.Readable, r.Log) || b.Party == nil && overdue { // a former member cannot read on
+		if slices.Contains(b.Readable, r.Log) || (b.Party == nil && overdue) { // a former member cannot read on
 			r.Deviations.addf(text, subject, r.Log)
 		} else {
 			b.result.Notes.addf(text+".", subject, r.Log)

@@ -67,7 +67,7 @@ func (b *builder) addSessionNotes(entries []*Entry) {
 
 // hasTestKey reports whether a session has generated a weak key, and scores may have been sent under it.
 func (e *Entry) hasTestKey() bool {
-	if e.described == nil || !e.Run && e.Status != heads.StatusResult {
+	if e.described == nil || (!e.Run && e.Status != heads.StatusResult) {
 		return false
 	}
 	bits := max(e.described.Propagate.KeyBits, e.described.Keygen.KeyBits)

@@ -154,7 +154,7 @@ type Comparison struct {
 func (v *Survey) Compare(ctx context.Context, s evidence.Replay, month string) (Comparison, error) {
 	var entries []*Entry
 	for _, e := range v.entries {
-		if e.Protocol != s.Protocol || e.Session != s.Session && (month == "" || e.month != month) {
+		if e.Protocol != s.Protocol || (e.Session != s.Session && (month == "" || e.month != month)) {
 			continue
 		}
 		copied := *e
@@ -167,7 +167,7 @@ func (v *Survey) Compare(ctx context.Context, s evidence.Replay, month string) (
 	own := slices.IndexFunc(entries, func(e *Entry) bool { return e.Session == s.Session })
 	var c Comparison
 	for i, e := range entries {
-		e.Run = e.Run || e.isJoint() && v.confirmsRun(month, e.Session) || i == own && s.Run
+		e.Run = e.Run || (e.isJoint() && v.confirmsRun(month, e.Session)) || (i == own && s.Run)
 		v.compareTerms(e)
 		if i != own {
 			if e.Run {

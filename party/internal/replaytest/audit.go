@@ -98,7 +98,7 @@ func (o outcome) compare(s *audit.Session) error {
 	switch o.verdict {
 	case party.VerdictDone:
 		same = o.history == fmt.Sprintf("%s without %v", s.History, s.Without) &&
-			(s.State == session.Ended && s.Holds || s.State == session.Running)
+			((s.State == session.Ended && s.Holds) || s.State == session.Running)
 	case party.VerdictAborted:
 		same = s.State == session.Aborted
 	case party.VerdictFailed:

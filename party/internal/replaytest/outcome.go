@@ -57,7 +57,7 @@ func (o outcome) equal(other outcome) bool {
 // confirms reports whether an auditor's outcome agrees with a party's, as far as that is public.
 func (o outcome) confirms(own outcome) bool {
 	blame, blames := errors.AsType[*party.Blame](own.err)
-	if blames && blame.Private || own.verdict == party.VerdictRefused {
+	if (blames && blame.Private) || own.verdict == party.VerdictRefused {
 		return o.culprit == "" || o.culprit == own.culprit
 	}
 	// An abort counts before withheld parts, so the auditor may have only the finder's word.

@@ -97,7 +97,7 @@ func (s *scenario) replay(m party.Machine, early float64) outcome {
 	random := rand.New(rand.NewPCG(uint64(len(s.log.Order)), 0))
 	for _, subject := range s.log.Heads {
 		err := s.apply(&m, subject)
-		if errors.Is(err, party.ErrStale) || errors.Is(err, schema.ErrUntrusted) && !errors.Is(err, party.ErrInput) {
+		if errors.Is(err, party.ErrStale) || (errors.Is(err, schema.ErrUntrusted) && !errors.Is(err, party.ErrInput)) {
 			continue
 		}
 		if err == nil && m.HeadsComplete() {

@@ -149,7 +149,7 @@ func TestEveryRecordOfAnEndCounts(t *testing.T) {
 	for _, members := range []int{3, 4} {
 		eachSample(t, members, func(t *testing.T, s *sample) {
 			at := slices.IndexFunc(s.rounds, func(r round) bool { return r.Majority })
-			if at < 0 || members > 3 && s.rounds[at].Name == "open" { // whose messages have proofs
+			if at < 0 || (members > 3 && s.rounds[at].Name == "open") { // whose messages have proofs
 				return
 			}
 			for name, end := range ends {

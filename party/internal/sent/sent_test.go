@@ -24,7 +24,7 @@ func TestSentRecordFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, limit, err := Sessions(&config.Party{Name: "alice", State: dir}, "2026-11")
-		if (err == nil) != (text == record) || err == nil && limit != 3 {
+		if (err == nil) != (text == record) || (err == nil && limit != 3) {
 			t.Errorf("%s: %d, %v", text, limit, err)
 		}
 	}

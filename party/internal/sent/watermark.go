@@ -149,7 +149,7 @@ func (w *Watermark) Advance(m *party.Machine) error {
 	case w.last.round >= 0: // later majority rounds only vote on what the first one fixed
 		return nil
 	}
-	if now.round < w.before.round || now.round == w.before.round && now.transcript != w.before.transcript {
+	if now.round < w.before.round || (now.round == w.before.round && now.transcript != w.before.transcript) {
 		return rollbackError(fmt.Sprintf(
 			"%s already wrote in round %d, but the log now leads to a different round %d: "+
 				"the log was lost or rolled back, and continuing could reveal the key; "+

@@ -149,7 +149,7 @@ func (c *call) readLog() {
 func (w *world) tick(seconds int64) {
 	w.now += seconds
 	for _, c := range w.calls {
-		if c.fold == nil || !c.pulse.Due(c.clock()) || w.defect == silentWhileBusy && c.busy() {
+		if c.fold == nil || !c.pulse.Due(c.clock()) || (w.defect == silentWhileBusy && c.busy()) {
 			continue
 		}
 		event := c.terms.Event(schema.MonthAlive, c.terms.Session, c.clock())

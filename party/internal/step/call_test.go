@@ -45,7 +45,7 @@ func (w *world) start(b *bank, p *period, mode step.Mode, twin int) *call {
 		c.disk = new(*c.disk)
 		c.disk.kept = maps.Clone(c.disk.kept)
 	}
-	if b.dead && !b.astray || slices.ContainsFunc(w.calls, func(other *call) bool { return other.disk == c.disk }) {
+	if (b.dead && !b.astray) || slices.ContainsFunc(w.calls, func(other *call) bool { return other.disk == c.disk }) {
 		return nil
 	}
 	w.calls = append(w.calls, c)
@@ -122,7 +122,7 @@ func (c *call) turn() bool {
 	if next.Kind == step.Announce || next.Kind == step.Withdraw {
 		c.checkExclusion(next)
 	}
-	informs := next.Kind == step.Announce || next.Kind == step.Save && next.Record.Session == c.disk.record.Session
+	informs := next.Kind == step.Announce || (next.Kind == step.Save && next.Record.Session == c.disk.record.Session)
 	switch {
 	case next.Kind == step.TakePart:
 		return !c.busy() && c.takePart(next)

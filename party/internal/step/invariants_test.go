@@ -150,12 +150,12 @@ func (w *world) spoiled(p *period, id string) bool {
 	}
 	return slices.ContainsFunc(members, func(b *bank) bool {
 		own, disk := s.seat(b.name), b.months[p].disks[0]
-		passed := own.heads >= scoresRound || !w.retries && own.heads > 0
+		passed := own.heads >= scoresRound || (!w.retries && own.heads > 0)
 		if own.heads == rounds && disk.data == own.data && slices.Contains(disk.sent, id) {
 			return own.deal.without != w.latest(p).without
 		}
-		byTwin := disk.record.Session != id && own.data != w.inputs(b, p) ||
-			disk.record.Session == id && disk.data != own.data
+		byTwin := (disk.record.Session != id && own.data != w.inputs(b, p)) ||
+			(disk.record.Session == id && disk.data != own.data)
 		return passed && (b.dead || w.outdated(b, p, own) || own.data.export.misfit || byTwin)
 	})
 }

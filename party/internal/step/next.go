@@ -53,7 +53,7 @@ func (s Snapshot) committed(bound string) bool {
 // before any run may have been wrong.
 func (s Snapshot) reusable() bool {
 	r := s.Record
-	used := r.Scored == r.Export || r.Session != "" && s.committed(r.Session)
+	used := r.Scored == r.Export || (r.Session != "" && s.committed(r.Session))
 	return used && (r.Codes == "" || r.Codes == s.Inputs.Codes)
 }
 
@@ -162,11 +162,11 @@ func (s Snapshot) attempt(session string) Step {
 	mayBeOut := s.is(view, month.Sent, month.Done) && !s.Sending
 	// A bank that comes back must not carry on an attempt that the others have given up.
 	givenUp := s.Terms.Spare > 0 && !current && !s.Fold.Attempt(session).Failed()
-	outdated := otherTerms || s.outdatedInputs() && !mayBeOut || s.Unusable == session || givenUp
+	outdated := otherTerms || (s.outdatedInputs() && !mayBeOut) || s.Unusable == session || givenUp
 	goesOn := !outdated && s.Ended != session
 	closed := s.Fold.Attempt(session).Closed()
 	scoresSent := current && s.Fold.Scored(view)
-	irreplaceable := scoresSent || !s.Terms.Retries && !otherTerms
+	irreplaceable := scoresSent || (!s.Terms.Retries && !otherTerms)
 	switch {
 	case goesOn && current && s.deserted(view) != 0:
 		return Step{Kind: Withdraw, Session: session, Absent: s.deserted(view)}

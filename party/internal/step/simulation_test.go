@@ -390,7 +390,7 @@ func (w *world) calm() {
 		obstacles[p] = w.obstacle(p)
 	}
 	owed := func(p *period) bool { return obstacles[p] == "" && !w.finished(p) }
-	for waited := int64(0); waited == 0 || waited < patience && slices.ContainsFunc(w.open, owed); waited += 2 * hour {
+	for waited := int64(0); waited == 0 || (waited < patience && slices.ContainsFunc(w.open, owed)); waited += 2 * hour {
 		if waited%day == 0 {
 			w.timer()
 		}

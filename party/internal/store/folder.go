@@ -188,7 +188,7 @@ func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
 		return fmt.Errorf("%s contains other results: move them to another folder", dir)
 	}
 	old, err := localLayout.split(dir)
-	if err != nil || files == nil && old.Own == nil {
+	if err != nil || (files == nil && old.Own == nil) {
 		return err
 	}
 	defer removeIfEmpty(filepath.Dir(dir))

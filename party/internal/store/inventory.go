@@ -140,9 +140,9 @@ func (v *inventory) isData(m Month, dir string) bool {
 	record, _ := ReadRecord(dir) // a damaged one shows nothing
 	session, kept := strings.CutPrefix(dir, v.KeptDir(m, ""))
 	if kept && session != "" {
-		return record.Session == session || record.Failed == session || isEmpty(dir) && v.hasBegun(session)
+		return record.Session == session || record.Failed == session || (isEmpty(dir) && v.hasBegun(session))
 	}
-	return dir == v.DataDir(m) && (record.Exists() || isEmpty(dir)) || dir == v.hiddenDir(m, replacedFolder)
+	return (dir == v.DataDir(m) && (record.Exists() || isEmpty(dir))) || dir == v.hiddenDir(m, replacedFolder)
 }
 
 func (v *inventory) addRuns() {
@@ -154,19 +154,19 @@ func (v *inventory) addRuns() {
 		named := MonthOf(name, "")
 		m := cmp.Or(r.Month(), named)
 		own := r.Bank == v.Name
-		joint := r.Dir == v.RunDir(name) && isFolder(r.Dir) && (own && r.inPlace() || r.Err != nil && v.hasBegun(name))
+		joint := r.Dir == v.RunDir(name) && isFolder(r.Dir) && ((own && r.inPlace()) || (r.Err != nil && v.hasBegun(name)))
 		if joint {
 			v.months[name] = m
 		}
 		switch {
-		case m == "" && (own || r.Err != nil && !shared && !strings.HasPrefix(name, ".")):
+		case m == "" && (own || (r.Err != nil && !shared && !strings.HasPrefix(name, "."))):
 			v.addForeign(m, r.Dir)
 		case !v.concerns(m) && v.concerns(named) && !joint:
 			v.addForeign(named, r.Dir)
 		case !v.concerns(m):
 		case joint:
 			v.addFolder(m, r.Dir, runLayout)
-		case r.Dir == v.LocalDir(m) && (own && r.Local != nil || isEmpty(r.Dir)):
+		case r.Dir == v.LocalDir(m) && ((own && r.Local != nil) || isEmpty(r.Dir)):
 			v.addFolder(m, r.Dir, localLayout)
 		default:
 			v.addForeign(m, r.Dir)
@@ -190,7 +190,7 @@ func (v *inventory) addState() {
 		if err != nil || !info.Mode().IsRegular() || !v.concerns(m) {
 			continue
 		}
-		if path == v.lockFile(string(m)) && info.Size() == 0 || path == v.exportFile(m) && v.ReadExport(m) != nil {
+		if (path == v.lockFile(string(m)) && info.Size() == 0) || (path == v.exportFile(m) && v.ReadExport(m) != nil) {
 			v.addWhole(m, path)
 		}
 	}

@@ -190,7 +190,7 @@ func (b Bank) CurrentRun(m Month) (Run, error) {
 	runs = slices.DeleteFunc(runs, func(r Run) bool {
 		own := r.Err == nil && r.Bank == b.Name && r.inPlace()
 		damaged := r.Err != nil && !r.Missing()
-		return r.Month() != m || !own && !damaged || r.Written().IsZero()
+		return r.Month() != m || (!own && !damaged) || r.Written().IsZero()
 	})
 	if len(runs) == 0 {
 		return Run{}, err

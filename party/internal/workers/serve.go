@@ -53,7 +53,7 @@ func (w *worker) run(ctx context.Context, c config.Workers) error {
 				served, said = true, ""
 			}
 		}
-		if errors.Is(err, ErrRefused) || !served && !unreachable(err) {
+		if errors.Is(err, ErrRefused) || (!served && !unreachable(err)) {
 			return err
 		}
 		if kind := trouble(err); ctx.Err() == nil && kind != said {

@@ -54,7 +54,7 @@ func (s *scanner) likelyWidth() int {
 	first, _ := s.peek(0)
 	plain := s.sample()
 	if width, rows := commonWidth(plain); rows > 0 && rows == len(plain) &&
-		(!strings.Contains(first, `\`+s.delimiter) && plain[0].stray == nil || windowsPath.MatchString(first)) {
+		((!strings.Contains(first, `\`+s.delimiter) && plain[0].stray == nil) || windowsPath.MatchString(first)) {
 		return width
 	}
 	s.allow(allEscapes)
@@ -71,8 +71,8 @@ func (s *scanner) mayHaveEscape(line string) bool {
 
 // mayMoveFields reports whether the dialect can change where the fields of a line end.
 func (s *scanner) mayMoveFields(line string) bool {
-	return strings.Contains(line, `\"`) || slices.Contains(s.possible, allEscapes) &&
-		(strings.Contains(line, `\`+s.delimiter) || strings.HasSuffix(line, `\`))
+	return strings.Contains(line, `\"`) || (slices.Contains(s.possible, allEscapes) &&
+		(strings.Contains(line, `\`+s.delimiter) || strings.HasSuffix(line, `\`)))
 }
 
 // masked is like peek, and hides escaped characters from split. A line whose break is escaped ends

@@ -84,7 +84,7 @@ func TestBackslashes(t *testing.T) {
 		`1,a\,b,2/3,4,c\/5,6,d/7,,`: "",
 	} {
 		got, err := cellsOf(strings.ReplaceAll(text, "/", "\n"), true)
-		if (err == io.EOF) != (want != "") || want != "" && got != want {
+		if (err == io.EOF) != (want != "") || (want != "" && got != want) {
 			t.Errorf("%s: %s, %v", text, got, err)
 		}
 	}

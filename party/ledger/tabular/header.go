@@ -17,7 +17,7 @@ func Fold(name string) string {
 	}
 	folded := make([]byte, 0, 32)
 	for _, c := range []byte(name) {
-		if lower := c | ' '; isDigit(c) || lower >= 'a' && lower <= 'z' {
+		if lower := c | ' '; isDigit(c) || (lower >= 'a' && lower <= 'z') {
 			folded = append(folded, lower)
 		}
 	}
@@ -104,7 +104,7 @@ func (r *Reader) readHeader(sample []Record) error {
 	r.Header = slices.Clone(first.Cells)
 	r.HeaderLine = first.Line
 	r.Line = first.Line
-	if r.options.NoHeader || r.options.Headerless != nil && r.options.Headerless(first.Cells) {
+	if r.options.NoHeader || (r.options.Headerless != nil && r.options.Headerless(first.Cells)) {
 		r.ahead = append([]Record{first.clone()}, r.ahead...)
 		r.Header = nil
 		for _, record := range r.ahead {
@@ -154,7 +154,7 @@ func guessHeader(sample []Record, noHeader, ragged bool) int {
 	for i, r := range sample {
 		n := filled(r.Cells)
 		wide := ragged || len(r.Cells) >= width-1
-		if wide && n >= min(2, width) && (2*n > width || n > 2 && (noHeader || LooksLikeData(r.Cells))) {
+		if wide && n >= min(2, width) && (2*n > width || (n > 2 && (noHeader || LooksLikeData(r.Cells)))) {
 			return i
 		}
 	}

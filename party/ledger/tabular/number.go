@@ -60,7 +60,7 @@ func (n Number) In(code string) bool {
 	}
 	unit, err := currency.ParseISO(code)
 	return err == nil && (n.Currency == fmt.Sprint(currency.NarrowSymbol(unit)) ||
-		n.Currency == fmt.Sprint(currency.Symbol(unit)) || unit == currency.CHF && n.Currency == "Fr")
+		n.Currency == fmt.Sprint(currency.Symbol(unit)) || (unit == currency.CHF && n.Currency == "Fr"))
 }
 
 // SameCurrency reports whether two codes or signs can mean the same currency. An empty one fits any.
@@ -82,7 +82,7 @@ func cutPlain(text string) (whole, fraction string, mark rune, ok bool) {
 	for end < len(text) && isDigit(text[end]) {
 		end++
 	}
-	if end == 0 || end > 1 && text[0] == '0' || len(text) > maxNumber {
+	if end == 0 || (end > 1 && text[0] == '0') || len(text) > maxNumber {
 		return "", "", 0, false
 	}
 	if end == len(text) {
@@ -261,7 +261,7 @@ func (n *Number) setDigits(text string, mark rune, scientific bool) error {
 		n.Whole = ungroup(n.Whole)
 	}
 	switch {
-	case !allDigits(n.Whole) || !allDigits(n.Fraction) || n.Whole == "" && n.Fraction == "":
+	case !allDigits(n.Whole) || !allDigits(n.Fraction) || (n.Whole == "" && n.Fraction == ""):
 		return errSyntax
 	case mark != 0 && n.Mark != 0 && n.Mark != mark:
 		return fmt.Errorf("the decimal mark is set to %q, but this number uses %q", mark, n.Mark)

@@ -107,7 +107,7 @@ func TestFormsGiveTheSameRows(t *testing.T) {
 		got, r, err := payments(iotest.OneByteReader(strings.NewReader(c.text)), c.options)
 		if err != nil || got != "a1>é2:5 a3>a4:6.5 a5>a6:7" {
 			t.Errorf("%s: %s, %v", name, got, err)
-		} else if notes := r.Notes(); len(notes) != min(1, len(c.note)) || c.note != "" && !strings.HasSuffix(notes[0], c.note) {
+		} else if notes := r.Notes(); len(notes) != min(1, len(c.note)) || (c.note != "" && !strings.HasSuffix(notes[0], c.note)) {
 			t.Errorf("%s: notes %q", name, notes)
 		}
 	}

@@ -65,7 +65,7 @@ func (s *scanner) detect(o Options) rune {
 		if at := findHeader(sample, o); at >= 0 && len(sample[at].Cells) > 1 {
 			score += maxTitles * MaxColumns
 		}
-		if score > most || score == most && score > 0 && best == ',' { // commas also occur in numbers
+		if score > most || (score == most && score > 0 && best == ',') { // commas also occur in numbers
 			best, most = c, score
 		}
 	}
@@ -171,7 +171,7 @@ func (s *scanner) parse(at int) (Record, int) {
 // clean decodes and trims the cells of a record.
 func (s *scanner) clean(r *Record, ascii bool) {
 	for i, cell := range r.Cells {
-		if cell == "" || cell[0] > '\'' && cell[len(cell)-1] > '"' && (ascii || isASCII(cell)) {
+		if cell == "" || (cell[0] > '\'' && cell[len(cell)-1] > '"' && (ascii || isASCII(cell))) {
 			continue
 		}
 		if !utf8.ValidString(cell) {
@@ -226,7 +226,7 @@ func (s *scanner) continued(at int) (lines []string) {
 		if ok {
 			open, ok = endsOpen(line, s.delimiter, open)
 		}
-		if !ok || !open && n == maxEscapedBreaks && strings.HasSuffix(line, "\r") {
+		if !ok || (!open && n == maxEscapedBreaks && strings.HasSuffix(line, "\r")) {
 			break
 		}
 		lines = append(lines, line)

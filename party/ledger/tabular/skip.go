@@ -107,7 +107,7 @@ func (r *Reader) skip(cells []string) string {
 	switch {
 	case len(cells) >= r.named && slices.EqualFunc(cells[:r.named], r.Header[:r.named], strings.EqualFold):
 		return noteHeader
-	case r.named > 1 && isEmpty(cells[1:]) && (short && first[0] == '#' || footer.MatchString(first)),
+	case r.named > 1 && isEmpty(cells[1:]) && ((short && first[0] == '#') || footer.MatchString(first)),
 		short && client.MatchString(strings.Join(cells[:lastFilled(cells)+1], ",")),
 		r.text != nil && len(cells) != max(r.width, r.named) && strings.HasPrefix(first, "# "),
 		strings.HasPrefix(first, "--") && strings.Trim(strings.Join(cells, ""), "-+ ") == "":
@@ -144,13 +144,13 @@ func (r *Reader) isTotal(cells []string, short bool) bool {
 	if inKey || short {
 		return captions == 1 && others == 0
 	}
-	return captions > 0 || others == 0 && len(r.keys) > 1
+	return captions > 0 || (others == 0 && len(r.keys) > 1)
 }
 
 // IsCaption reports whether a cell is the caption of a total, such as "Total:" or "Sum (3 rows)".
 func IsCaption(cell string) bool {
 	for i, c := range []byte(cell) {
-		if c == '(' || c == ':' && (i+1 == len(cell) || cell[i+1] == ' ') {
+		if c == '(' || (c == ':' && (i+1 == len(cell) || cell[i+1] == ' ')) {
 			cell = cell[:i]
 			break
 		}

@@ -88,7 +88,7 @@ func phrases(list string) []string {
 // ClassifyLabel returns the meaning of a label or of a yes/no flag, in the common European
 // languages and in any case.
 func ClassifyLabel(cell string) Label {
-	if n, err := ParseNumber(cell, 0); cell == "" || err == nil && n.IsZero() || IsPlaceholder(cell) {
+	if n, err := ParseNumber(cell, 0); cell == "" || (err == nil && n.IsZero()) || IsPlaceholder(cell) {
 		return Negative
 	} else if err == nil {
 		if n.String() == "1" {
@@ -123,8 +123,8 @@ func ClassifyLabel(cell string) Label {
 // "cleared", "false positive" or "no further action", unlike 0, "no" or "normal".
 func Clears(label string) bool {
 	padded := " " + strings.Join(words(label), " ") + " "
-	return closesAs(label, dismissals) || ClassifyLabel(label) == Negative &&
-		slices.ContainsFunc(verdicts, func(phrase string) bool { return strings.Contains(padded, " "+phrase+" ") })
+	return closesAs(label, dismissals) || (ClassifyLabel(label) == Negative &&
+		slices.ContainsFunc(verdicts, func(phrase string) bool { return strings.Contains(padded, " "+phrase+" ") }))
 }
 
 // Reports reports whether a label says that a report was filed, such as "Closed - SAR Filed", unlike

@@ -56,7 +56,7 @@ func appendPlain(line []byte, row []string) (_ []byte, ok bool) {
 		if i > 0 {
 			line = append(line, ',')
 		}
-		if cell != "" && (cell[0] < 'A' && !isDigit(cell[0]) && cell[0] != '(' || cell[len(cell)-1] == ' ') {
+		if cell != "" && ((cell[0] < 'A' && !isDigit(cell[0]) && cell[0] != '(') || cell[len(cell)-1] == ' ') {
 			return nil, false
 		}
 		for _, c := range []byte(cell) {
@@ -95,14 +95,14 @@ func Escape(text string) string {
 	for i, c := range text {
 		outer := i == 0 || i+len(string(c)) == len(text)
 		unsafe := unicode.In(c, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) || c == '\u00a0' ||
-			outer && isPadding(c) || cellStart && strings.ContainsRune("=+-@", c)
+			(outer && isPadding(c)) || (cellStart && strings.ContainsRune("=+-@", c))
 		needed = needed || unsafe
 		if unsafe || strings.HasPrefix(text[i:], `\u{`) {
 			out = fmt.Appendf(out, `\u{%X}`, c)
 		} else {
 			out = append(out, string(c)...)
 		}
-		cellStart = c == ';' || cellStart && (c == ' ' || c == '"')
+		cellStart = c == ';' || (cellStart && (c == ' ' || c == '"'))
 	}
 	if !needed {
 		return text
@@ -114,7 +114,7 @@ var spelled = regexp.MustCompile(`\\u\{[0-9A-F]{1,4}\}`)
 
 // Unescape undoes [Escape]. Other text is unchanged.
 func Unescape(text string) string {
-	if len(text) < 2 || text[0] != '\'' || strings.IndexByte(formula, text[1]) < 0 && !spelled.MatchString(text) {
+	if len(text) < 2 || text[0] != '\'' || (strings.IndexByte(formula, text[1]) < 0 && !spelled.MatchString(text)) {
 		return text
 	}
 	return spelled.ReplaceAllStringFunc(text[1:], func(code string) string {

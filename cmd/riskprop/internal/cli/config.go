@@ -104,14 +104,14 @@ func impliedSession(c *kong.Context) (string, error) {
 	command := c.Selected().Path()
 	needed := slices.Contains([]string{"party", "replay", "audit replay", "audit export", "audit grant"}, command)
 	optional := slices.Contains([]string{"status", "check", "doctor"}, command)
-	if !needed && !optional || readsFiles(c) || flags.Given(c, "month") != nil {
+	if (!needed && !optional) || readsFiles(c) || flags.Given(c, "month") != nil {
 		return "", nil
 	}
 	file := configIn(impliedConfig(c))
 	if flag := flags.Given(c, "config"); flag != nil {
 		file = c.FlagValue(flag).(string)
 	}
-	if info, err := os.Stat(file); file == "" || err == nil && !info.Mode().IsRegular() { // a pipe is read only once
+	if info, err := os.Stat(file); file == "" || (err == nil && !info.Mode().IsRegular()) { // a pipe is read only once
 		return "", nil
 	}
 	p, err := config.Load(file, config.ParseParty)

@@ -97,7 +97,7 @@ func (s secrets) of(operand string) bool {
 	if m := adxArgument.FindStringSubmatch(operand); m != nil {
 		return m[1] == "k0" || m[1] == "index" || m[1] == "subtract"
 	}
-	return s[operand] || !adxFrame.MatchString(operand) && adxMemory.MatchString(operand)
+	return s[operand] || (!adxFrame.MatchString(operand) && adxMemory.MatchString(operand))
 }
 
 func (s secrets) any(operands ...string) bool { return slices.ContainsFunc(operands, s.of) }

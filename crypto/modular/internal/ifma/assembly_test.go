@@ -179,7 +179,7 @@ func TestInstructionsExecuted(t *testing.T) {
 		t.Logf("%3d digits: square: %d instructions, %d with vectors, %d multiplications "+
 			"(%.3f times those of a product), of which %.1f %% may wait",
 			n, sqr.instructions, sqr.vectors, sqr.multiplies, squares, 100*ratio(sqr.waits, sqr.multiplies))
-		if n >= 40 && (share < 0.8 || waits > 0.01 || squares > 0.76) || mul.multiplies != 4*n*n {
+		if (n >= 40 && (share < 0.8 || waits > 0.01 || squares > 0.76)) || mul.multiplies != 4*n*n {
 			t.Errorf("%d digits: %d multiplications are %.2f of the vector instructions; %.2f of them wait; "+
 				"a square has %.2f times as many", n, mul.multiplies, share, waits, squares)
 		}

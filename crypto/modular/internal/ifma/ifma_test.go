@@ -30,7 +30,7 @@ func TestProductsAndSquares(t *testing.T) {
 			}
 			x := s.operands(m, i)
 			for j := range kinds {
-				if (n > 50 || n > 2*block && !long.Enabled()) && (i+j+n/block)%kinds != 0 {
+				if (n > 50 || (n > 2*block && !long.Enabled())) && (i+j+n/block)%kinds != 0 {
 					continue
 				}
 				checkProduct(t, ways, m, x, s.operands(m, j))

@@ -17,7 +17,7 @@ func TestDown(t *testing.T) {
 		var edges []Edge
 		for range random.IntN(30) {
 			from, to := random.IntN(nodes), random.IntN(nodes)
-			if from < to || from > to && cycles {
+			if from < to || (from > to && cycles) {
 				edges = append(edges, Edge{from, to})
 			}
 		}
@@ -41,7 +41,7 @@ func TestDown(t *testing.T) {
 			for j, p := range l.Routes[i] {
 				for node, n := range l.Nodes {
 					touches := p.Y >= n.Y && p.Y <= n.Y+NodeWidth && p.X >= n.X && p.X <= n.X+NodeHeight
-					if touches != (j == 0 && node == e.From || j == len(l.Routes[i])-1 && node == e.To) {
+					if touches != ((j == 0 && node == e.From) || (j == len(l.Routes[i])-1 && node == e.To)) {
 						t.Fatalf("%v: point %d of edge %d and node %d", edges, j, i, node)
 					}
 				}

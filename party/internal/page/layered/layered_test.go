@@ -37,7 +37,7 @@ func TestRandomGraphs(t *testing.T) {
 		for i, route := range l.Routes {
 			for j, p := range route {
 				for node := range nodes {
-					if touches(p, node) != (j == 0 && node == edges[i].From || j == len(route)-1 && node == edges[i].To) {
+					if touches(p, node) != ((j == 0 && node == edges[i].From) || (j == len(route)-1 && node == edges[i].To)) {
 						t.Fatalf("%v: point %d of edge %d and node %d", edges, j, i, node)
 					}
 				}

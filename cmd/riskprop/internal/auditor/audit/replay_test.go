@@ -133,7 +133,7 @@ func TestReplayViews(t *testing.T) {
 		}
 		wanted := e.Session == "run-2026" && e.Round == 1
 		hashed := strings.Contains(round, "transcript hash "+e.State.Transcript)
-		if strings.Contains(round, e.Subject) != wanted || wanted && e.Completes != hashed {
+		if strings.Contains(round, e.Subject) != wanted || (wanted && e.Completes != hashed) {
 			t.Errorf("%s, with the transcript %s, in\n%s", e.Subject, e.State.Transcript, round)
 		}
 	}
@@ -174,7 +174,7 @@ func (d describer) Begin(*session.Description) {}
 func (d describer) Event(e audit.Event) {
 	kind, _, _ := strings.Cut(e.Name, ".")
 	d.kinds[kind] = true
-	if part := e.Kind == "part" || e.Kind == "sealed"; e.Purpose == "" || part && e.Content == "" {
+	if part := e.Kind == "part" || e.Kind == "sealed"; e.Purpose == "" || (part && e.Content == "") {
 		d.Errorf("%s in round %s has the purpose %q and the content %q", e.Subject, e.Name, e.Purpose, e.Content)
 	}
 }

@@ -162,7 +162,7 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 		published := !withholds || at.Round < reached[at.Session]
 		subjects := []string{head.Subject}
 		for slot := range event.Listed() {
-			if slot.To == l.id.Name || slot.To == schema.All && published {
+			if slot.To == l.id.Name || (slot.To == schema.All && published) {
 				subjects = append(subjects, slot.Subject())
 			}
 		}

@@ -37,7 +37,7 @@ func (c *checker) consortiumWith(name string) *config.Consortium {
 // ownLogs returns the logs of the party's months.
 func (c *checker) ownLogs() []config.Log {
 	return slices.DeleteFunc(c.party.Logs(c.now()), func(l config.Log) bool {
-		return l.Replaced || c.id.Role == config.Member && !slices.Contains(l.Members, c.id.Name)
+		return l.Replaced || (c.id.Role == config.Member && !slices.Contains(l.Members, c.id.Name))
 	})
 }
 

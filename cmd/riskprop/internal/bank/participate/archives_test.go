@@ -207,7 +207,7 @@ func TestProceduresInPairs(t *testing.T) {
 			t.Run(pair, func(t *testing.T) {
 				t.Parallel()
 				members := founders()
-				if first == "leave" || second == "leave" && first != "join" {
+				if first == "leave" || (second == "leave" && first != "join") {
 					members = append(members, "dora")
 				}
 				h := newHistory(t, members...)

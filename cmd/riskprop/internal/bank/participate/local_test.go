@@ -42,7 +42,7 @@ func (l *league) wantLocal(month string, words ...string) {
 		if name[0] == '.' { // a running call is at work
 			continue
 		}
-		if l.stat(dir+"/"+name).Mode().Perm() != 0o600 || name != "run.json" && !strings.HasPrefix(name, "local-") {
+		if l.stat(dir+"/"+name).Mode().Perm() != 0o600 || (name != "run.json" && !strings.HasPrefix(name, "local-")) {
 			l.t.Errorf("%s is not private, or has the name of a joint result", name)
 		}
 	}

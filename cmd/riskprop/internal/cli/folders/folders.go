@@ -52,7 +52,7 @@ func Find(dir string) (string, Banks, error) {
 	for _, entry := range entries {
 		path := filepath.Join(dir, entry.Name())
 		info, err := os.Stat(path) // follows a symbolic link
-		if strings.HasPrefix(entry.Name(), ".") || errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
+		if strings.HasPrefix(entry.Name(), ".") || errors.Is(err, fs.ErrNotExist) || (err == nil && !info.IsDir()) {
 			continue
 		}
 		if err != nil {

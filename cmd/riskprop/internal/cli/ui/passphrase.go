@@ -78,7 +78,7 @@ func readTerminal(ctx context.Context, u *UI, prompt string) ([]byte, error) {
 		return nil, errors.Join(context.Cause(ctx), term.Restore(terminal, state))
 	case a := <-answers:
 		switch {
-		case errors.Is(a.err, io.EOF) || a.err == nil && len(a.text) == 0:
+		case errors.Is(a.err, io.EOF) || (a.err == nil && len(a.text) == 0):
 			return nil, errors.New("no passphrase was entered")
 		case a.err != nil:
 			return nil, fmt.Errorf("read the passphrase: %w", a.err)

@@ -97,7 +97,7 @@ func describeRelease(v *config.Invitation, month string) string {
 
 // restates reports whether an accepted term says the same about all of t's months.
 func (t mainTerm) restates(accepted mainTerm) bool {
-	endsWithin := accepted.Until == "" || t.Until != "" && t.Until <= accepted.Until
+	endsWithin := accepted.Until == "" || (t.Until != "" && t.Until <= accepted.Until)
 	return t.text == accepted.text && accepted.From <= t.From && endsWithin
 }
 

@@ -163,8 +163,8 @@ func (t *accountTable) freeze() {
 
 // involves reports whether a payment has an account of a bank on at least one side.
 func (t *accountTable) involves(p payment, bank uint32) bool {
-	return p.destination > 0 && t.bankAt[p.destination] == bank ||
-		p.source > 0 && t.bankAt[p.source] == bank
+	return (p.destination > 0 && t.bankAt[p.destination] == bank) ||
+		(p.source > 0 && t.bankAt[p.source] == bank)
 }
 
 // unlisted returns how many accounts of some banks are missing from the customer lists, and the

@@ -203,7 +203,7 @@ func (b *bankTable) learnCodes(accounts []account, payments []payment) map[cell.
 			if c == (cell.BankCode{}) || !b.standIn[a.bank] || learned[c] != nil {
 				continue
 			}
-			if side[1] == 0 || other == a.bank || !b.standIn[other] && b.names[other] != b.own {
+			if side[1] == 0 || other == a.bank || (!b.standIn[other] && b.names[other] != b.own) {
 				learned[c] = []uint32{b.index(b.own)}
 				b.inferred = append(b.inferred, c.String())
 			}

@@ -25,7 +25,7 @@ func currencyIn(header string) (found string) {
 		bracketed := strings.Contains(header, "("+word+")") || strings.Contains(header, "["+word+"]")
 		sign := !config.IsCurrencyCode(strings.ToUpper(word))
 		if !cell.IsCurrency(word) ||
-			!plainCode.MatchString(word) && !(bracketed && (sign || config.IsCurrencyCode(word))) {
+			(!plainCode.MatchString(word) && !(bracketed && (sign || config.IsCurrencyCode(word)))) {
 			continue
 		}
 		if !tabular.SameCurrency(found, word) { // such as "USD amount in EUR"

@@ -95,7 +95,7 @@ func withRemedy(err error) error {
 func (c *cursor) begin() {
 	c.failed = false
 	for i, text := range c.Row { // an unused partition, such as the date of a load, would hide repeats
-		if isNull(text) || i >= len(c.Reader.Header) && !slices.Contains(c.used, i) {
+		if isNull(text) || (i >= len(c.Reader.Header) && !slices.Contains(c.used, i)) {
 			c.Row[i] = ""
 		}
 	}

@@ -86,7 +86,7 @@ func (r *listReader) check(log Logger, hasSources bool) {
 	if !hasSources { // earlier releases accepted a list of loans with such a mapping
 		sure = sure && signs.NamedAsCash
 	}
-	if sure || r.repeatsAccount && !signs.NamedAsList {
+	if sure || (r.repeatsAccount && !signs.NamedAsList) {
 		r.row.problems.Addf("%s", text)
 	} else {
 		log.Warn("%s", text)

@@ -128,7 +128,7 @@ func (c *duplicateChecker) addVersion(r *parsedRow, leg entryFlags, p payment) (
 			break
 		}
 	}
-	if first != v || c.row.layout.Only == nil && c.row.layout.Skip == nil {
+	if first != v || (c.row.layout.Only == nil && c.row.layout.Skip == nil) {
 		return v, first
 	}
 	left := s.find(hash | uint64(filteredLeg))

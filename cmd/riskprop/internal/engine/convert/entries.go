@@ -28,7 +28,7 @@ func (p *paymentParser) entry(k *kind, marked bool) (m money, f entryFlags) {
 		if k.cashOut {
 			f = debited
 		}
-		reversed = marked || k.cashIn && negative && meaning != config.NegativeCredit
+		reversed = marked || (k.cashIn && negative && meaning != config.NegativeCredit)
 	case marked && meaning == "" && p.layout.oneSided() && (p.layout.AllCash || len(p.layout.CashIn) > 0):
 		// With either sign, it takes back a deposit or a withdrawal.
 		m, _ = p.amounts.read(columns.Amount)
@@ -69,7 +69,7 @@ func (p *paymentParser) entryByParties(marked bool) (m money, f entryFlags) {
 		pays, receives = k.cashOut, k.cashIn
 	}
 	known := pays != receives
-	if known && pays || !known && minusIsDebit {
+	if (known && pays) || (!known && minusIsDebit) {
 		f = debited
 	}
 	switch {
@@ -106,11 +106,11 @@ func (p *paymentParser) debitOrCredit() (m money, f entryFlags, negative bool) {
 func (p *paymentParser) againstSign(f entryFlags, negative bool) bool {
 	side := f & debited
 	if meaning := p.layout.Negative; meaning != "" {
-		return negative != (meaning == config.NegativeDebit && side != 0 ||
-			meaning == config.NegativeCredit && side == 0)
+		return negative != ((meaning == config.NegativeDebit && side != 0) ||
+			(meaning == config.NegativeCredit && side == 0))
 	}
 	signs := &p.signs[side]
-	if p.row.failed || signs.negative && signs.positive {
+	if p.row.failed || (signs.negative && signs.positive) {
 		return false
 	}
 	signs.negative, signs.positive = signs.negative || negative, signs.positive || !negative

@@ -104,7 +104,7 @@ func (n *network) measure(bank uint32, known *index) *Record {
 	set(recurring, several, accounts, several)
 	set(knownShare, old, accounts, old)
 	for other, name := range n.banks.names {
-		if n.banks.directory.isMember(name) || n.mapping.Banks == nil && len(n.banks.names) <= schema.MaxMembers {
+		if n.banks.directory.isMember(name) || (n.mapping.Banks == nil && len(n.banks.names) <= schema.MaxMembers) {
 			set(bankShare+name, byBank[other], rows, byBank[other])
 		}
 	}

@@ -51,7 +51,7 @@ func (x *index) entry(k key, account uint32) slot {
 // find returns the slot that has the hash of an entry, or the free one where it belongs.
 func (x *index) find(entry slot) *slot {
 	for i := entry.hash; ; i++ {
-		if s := x.at(i); s.account == 0 || s.hash == entry.hash && s.check == entry.check {
+		if s := x.at(i); s.account == 0 || (s.hash == entry.hash && s.check == entry.check) {
 			return s
 		}
 	}

@@ -182,7 +182,7 @@ func (n *netter) takeOff(p *payment, m money, count uint32) {
 // fit rates a payment as the original of a reversal; 0 rules it out. Being large enough weighs
 // most, then the same kind, then the same amount.
 func fit(r, p *payment) int {
-	if p.amount == 0 || p.flags&reverses != 0 || p.source != r.source && r.flags&eitherWay == 0 {
+	if p.amount == 0 || p.flags&reverses != 0 || (p.source != r.source && r.flags&eitherWay == 0) {
 		return 0
 	}
 	rating := 1

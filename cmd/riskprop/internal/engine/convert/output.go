@@ -47,7 +47,7 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 		step := all.part(all.activity, i, len(banks))
 		_ = disk.Sweep(filepath.Join(dir, name)) // what stays is reported below
 		entries, err := os.ReadDir(filepath.Join(dir, name))
-		if len(entries) > 0 || err != nil && !errors.Is(err, os.ErrNotExist) {
+		if len(entries) > 0 || (err != nil && !errors.Is(err, os.ErrNotExist)) {
 			return fmt.Errorf("%s already exists: move it away, or choose another folder with --out",
 				filepath.Join(dir, name))
 		}

@@ -109,7 +109,7 @@ func (p *paymentParser) statementSides(pay *payment) (paidOut bool) {
 func (p *paymentParser) paymentSides(pay *payment) (paidOut bool) {
 	k := &p.kinds.list[pay.kind]
 	paidOut = k.cashOut && !(k.cashIn && p.row.blank(columns.Source)) // a kind may be listed for both
-	if !p.row.blank(columns.Source) || k.cashIn && p.layout.CashFromSource && p.row.text(columns.SourceBank) != "" {
+	if !p.row.blank(columns.Source) || (k.cashIn && p.layout.CashFromSource && p.row.text(columns.SourceBank) != "") {
 		pay.source = p.parties.account(columns.Source, columns.SourceBank)
 	}
 	if !p.row.blank(columns.Destination) {

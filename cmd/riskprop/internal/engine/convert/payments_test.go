@@ -39,7 +39,7 @@ func runExamples(t *testing.T, mapping, header string, examples []example) {
 			} else if text, err := os.ReadFile("out/a/margin.csv"); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("there is a margin:\n%s", text)
 			}
-			if !strings.Contains(o.stderr, e.warning) || e.warning == "" && o.stderr != "" {
+			if !strings.Contains(o.stderr, e.warning) || (e.warning == "" && o.stderr != "") {
 				t.Errorf("warnings %q, want %q", o.stderr, e.warning)
 			}
 		})

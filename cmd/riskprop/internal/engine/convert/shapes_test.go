@@ -29,7 +29,7 @@ func (o outcome) wantShape(t *testing.T, shape sniff.Shape, place string) {
 	if place != "" {
 		want = append(want, shape)
 	}
-	if !slices.Equal(recipesIn(o.stderr), want) || place != "" && !strings.Contains(o.stderr, "warning: "+place+":") {
+	if !slices.Equal(recipesIn(o.stderr), want) || (place != "" && !strings.Contains(o.stderr, "warning: "+place+":")) {
 		t.Errorf("want %s in %s, got\n%s", want, place, o.stderr)
 	}
 	if o.err != nil {

@@ -250,7 +250,7 @@ func (v *View) fit(o Opened, effect operator, prior []float64, damping float64, 
 	for a, own := range v.own() {
 		b := Bound{o.Values[a], o.Values[a]}
 		if o.Closed != nil && o.Closed[a] {
-			if o.Bounds == nil || o.Bounds[a].Low <= own && !((o.Bounds[a].High-own)*rows[a] < loose) {
+			if o.Bounds == nil || (o.Bounds[a].Low <= own && !((o.Bounds[a].High-own)*rows[a] < loose)) {
 				rows[a] = 0
 				continue
 			}

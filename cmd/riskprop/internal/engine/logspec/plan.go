@@ -120,7 +120,7 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 			}
 		case f.exists(log):
 			unknown := f.months[log.Name] == nil
-			if l.Past && (len(open) == 0 || unknown && l.Shrunk()) {
+			if l.Past && (len(open) == 0 || (unknown && l.Shrunk())) {
 				l.State = Finished
 			}
 		case log.Replaced, log.From > dates.Month(now.Add(lead)) && isPeriod(log) && i > 0:

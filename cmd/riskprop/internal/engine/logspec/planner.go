@@ -32,7 +32,7 @@ func NewPlanner(handle *jet.Log) *Planner { return &Planner{handle: handle} }
 // Several reports whether a configuration stands for more than one fixed log.
 func Several(p *config.Party, now time.Time) bool {
 	logs := p.Logs(now)
-	return len(logs) > 1 || len(logs) == 1 && logs[0].Until != ""
+	return len(logs) > 1 || (len(logs) == 1 && logs[0].Until != "")
 }
 
 // Offline is [Planner.Plan] without the servers, as if they had no log.

@@ -147,7 +147,7 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 			return nil, fmt.Errorf("read the month %s: %w", name, err)
 		}
 		touched := len(m.Names(month.Silent)) < len(m.Banks) || m.Closed != nil || slices.Contains(repeated, name)
-		if name == last || touched && !expired && m.Phase != month.PhaseDone || b.hasUnknownRepeat(terms) {
+		if name == last || (touched && !expired && m.Phase != month.PhaseDone) || b.hasUnknownRepeat(terms) {
 			months = append(months, m)
 		}
 	}
@@ -213,7 +213,7 @@ func (b *Board) month(ctx context.Context, terms config.Terms, now time.Time) (M
 		e.stopReplay()
 		return Month{View: v}, nil
 	}
-	if e.replay == nil || e.replay.id != v.Session || changed && e.replay.provisional {
+	if e.replay == nil || e.replay.id != v.Session || (changed && e.replay.provisional) {
 		e.stopReplay()
 		rosters := b.invitation.Consortium()
 		rosters.Invitation = b.invitation

@@ -91,7 +91,7 @@ func (b *Boards) Read(ctx context.Context, p *config.Party, v *config.Invitation
 	running.SetLimit(maxReaders)
 	for _, log := range logs {
 		f := b.follow(log.Name)
-		idle := f.digest == digest && now.Sub(f.looked) < idleEvery || released(p, log.Name)
+		idle := (f.digest == digest && now.Sub(f.looked) < idleEvery) || released(p, log.Name)
 		if !idle || needed[log.Name] || len(f.months) > 0 || f.err != nil {
 			f.digest, f.looked = digest, now
 			running.Go(func() error {

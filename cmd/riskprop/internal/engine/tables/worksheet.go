@@ -78,7 +78,7 @@ func (p *part) content(inline bool) (text string, formula bool, err error) {
 			}
 		}
 	}
-	if value == nil || inline && runs != nil {
+	if value == nil || (inline && runs != nil) {
 		value = runs
 	}
 	text = string(value)
@@ -174,7 +174,7 @@ func (w *worksheet) readRow() error {
 		if err != nil {
 			return err
 		}
-		if raw == "" && (!formula || cellType == "str") || w.reader != nil && column > len(w.reader.Header) {
+		if (raw == "" && (!formula || cellType == "str")) || (w.reader != nil && column > len(w.reader.Header)) {
 			continue
 		}
 		text, kind, fault := w.book.value(raw, cellType, attribute(cell, "s"))

@@ -226,7 +226,7 @@ func (b *workbook) readFormats(f *excelize.File) {
 	formats := make(map[int]numberFormat)
 	for id := range 59 { // built in: ECMA-376, part 1, 18.8.30
 		formats[id] = numberFormat{
-			date: id >= 14 && id <= 22 || id >= 27 && id <= 36 || id >= 45 && id <= 47 || id >= 50,
+			date: (id >= 14 && id <= 22) || (id >= 27 && id <= 36) || (id >= 45 && id <= 47) || id >= 50,
 		}
 	}
 	if f.Styles.NumFmts != nil {

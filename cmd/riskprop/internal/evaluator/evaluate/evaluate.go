@@ -127,17 +127,17 @@ func (o Options) check() error {
 		return fmt.Errorf("--reported must be at least 0 and less than 1, got %v", o.Reported)
 	case o.Months < 0 || o.Months == 1:
 		return fmt.Errorf("--months must be at least 2 (the first is only for training), got %d", o.Months)
-	case o.Capacity < 0 || o.Capacity > 0 && !o.overMonths():
+	case o.Capacity < 0 || (o.Capacity > 0 && !o.overMonths()):
 		return errors.New("--capacity must be positive and needs --months")
 	case o.Launderers != 0 && (o.Months == 0 || o.Data != ""):
 		return errors.New("--launderers needs --months and cannot be used with --data")
-	case o.overMonths() && (o.Cases || o.History != "" || o.WholeSchemes || o.Grid != nil && *o.Grid):
+	case o.overMonths() && (o.Cases || o.History != "" || o.WholeSchemes || (o.Grid != nil && *o.Grid)):
 		return errors.New("--cases, --history, --whole-schemes and --grid cannot be used with several months")
 	case o.overMonths() && (o.Noise != 0.05 || o.OpenShare != 0.25): // the flags' defaults, as below
 		return errors.New("--noise and --open-share cannot be used with several months: use --alert-share")
 	case o.overMonths() && o.Data != "" && (o.Accounts != 20000 || o.Banks != 3 || o.Scenario != "base"):
 		return errors.New("--accounts, --banks and --scenario cannot be used with --data")
-	case o.Cases && (o.Sweep || o.Grid != nil && *o.Grid):
+	case o.Cases && (o.Sweep || (o.Grid != nil && *o.Grid)):
 		return errors.New("--cases cannot be used with --sweep or --grid")
 	case o.History != "" && (o.Data == "" || o.Cases):
 		return errors.New("--history needs --data and cannot be used with --cases")

@@ -41,7 +41,7 @@ func TestTemplate(t *testing.T) {
 	if err := shipped.readSession(); err != nil {
 		t.Fatal(err)
 	}
-	if o.MinAmount != shipped.MinAmount || shipped.AlertShare > 0 && o.AlertShare != shipped.AlertShare {
+	if o.MinAmount != shipped.MinAmount || (shipped.AlertShare > 0 && o.AlertShare != shipped.AlertShare) {
 		t.Errorf("the flags have %+v, and the template %+v", o, shipped)
 	}
 }
@@ -165,7 +165,7 @@ func TestAlerts(t *testing.T) {
 		for i, b := range o.Bounds {
 			released += count(!o.Closed[i])
 			bounded += count(o.Closed[i] && b.High < 1)
-			if !(b.Low-1e-9 <= truth[i] && truth[i] < b.High) || o.Closed[i] && o.Values[i] != 0 {
+			if !(b.Low-1e-9 <= truth[i] && truth[i] < b.High) || (o.Closed[i] && o.Values[i] != 0) {
 				t.Fatalf("%+v: the value is %v; the bank has %v and %v", r, truth[i], o.Values[i], b)
 			}
 		}

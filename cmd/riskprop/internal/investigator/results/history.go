@@ -233,7 +233,7 @@ func (h *history) rows(base historyRow, payments *ledger.Payments) (rows []histo
 func (h *history) outcomes(row historyRow) (words []string) {
 	for _, line := range h.Labels {
 		inMonth := row.Month != "" && strings.HasPrefix(line.Date, row.Month)
-		if inMonth || line.Date == "" && filepath.Dir(line.File) == row.Data {
+		if inMonth || (line.Date == "" && filepath.Dir(line.File) == row.Data) {
 			words = append(words, line.Label)
 		}
 	}

@@ -126,7 +126,7 @@ func (s search) inText(path string, text io.Reader) (bool, error) {
 	lines.Buffer(nil, maxLine)
 	for lines.Scan() {
 		line := lines.Text()
-		if plain := html.UnescapeString(line); s.word.MatchString(line) || plain != line && s.word.MatchString(plain) {
+		if plain := html.UnescapeString(line); s.word.MatchString(line) || (plain != line && s.word.MatchString(plain)) {
 			return true, nil
 		}
 	}

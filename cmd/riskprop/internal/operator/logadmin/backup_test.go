@@ -156,7 +156,7 @@ func TestRestoreChecks(t *testing.T) {
 				restore = append(restore, "--damaged")
 			}
 			got := s.run(restore...)
-			if got.Status != cli.StatusOK || !strings.Contains(got.Stderr, c.want) || c.want == "" && got.Stderr != "" {
+			if got.Status != cli.StatusOK || !strings.Contains(got.Stderr, c.want) || (c.want == "" && got.Stderr != "") {
 				t.Errorf("%+v", got)
 			}
 			if got := s.run("log", "check", "--config=oscar.yaml"); (got.Status == cli.StatusOK) == c.change {

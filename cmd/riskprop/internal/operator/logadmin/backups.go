@@ -153,7 +153,7 @@ func (s *site) currentBackup(ctx context.Context, folder string, stored *jet.Sto
 				return each(r)
 			})
 		})
-		if err != nil || saved.Messages > 0 && !last.Equal(stored.Stream(saved.Name).Last) {
+		if err != nil || (saved.Messages > 0 && !last.Equal(stored.Stream(saved.Name).Last)) {
 			return ""
 		}
 	}

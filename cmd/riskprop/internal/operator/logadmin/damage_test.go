@@ -39,7 +39,7 @@ func TestFlippedBit(t *testing.T) {
 				s.must(json.Unmarshal([]byte(got.Stdout), &report))
 				found := false
 				for _, f := range report.Findings {
-					found = found || f.Verdict == "FAILED" && f.Check == want[0] && strings.Contains(f.Remedy, want[1])
+					found = found || (f.Verdict == "FAILED" && f.Check == want[0] && strings.Contains(f.Remedy, want[1]))
 				}
 				if !found || got.Status != cli.StatusFailed {
 					t.Errorf("%s: %s", name, got.Stderr)

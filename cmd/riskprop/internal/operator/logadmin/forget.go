@@ -31,7 +31,7 @@ type ForgetOptions struct {
 // Validate refuses months that are most likely typing errors.
 func (o ForgetOptions) Validate() error {
 	switch {
-	case o.Before == "" && (o.Yes && len(o.Hold)+len(o.Lift) == 0 || len(o.Except) > 0):
+	case o.Before == "" && ((o.Yes && len(o.Hold)+len(o.Lift) == 0) || len(o.Except) > 0):
 		return errors.New("missing flags: --before=MONTH (or use only --hold or --lift)")
 	case slices.ContainsFunc(o.Hold, func(m flags.Month) bool { return slices.Contains(o.Lift, m) }):
 		return errors.New("--hold and --lift name the same month: remove one")

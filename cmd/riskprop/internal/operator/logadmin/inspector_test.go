@@ -101,7 +101,7 @@ func TestInspector(t *testing.T) {
 		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster, earlier})
 		inspectStreams(t, x, "alice", taken, c.common, c.heads, c.parts)
 		err := x.conclude("the log")
-		if errors.Is(err, ErrDamaged) != (c.want != "") || !strings.Contains(stderr.String(), c.want) || c.want == "" && stderr.Len() > 0 {
+		if errors.Is(err, ErrDamaged) != (c.want != "") || !strings.Contains(stderr.String(), c.want) || (c.want == "" && stderr.Len() > 0) {
 			t.Errorf("%s: %v, %s", name, err, stderr)
 		}
 		if (x.problems == x.harmless) != c.restored {
@@ -121,7 +121,7 @@ func TestInspectorIgnoresNoise(t *testing.T) {
 		noise := []bus.Record{{Subject: "risk.s.keygen.0.all." + member + ".head", Data: []byte("noise")}}
 		inspectStreams(t, x, member, time.Time{}, noise, noise, nil)
 		err := x.conclude("the log")
-		if errors.Is(err, ErrDamaged) || (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if errors.Is(err, ErrDamaged) || (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v", member, err)
 		}
 		if warning := "ignored 1 head of " + member + " that cannot be verified"; !strings.Contains(stderr.String(), warning) {

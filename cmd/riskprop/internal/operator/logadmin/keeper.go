@@ -83,7 +83,7 @@ func (k *keeper) await(ctx context.Context, known []byte) []byte {
 		}
 		text, _ := disk.ReadText(k.party.Consortium) // reload reports the error
 		waited := time.Since(begun)
-		if !bytes.Equal(text, known) || waited >= maxPause || waited >= k.rest && k.stirred.Swap(false) {
+		if !bytes.Equal(text, known) || waited >= maxPause || (waited >= k.rest && k.stirred.Swap(false)) {
 			return text
 		}
 	}
@@ -134,10 +134,10 @@ func (k *keeper) pass(ctx context.Context) error {
 	restoring := slices.ContainsFunc(logs, func(log logspec.Log) bool {
 		return log.Stored != nil && errors.Is(log.Stored.Err, jet.ErrRestoring)
 	})
-	logs = slices.DeleteFunc(logs, func(log logspec.Log) bool { return restoring && log.Past || !k.differs(log) })
+	logs = slices.DeleteFunc(logs, func(log logspec.Log) bool { return (restoring && log.Past) || !k.differs(log) })
 	k.report = report{Log: k.party.Log}
 	return errors.Join(retired, k.each(ctx, byNeed(logs), func(s *site, log logspec.Log) error {
-		log.MaybeLost = log.MaybeLost || empty && log.Name == k.party.Log // one warning is enough
+		log.MaybeLost = log.MaybeLost || (empty && log.Name == k.party.Log) // one warning is enough
 		if err := s.apply(ctx, log, false); err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ func (k *keeper) differs(log logspec.Log) bool {
 	applied, existed := k.applied[log.Name]
 	switch {
 	case log.Stored == nil:
-		return !existed || !k.several() && applied != outline(log)
+		return !existed || (!k.several() && applied != outline(log))
 	case log.Stored.Err != nil:
 		return false
 	case log.State == logspec.Finished:
@@ -169,8 +169,8 @@ func (k *keeper) follow(ctx context.Context, plan []logspec.Log) {
 		if log.Clash != nil && !existed {
 			continue
 		}
-		if log.State == logspec.Due || log.State == logspec.Skipped && existed ||
-			log.State == logspec.Finished && (log.Stored.Err != nil || mayLag(log)) {
+		if log.State == logspec.Due || (log.State == logspec.Skipped && existed) ||
+			(log.State == logspec.Finished && (log.Stored.Err != nil || mayLag(log))) {
 			wanted[log.Name] = log
 		}
 	}

@@ -262,7 +262,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	if errors.Is(err, bus.ErrNone) {
 		_, err := jet.SavedStreams(ctx, s.connection, log)
 		lost = errors.Is(err, jet.ErrIncomplete)
-		if lost && !repair || err != nil && !errors.Is(err, bus.ErrNone) {
+		if (lost && !repair) || (err != nil && !errors.Is(err, bus.ErrNone)) {
 			return err
 		}
 	}
@@ -272,7 +272,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		}
 	}
 	// A single server may hold damaged metadata of a stream that works, which Prepare replaces.
-	if did != "Found" || repair && !jet.InCluster(s.connection) {
+	if did != "Found" || (repair && !jet.InCluster(s.connection)) {
 		log.NewQuota = quotaOf(log, states)
 		if err := jet.Prepare(ctx, s.connection, log); err != nil {
 			return s.addStorageLimits(ctx, err)
@@ -291,7 +291,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	if err != nil {
 		return err
 	}
-	if lost || repair && partsReplaced(log, states) {
+	if lost || (repair && partsReplaced(log, states)) {
 		refill, cancel := context.WithTimeout(ctx, backupPatience)
 		defer cancel()
 		_ = jet.Settle(refill, s.connection, log) // the check reports what is still missing
@@ -301,7 +301,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		if errors.Is(err, ErrDamaged) && !hasRemedy && x.problems == 0 {
 			err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice())
 		}
-		if lost && err != nil || errors.Is(err, ErrDamaged) {
+		if (lost && err != nil) || errors.Is(err, ErrDamaged) {
 			return fmt.Errorf("lost streams were recreated, but their records could not be verified: %w", err)
 		}
 	}

@@ -164,7 +164,7 @@ func (s *site) finish(ctx context.Context, log logspec.Log, repair bool) error {
 			log.Name, human.Size(log.Stored.Bytes))
 	}
 	states, err := jet.Check(ctx, s.connection, s.log)
-	if err != nil || repair && partsReplaced(s.log, states) {
+	if err != nil || (repair && partsReplaced(s.log, states)) {
 		return s.prepare(ctx, repair)
 	}
 	s.claim(ctx)

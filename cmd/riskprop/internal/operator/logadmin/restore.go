@@ -208,7 +208,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 		return fmt.Errorf("the log %s was not fully restored: run this command again: %v", s.log.Name, err)
 	}
 	s.Say("Restored the log %s as it was on %s.", s.log.Name, b.Time.Format(human.Time))
-	if err := s.prepare(ctx, false); err != nil || !log.Past && !log.Replaced {
+	if err := s.prepare(ctx, false); err != nil || (!log.Past && !log.Replaced) {
 		return err
 	}
 	plan, err := s.plan(ctx) // the next log may need the room that this one gives back

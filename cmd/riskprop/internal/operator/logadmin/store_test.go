@@ -128,7 +128,7 @@ func TestServerRefusesWrites(t *testing.T) {
 		s.must(json.Unmarshal([]byte(got.Stdout), &report))
 		named := false
 		for _, f := range report.Findings {
-			named = named || f.Check == check && f.Verdict == "FAILED" && strings.Contains(f.Detail, "writes")
+			named = named || (f.Check == check && f.Verdict == "FAILED" && strings.Contains(f.Detail, "writes"))
 		}
 		if got.Status != cli.StatusFailed || !named {
 			t.Errorf("%s: %+v", name, got)

@@ -9,7 +9,7 @@ import (
 // CutFraction splits a decimal number such as 41.0. Other text has no fraction.
 func CutFraction(text string) (whole, fraction string) {
 	rest := strings.TrimLeft(text, "0123456789")
-	if len(rest) < 2 || rest == text || rest[0] != '.' && rest[0] != ',' || strings.Trim(rest[1:], "0123456789") != "" {
+	if len(rest) < 2 || rest == text || (rest[0] != '.' && rest[0] != ',') || strings.Trim(rest[1:], "0123456789") != "" {
 		return text, ""
 	}
 	return text[:len(text)-len(rest)], rest[1:]

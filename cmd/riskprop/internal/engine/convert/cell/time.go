@@ -170,7 +170,7 @@ func (c *Clock) AtMidnight() bool {
 // MayBeMidnight reports whether further times can still change the result of AtMidnight.
 func (c *Clock) MayBeMidnight() bool {
 	m := c.minutes
-	return c.Zone == nil && c.Layout != "" && (!m.Set || m.First >= 11*60 && m.Last <= m.First+60)
+	return c.Zone == nil && c.Layout != "" && (!m.Set || (m.First >= 11*60 && m.Last <= m.First+60))
 }
 
 // DayOf returns the calendar day of a time, in the time's own zone.

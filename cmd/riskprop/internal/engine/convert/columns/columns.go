@@ -148,7 +148,7 @@ func Bind(s *config.Source, header []string) (Binding, error) {
 	}
 	bothSides := tabular.HasColumns(transactions[Source], transactions[Destination], transactions[Account],
 		transactions[Counterparty])
-	if accounts == nil || len(namesIn(transactions)) > 0 && bothSides(header) {
+	if accounts == nil || (len(namesIn(transactions)) > 0 && bothSides(header)) {
 		return Binding{}, err
 	}
 	if listErr != nil {

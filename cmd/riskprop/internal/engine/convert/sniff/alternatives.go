@@ -111,8 +111,8 @@ var isLongNumber = cell.Matcher(`^([^.,]*\d){5}[^.,]*$`)
 // add examines a row, and returns false if it rules the field out.
 func (a *alternative) add(d *Detector, row *Row) bool {
 	id := row.Cells[a.field]
-	lacking := row.NoPayer && a.column != columns.Destination || row.NoPayee && a.column != columns.Source
-	if a.named && !lacking || d.isBlank(id) || strings.Trim(id, "0") == "" {
+	lacking := (row.NoPayer && a.column != columns.Destination) || (row.NoPayee && a.column != columns.Source)
+	if (a.named && !lacking) || d.isBlank(id) || strings.Trim(id, "0") == "" {
 		return true
 	}
 	if d.text(row, a.column) != "" {

@@ -109,7 +109,7 @@ func (c *profile) hasOperations() bool {
 		}
 		seen |= op
 	}
-	return name == changeName && seen == deletes || name != otherName && seen&(inserts|updates|spelled) != 0
+	return (name == changeName && seen == deletes) || (name != otherName && seen&(inserts|updates|spelled) != 0)
 }
 
 // reserveFlags takes the columns with a status flag or the marks of a change feed, so that they get

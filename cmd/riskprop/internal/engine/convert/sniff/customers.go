@@ -43,12 +43,12 @@ func (s *sample) bookings() (date, amount *profile, sure bool) {
 	if date == nil || amount == nil {
 		return nil, nil, false
 	}
-	return date, amount, !s.namedAsList() && (dateNamed && amountNamed || use == forCash && (dateNamed || amountNamed))
+	return date, amount, !s.namedAsList() && ((dateNamed && amountNamed) || (use == forCash && (dateNamed || amountNamed)))
 }
 
 func (c *profile) namesAmount() bool {
-	return moneyRole.whole(c.folded) && moneyRole.fits(c.folded) ||
-		creditRole.whole(c.folded) && creditRole.fits(c.folded)
+	return (moneyRole.whole(c.folded) && moneyRole.fits(c.folded)) ||
+		(creditRole.whole(c.folded) && creditRole.fits(c.folded))
 }
 
 // namedAsList reports whether the file's name suggests a customer list. A name that only ends like
@@ -56,7 +56,7 @@ func (c *profile) namesAmount() bool {
 // deposits_by_account.
 func (s *sample) namedAsList() bool {
 	name := sourceName(s.general[0])
-	return namesList(name) || endsAsList(name) && !slices.ContainsFunc(s.columns, (*profile).namesAmount)
+	return namesList(name) || (endsAsList(name) && !slices.ContainsFunc(s.columns, (*profile).namesAmount))
 }
 
 // sortSamples separates the tables of transactions from the customer lists. If none clearly has
@@ -70,8 +70,8 @@ func sortSamples(samples []*sample) (payments, lists []*sample) {
 			_, days := layoutsOf(date)
 			likely = days.Last-days.First < history
 		}
-		if likely && !s.namedAsList() || moneyRole.count(s.header) > 0 && s.namesTwoSides() &&
-			(!s.namedAsList() || slices.ContainsFunc(s.columns, (*profile).namesAmount)) {
+		if (likely && !s.namedAsList()) || (moneyRole.count(s.header) > 0 && s.namesTwoSides() &&
+			(!s.namedAsList() || slices.ContainsFunc(s.columns, (*profile).namesAmount))) {
 			payments = append(payments, s)
 		} else {
 			lists = append(lists, s)

@@ -57,9 +57,9 @@ func readSamples(paths []string) ([]*sample, error) {
 	for i, path := range paths {
 		t, err := tables.Open(path, tables.Options{Options: tabular.Options{
 			IsHeader: func(row []string) bool {
-				return !tabular.LooksLikeData(row) && (moneyRole.count(row) > 0 && partyRole.count(row) > 1 ||
-					len(paths) > 1 && min(moneyRole.count(row), timeRole.count(row), holderRole.count(row)) > 0 ||
-					samples != nil && scoreRole.count(row) > 0 && holderRole.count(row) > 0)
+				return !tabular.LooksLikeData(row) && ((moneyRole.count(row) > 0 && partyRole.count(row) > 1) ||
+					(len(paths) > 1 && min(moneyRole.count(row), timeRole.count(row), holderRole.count(row)) > 0) ||
+					(samples != nil && scoreRole.count(row) > 0 && holderRole.count(row) > 0))
 			},
 			Headerless: func(row []string) bool {
 				return tabular.LooksLikeData(row) && !slices.ContainsFunc(row, func(name string) bool {

@@ -160,7 +160,7 @@ func (d *draft) currency(amount choice) choice {
 		return choice{} // it is the currency of the original amount, not of the mapped one
 	}
 	if c.profile != nil && len(c.values) > 1 &&
-		(d.byName(moneyRole).profile != nil || amount.profile != nil && namesCurrency(amount.name)) {
+		(d.byName(moneyRole).profile != nil || (amount.profile != nil && namesCurrency(amount.name))) {
 		c.warning = "remove this if the amounts are converted already"
 	}
 	return c
@@ -229,7 +229,7 @@ func (d *draft) decimal(amounts ...*profile) {
 		}
 		for text := range c.values {
 			n, err := tabular.ParseNumber(text, 0)
-			point, comma = point || err == nil && n.Mark == '.', comma || err == nil && n.Mark == ','
+			point, comma = point || (err == nil && n.Mark == '.'), comma || (err == nil && n.Mark == ',')
 			ambiguous = ambiguous || errors.Is(err, tabular.ErrAmbiguous)
 		}
 	}

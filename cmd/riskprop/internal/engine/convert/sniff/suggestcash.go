@@ -18,8 +18,8 @@ var (
 // namesTwoSides reports whether the header has a payer and a payee, or a counterparty.
 func (s *sample) namesTwoSides() bool {
 	other := s.byName(counterpartyRole)
-	return other.profile != nil && !isCounter(other.folded) ||
-		s.byName(payerRole).profile != nil && s.byName(payeeRole).profile != nil
+	return (other.profile != nil && !isCounter(other.folded)) ||
+		(s.byName(payerRole).profile != nil && s.byName(payeeRole).profile != nil)
 }
 
 // hasTwoSides reports whether the rows name two parties. Unlike namesTwoSides, it also looks at the
@@ -37,7 +37,7 @@ func (s *sample) hasTwoSides() bool {
 	if other := s.byName(counterpartyRole); known && ibans == 1 && other.profile != nil {
 		return len(other.some(cell.IsIBAN)) > 0 // otherwise a merchant's name, or the ledger account of a till
 	}
-	return s.namesTwoSides() || ibans > 1 || ibans+others != 1 && !known
+	return s.namesTwoSides() || ibans > 1 || (ibans+others != 1 && !known)
 }
 
 // namesOnlyHolder reports whether each row has one account, which is neither payer nor payee.
@@ -58,7 +58,7 @@ func (d *draft) movements() choice {
 	for _, c := range d.columns {
 		known := c.some(func(text string) bool { return (isDeposit(text) || paysOut(text)) && !isDirection(text) })
 		listed := c.mostly(func(text string) bool { return slices.Contains(known, text) || isDirection(text) })
-		if d.oneSided && len(known) > 0 && (kindRole.fits(c.folded) || listed && len(c.values) <= 4) {
+		if d.oneSided && len(known) > 0 && (kindRole.fits(c.folded) || (listed && len(c.values) <= 4)) {
 			return choice{profile: c}
 		}
 	}
@@ -93,7 +93,7 @@ func (d *draft) cashOrCards(kinds *profile) {
 		in = slices.DeleteFunc(in, func(text string) bool { return !isPlainCash(tabular.Fold(text)) })
 	}
 	out := kinds.some(func(text string) bool {
-		return paysOut(text) || use == forSpending && cell.IsCash(text) && !isDeposit(text)
+		return paysOut(text) || (use == forSpending && cell.IsCash(text) && !isDeposit(text))
 	})
 	switch {
 	case len(in)+len(out) > 0 && use != forIncome:

@@ -152,7 +152,7 @@ func (d *draft) holder(payer, payee *profile, directed bool) *profile {
 	switch {
 	case lacking == 0:
 		return nil
-	case lacking <= strangers || c.filled < d.rows || payee.mostly(cell.IsIBAN) && !c.mostly(cell.IsIBAN):
+	case lacking <= strangers || c.filled < d.rows || (payee.mostly(cell.IsIBAN) && !c.mostly(cell.IsIBAN)):
 		d.add("  # account: "+scalar(c.name), question)
 		return nil
 	case !directed || !c.mostly(cell.IsIBAN):
