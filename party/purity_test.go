@@ -50,7 +50,7 @@ func exceptions() []exception {
 		{"party/ledger/tabular ParseScore", floating, "the scores of a bank's files"},
 		{"party/ledger", floating, "the scores of a bank's files"},
 		{"party/ledger decimals", floatText, "the file with the results"},
-		{"party/internal/idtable", outside, "seeds its hash as a map does; it cannot list its ids"},
+		{"party/ledger/internal/idtable", outside, "seeds its hash as a map does; it cannot list its ids"},
 		{"party/plain", floating, "the reference for the encrypted computation"},
 		{"party/parallel", parallel, "spreads work over all processors; results do not depend on how many"},
 		{"party/parallel", outside, "asks for the number of processors"},

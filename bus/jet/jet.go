@@ -1,4 +1,4 @@
-// Package jet implements [bus.Log] on NATS JetStream. Apart from party/internal/workers, it is the
+// Package jet implements [bus.Log] on NATS JetStream. Apart from party/riskprop/internal/workers, it is the
 // only package of the library that sends or receives NATS messages.
 //
 // # Streams

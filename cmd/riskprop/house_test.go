@@ -62,7 +62,7 @@ func arrows() []row {
 		{"party/parallel", pure, "", std},
 
 		// A hash table, and the encoding of cached values.
-		{"party/internal/idtable", pure, "", std},
+		{"party/ledger/internal/idtable", pure, "", std},
 		{"party/internal/snapshot", pure, "party/parallel", std},
 
 		// What lies on the log.
@@ -74,7 +74,7 @@ func arrows() []row {
 		{"party/keygen", pure, "party schema crypto/*", std},
 		{"party/propagate", pure, "party schema crypto/* party/internal/job party/keygen party/ledger party/plain " +
 			"party/parallel", std},
-		{"party/ledger", pure, "crypto/fixed party/internal/idtable party/internal/snapshot " +
+		{"party/ledger", pure, "crypto/fixed party/ledger/internal/idtable party/internal/snapshot " +
 			"party/ledger/tabular party/parallel", x},
 		{"party/cases", pure, "party/ledger party/parallel", std},
 		{"party/plain", pure, "party/parallel party/ledger schema crypto/fixed crypto/ladder crypto/sample",
@@ -102,17 +102,17 @@ func arrows() []row {
 		{"party/internal/behaviour", shell, "", std},
 		{"party/internal/scrypt", shell, "", std},
 		{"party/internal/page", shell, "party/parallel", std},
-		{"party/internal/page/layered", pure, "", std},
+		{"party/analysis/internal/htmlreport/layered", pure, "", std},
 		{"party/internal/page/pagetest", shell, "party/partytest/long", "github.com/chromedp"},
 		{"party/internal/prose", shell, "party/human", "golang.org/x/text"},
-		{"party/internal/htmlreport", shell, "party/cases party/human party/ledger party/internal/page " +
-			"party/internal/page/layered party/internal/prose", "golang.org/x/net/html"},
+		{"party/analysis/internal/htmlreport", shell, "party/cases party/human party/ledger party/internal/page " +
+			"party/analysis/internal/htmlreport/layered party/internal/prose", "golang.org/x/net/html"},
 		{"party/config", shell, "bus/disk schema crypto/* party party/keygen party/propagate party/ledger party/ledger/tabular " +
 			"party/dates party/human party/internal/scrypt party/internal/store",
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " +
 				"github.com/synadia-io/orbit.go/natscontext " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/cache party/config party/dates party/human " +
-			"party/internal/page party/internal/prose party/internal/htmlreport " +
+			"party/internal/page party/internal/prose party/analysis/internal/htmlreport " +
 			"party/parallel party/cases party/ledger " +
 			"party/ledger/tabular party/plain party/internal/behaviour party/internal/store",
 			"gonum.org/v1/gonum"},
@@ -123,30 +123,30 @@ func arrows() []row {
 			"github.com/minio/highwayhash"},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/month " +
 			"party/node party/session", zerolog + " " + x},
-		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +
+		{"party/riskprop/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +
 			"party/parallel", "github.com/nats-io/nats.go"},
 		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},
-		{"party/internal/heads", shell, "bus bus/archive schema crypto/ladder party party/client party/config " +
+		{"party/audit/internal/heads", shell, "bus bus/archive schema crypto/ladder party party/client party/config " +
 			"party/human party/propagate party/session party/internal/evidence", std},
-		{"party/internal/register", shell, "bus schema party party/client party/config party/dates party/human " +
-			"party/month party/session party/internal/evidence party/internal/heads party/internal/prose " +
+		{"party/audit/internal/register", shell, "bus schema party party/client party/config party/dates party/human " +
+			"party/month party/session party/internal/evidence party/audit/internal/heads party/internal/prose " +
 			"party/internal/store", std},
 		{"party/audit", shell, "bus bus/archive bus/disk bus/jet schema crypto/fixed party party/*", zerolog},
 		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
-		{"party/internal/sent", shell, "bus schema party party/client party/config party/internal/store " +
+		{"party/riskprop/internal/sent", shell, "bus schema party party/client party/config party/internal/store " +
 			"party/node party/session", std},
-		{"party/internal/notify", shell, "party/client party/human party/internal/store", std},
-		{"party/internal/datadir", shell, "party/cache party/client party/config party/internal/notify " +
+		{"party/riskprop/internal/notify", shell, "party/client party/human party/internal/store", std},
+		{"party/riskprop/internal/datadir", shell, "party/cache party/client party/config party/riskprop/internal/notify " +
 			"party/internal/step party/internal/store", std},
-		{"party/internal/outcomes", shell, "bus/disk party/client party/config party/human party/ledger " +
-			"party/ledger/tabular party/internal/alarm party/internal/datadir party/internal/notify " +
+		{"party/riskprop/internal/outcomes", shell, "bus/disk party/client party/config party/human party/ledger " +
+			"party/ledger/tabular party/internal/alarm party/riskprop/internal/datadir party/riskprop/internal/notify " +
 			"party/internal/store", std},
-		{"party/internal/inputs", shell, "bus/disk schema party/client party/config party/export party/human " +
-			"party/learn party/ledger party/propagate party/internal/alarm party/internal/datadir " +
-			"party/internal/notify party/internal/outcomes party/internal/step party/internal/store",
+		{"party/riskprop/internal/inputs", shell, "bus/disk schema party/client party/config party/export party/human " +
+			"party/learn party/ledger party/propagate party/internal/alarm party/riskprop/internal/datadir " +
+			"party/riskprop/internal/notify party/riskprop/internal/outcomes party/internal/step party/internal/store",
 			"github.com/minio/highwayhash"},
-		{"party/internal/monthreport", shell, "bus/disk party/analysis party/client party/config party/ledger " +
-			"party/propagate party/internal/datadir party/internal/notify party/internal/outcomes " +
+		{"party/riskprop/internal/monthreport", shell, "bus/disk party/analysis party/client party/config party/ledger " +
+			"party/propagate party/riskprop/internal/datadir party/riskprop/internal/notify party/riskprop/internal/outcomes " +
 			"party/internal/step party/internal/store", std},
 		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", "github.com/nats-io/nats.go"},
 		{"party/internal/replaytest", shell, "bus bus/mem schema party party/*", zerolog},
@@ -226,7 +226,7 @@ func impure() []string {
 // owners are the modules that one folder keeps from all others, "*" notwithstanding.
 func owners() map[string]string {
 	return map[string]string{
-		"github.com/nats-io/nats.go":        "bus/jet party/internal/workers party/riskprop cmd/example",
+		"github.com/nats-io/nats.go":        "bus/jet party/riskprop/internal/workers party/riskprop cmd/example",
 		"github.com/nats-io/nats-server/v2": "bus/natsserver bus/jet",
 		"github.com/vmihailenco/msgpack/v5": "schema",
 		"github.com/goccy/go-yaml":          "party/config",
@@ -432,8 +432,8 @@ func TestArrowsRefuse(t *testing.T) {
 	for folder, r := range rows {
 		core := (below(folder, "crypto") && folder != "crypto/modular/internal/choice") || slices.Contains(strings.Fields(
 			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest "+
-				"party/cases party/internal/job party/internal/page/layered party/parallel "+
-				"party/internal/idtable party/internal/snapshot party/month party/internal/step "+
+				"party/cases party/internal/job party/analysis/internal/htmlreport/layered party/parallel "+
+				"party/ledger/internal/idtable party/internal/snapshot party/month party/internal/step "+
 				"party/internal/alarm"), folder)
 		if core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/party/analysis/internal/htmlreport"
 	"riskprop/party/cases"
 	"riskprop/party/human"
-	"riskprop/party/internal/htmlreport"
 	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/party/internal/htmlreport"
+	"riskprop/party/analysis/internal/htmlreport"
 	"riskprop/party/ledger"
 )
 

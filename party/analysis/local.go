@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"riskprop/bus/disk"
-	"riskprop/party/internal/htmlreport"
+	"riskprop/party/analysis/internal/htmlreport"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )

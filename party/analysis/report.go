@@ -6,8 +6,8 @@ import (
 	"html/template"
 	"slices"
 
+	"riskprop/party/analysis/internal/htmlreport"
 	"riskprop/party/cases"
-	"riskprop/party/internal/htmlreport"
 	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 
 	"riskprop/bus/disk"
-	"riskprop/party/internal/htmlreport"
+	"riskprop/party/analysis/internal/htmlreport"
 	"riskprop/schema"
 )
 

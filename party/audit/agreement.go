@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"riskprop/bus"
+	"riskprop/party/audit/internal/heads"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/heads"
 	"riskprop/party/internal/prose"
 	"riskprop/party/session"
 	"riskprop/schema"

@@ -13,11 +13,11 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/archive"
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/internal/prose"
-	"riskprop/party/internal/register"
 )
 
 // collector opens the sources of a register, and surveys them.

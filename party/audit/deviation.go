@@ -5,9 +5,9 @@ import (
 	"context"
 	"slices"
 
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/config"
 	"riskprop/party/internal/prose"
-	"riskprop/party/internal/register"
 	"riskprop/schema"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"riskprop/party/audit/internal/heads"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/internal/heads"
 	"riskprop/party/internal/prose"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/register"
 	"riskprop/party/session"
 )
 

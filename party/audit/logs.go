@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"riskprop/bus/jet"
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/register"
 )
 
 func liveSource(p *config.Party, known *config.Consortium, log *jet.Log, name string) *source {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"riskprop/bus/jet"
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/config"
-	"riskprop/party/internal/register"
 )
 
 // Losses names the sessions that a bank's files record, and that its logs lack or have with another

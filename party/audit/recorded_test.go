@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"riskprop/bus"
+	"riskprop/party/audit/internal/heads"
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/heads"
-	"riskprop/party/internal/register"
 	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )

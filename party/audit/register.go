@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"riskprop/party/audit/internal/heads"
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/heads"
-	"riskprop/party/internal/register"
 )
 
 // Register compares each month of an invitation with the sessions that took place. docs/audit.md

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"riskprop/bus/mem"
+	"riskprop/party/audit/internal/heads"
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/heads"
-	"riskprop/party/internal/register"
 	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"

@@ -12,12 +12,12 @@ import (
 	"time"
 	"unicode"
 
+	"riskprop/party/audit/internal/heads"
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/dates"
 	"riskprop/party/human"
-	"riskprop/party/internal/heads"
 	"riskprop/party/internal/page"
 	"riskprop/party/internal/prose"
-	"riskprop/party/internal/register"
 )
 
 //go:embed register.html

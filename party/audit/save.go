@@ -15,10 +15,10 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/disk"
 	"riskprop/bus/jet"
+	"riskprop/party/audit/internal/heads"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/heads"
 	"riskprop/party/keygen"
 	"riskprop/schema"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/config"
-	"riskprop/party/internal/register"
 	"riskprop/schema"
 )
 

@@ -14,10 +14,10 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/party"
+	"riskprop/party/audit/internal/heads"
+	"riskprop/party/audit/internal/register"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/heads"
-	"riskprop/party/internal/register"
 	"riskprop/party/session"
 	"riskprop/schema"
 )

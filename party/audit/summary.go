@@ -1,8 +1,8 @@
 package audit
 
 import (
+	"riskprop/party/audit/internal/heads"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/heads"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"

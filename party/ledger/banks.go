@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/party/internal/idtable"
+	"riskprop/party/ledger/internal/idtable"
 	"riskprop/party/ledger/tabular"
 )
 

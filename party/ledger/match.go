@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/internal/idtable"
+	"riskprop/party/ledger/internal/idtable"
 	"riskprop/party/parallel"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"riskprop/party/internal/idtable"
+	"riskprop/party/ledger/internal/idtable"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/parallel"
 )

@@ -9,7 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"riskprop/party/internal/idtable"
+	"riskprop/party/ledger/internal/idtable"
 	"riskprop/party/ledger/tabular"
 )
 

@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"riskprop/bus/disk"
-	"riskprop/party/internal/sent"
+	"riskprop/party/riskprop/internal/sent"
 )
 
 // checkConfig makes the checks that a configuration has missed if a program has built it without

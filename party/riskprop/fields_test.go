@@ -13,10 +13,10 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/config"
-	"riskprop/party/internal/sent"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
+	"riskprop/party/riskprop/internal/sent"
 )
 
 func TestSettingTheSessionIDStartsANewRun(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
-	"riskprop/party/internal/inputs"
-	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/store"
+	"riskprop/party/riskprop/internal/inputs"
+	"riskprop/party/riskprop/internal/outcomes"
 )
 
 // Erasure lists what [Forget] deletes at a bank, and what it leaves. It names no account.

@@ -12,8 +12,8 @@ import (
 	"testing/fstest"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/datadir"
 	"riskprop/party/internal/store"
+	"riskprop/party/riskprop/internal/datadir"
 )
 
 // writtenByRiskprop returns a bank's files of the months 2020-01 and 2020-03, by path.

@@ -9,9 +9,9 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/disk"
 	"riskprop/party"
-	"riskprop/party/internal/sent"
 	"riskprop/party/node"
 	"riskprop/party/propagate"
+	"riskprop/party/riskprop/internal/sent"
 	"riskprop/schema"
 )
 

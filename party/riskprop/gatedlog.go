@@ -8,8 +8,8 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
-	"riskprop/party/internal/sent"
 	"riskprop/party/internal/store"
+	"riskprop/party/riskprop/internal/sent"
 )
 
 // gatedLog is the log of a session's node. It writes only the records that the gate and the

@@ -14,10 +14,10 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/client"
 	"riskprop/party/human"
-	"riskprop/party/internal/inputs"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/month"
+	"riskprop/party/riskprop/internal/inputs"
 	"riskprop/schema"
 )
 

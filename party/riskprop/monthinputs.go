@@ -10,9 +10,9 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/sent"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
+	"riskprop/party/riskprop/internal/sent"
 )
 
 // settings are a copy of what a month takes from the configuration and the invitation.

@@ -13,13 +13,13 @@ import (
 	"riskprop/party"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/internal/inputs"
-	"riskprop/party/internal/sent"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/month"
 	"riskprop/party/propagate"
+	"riskprop/party/riskprop/internal/inputs"
+	"riskprop/party/riskprop/internal/sent"
 	"riskprop/schema"
 )
 

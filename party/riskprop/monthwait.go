@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"riskprop/party/human"
-	"riskprop/party/internal/notify"
 	"riskprop/party/month"
+	"riskprop/party/riskprop/internal/notify"
 )
 
 // waitNotices tell a bank for whom its month waits. They repeat nothing while the call polls.

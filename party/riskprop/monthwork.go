@@ -9,13 +9,13 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/datadir"
-	"riskprop/party/internal/inputs"
-	"riskprop/party/internal/monthreport"
-	"riskprop/party/internal/notify"
-	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
+	"riskprop/party/riskprop/internal/datadir"
+	"riskprop/party/riskprop/internal/inputs"
+	"riskprop/party/riskprop/internal/monthreport"
+	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/riskprop/internal/outcomes"
 )
 
 // monthWork is one call for a month, with one configuration. In a loop, it takes a snapshot of the

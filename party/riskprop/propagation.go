@@ -8,9 +8,9 @@ import (
 	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/human"
-	"riskprop/party/internal/notify"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
+	"riskprop/party/riskprop/internal/notify"
 )
 
 // propagate takes part in a propagation.

@@ -10,7 +10,7 @@ import (
 	"riskprop/bus"
 	"riskprop/party/client"
 	"riskprop/party/human"
-	"riskprop/party/internal/sent"
+	"riskprop/party/riskprop/internal/sent"
 	"riskprop/party/session"
 	"riskprop/schema"
 )

@@ -15,10 +15,10 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/internal/monthreport"
-	"riskprop/party/internal/notify"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
+	"riskprop/party/riskprop/internal/monthreport"
+	"riskprop/party/riskprop/internal/notify"
 	"riskprop/schema"
 )
 

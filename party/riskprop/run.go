@@ -17,14 +17,14 @@ import (
 	"riskprop/party/cache"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/datadir"
-	"riskprop/party/internal/notify"
-	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/store"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/node"
 	"riskprop/party/propagate"
+	"riskprop/party/riskprop/internal/datadir"
+	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/riskprop/internal/outcomes"
 	"riskprop/schema"
 )
 

@@ -14,9 +14,9 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/mem"
 	"riskprop/party/config"
-	"riskprop/party/internal/sent"
 	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
+	"riskprop/party/riskprop/internal/sent"
 )
 
 // wantSent checks what alice's own files say about Q4.

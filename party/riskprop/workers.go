@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/workers"
+	"riskprop/party/riskprop/internal/workers"
 	"riskprop/schema"
 )
 

@@ -1,0 +1,81 @@
+package htmlreport
+
+import (
+	"fmt"
+	"math"
+
+	"riskprop/party/analysis/internal/htmlreport/layered"
+)
+
+const headLength = 9 // in pixels
+
+// arrow is an edge of a [Graph].
+type arrow struct {
+	Path, Head string
+	Width      float64
+	Title      string
+	Faded      bool
+
+	amount, time string // the lines of its label
+	route        []layered.Point
+	bend         float64 // see [bendOf]
+}
+
+// bendOf returns where an edge turns, as a share of its way. In a fan it turns near the hub, which
+// leaves a level stretch for its label at the other end.
+func bendOf(edge layered.Edge, all []layered.Edge) float64 {
+	excess := 0 // edges into its target, less those out of its source
+	for _, e := range all {
+		if e.To == edge.To {
+			excess++
+		}
+		if e.From == edge.From {
+			excess--
+		}
+	}
+	return 0.5 + 0.1*float64(min(max(excess, -3), 3))
+}
+
+// newArrow returns the curve along a route of [layered.Layout], and its head.
+func newArrow(route []layered.Point, bend, width float64) arrow {
+	tip := route[len(route)-1]
+	base := tip.X - math.Copysign(headLength, tip.X-route[0].X)
+	path, command := "", "M"
+	for i := 0; i < len(route); i += 2 {
+		from, to := route[i], route[i+1]
+		if i+2 == len(route) {
+			to.X = base
+		}
+		turn := from.X + bend*(to.X-from.X)
+		path += fmt.Sprintf("%s%.0f %.0fC%.0f %.0f %.0f %.0f %.0f %.0f",
+			command, from.X, from.Y, turn, from.Y, turn, to.Y, to.X, to.Y)
+		command = "L"
+	}
+	half, y := 3+width/2, math.RoundToEven(tip.Y)
+	return arrow{Path: path, Width: math.Round(10*width) / 10, route: route, bend: bend,
+		Head: fmt.Sprintf("M%.0f %.0fL%.0f %.1fv%.1fz", tip.X, y, base, y-half, 2*half)}
+}
+
+// at returns the point of a piece of the arrow at the parameter t of its Bézier curve.
+func (a arrow) at(piece int, t float64) layered.Point {
+	from, to := a.route[piece], a.route[piece+1]
+	return layered.Point{
+		X: math.Round(from.X + (to.X-from.X)*(3*a.bend*t*(1-t)+t*t*t)),
+		Y: math.Round(from.Y + (to.Y-from.Y)*t*t*(3-2*t)),
+	}
+}
+
+// clearance returns about how far a point is from the arrow.
+func (a arrow) clearance(p layered.Point) float64 {
+	least := math.Inf(1)
+	for piece := range len(a.route) - 1 {
+		if (a.route[piece].X-p.X)*(a.route[piece+1].X-p.X) > 0 {
+			continue
+		}
+		for step := range 33 {
+			on := a.at(piece, float64(step)/32)
+			least = min(least, math.Hypot(on.X-p.X, on.Y-p.Y))
+		}
+	}
+	return least
+}

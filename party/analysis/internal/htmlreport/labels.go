@@ -1,0 +1,105 @@
+package htmlreport
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"riskprop/party/analysis/internal/htmlreport/layered"
+	"riskprop/party/cases"
+)
+
+const characterWidth, lineHeight = 7.2, 13 // in pixels
+
+// label is a line of text on an arrow. Its centre is in the coordinates of the page.
+type label struct {
+	layered.Point
+	Text  string
+	Time  bool // it is the line below the amount
+	Faded bool
+}
+
+func (l label) covers(other label) bool {
+	characters := utf8.RuneCountInString(l.Text + other.Text)
+	return math.Abs(l.Y-other.Y) < lineHeight && math.Abs(l.X-other.X) < characterWidth*float64(characters)/2
+}
+
+// placeLabels puts each label where its arrow is farthest from the others, preferably with room for
+// the time. It drops a line that would cover another, or could be taken for that of another arrow.
+func placeLabels(arrows []arrow, down bool) (labels []label) {
+	const enough, least = 48, 7
+	for i, a := range arrows {
+		var best []label
+		var bestRoom float64
+		for _, spot := range a.spots() {
+			room := float64(enough)
+			for j, other := range arrows {
+				if j != i {
+					room = min(room, other.clearance(spot.Point))
+				}
+			}
+			lines := a.linesAt(spot, down, labels)
+			if room >= least && (len(lines) > len(best) || (len(lines) == len(best) && room > bestRoom)) {
+				best, bestRoom = lines, room
+			}
+		}
+		labels = append(labels, best...)
+	}
+	return labels
+}
+
+// spot is a point of an arrow at which its label could be.
+type spot struct {
+	layered.Point
+	margin float64 // to the nearest layer of boxes, or to the arrowheads before it
+}
+
+// spots returns points in the first and the last gap that the arrow crosses, the central ones first.
+func (a arrow) spots() (list []spot) {
+	for _, piece := range slices.Compact([]int{0, len(a.route) - 2}) {
+		for _, t := range []float64{0.5, 0.65, 0.35, 0.78, 0.24, 0.85, 0.15, 0.9, 0.1} {
+			p := a.at(piece, t)
+			margin := min(math.Abs(p.X-a.route[piece].X), math.Abs(p.X-a.route[piece+1].X)-headLength)
+			list = append(list, spot{p, margin})
+		}
+	}
+	return list
+}
+
+// linesAt returns as many lines of the arrow's label as fit at a spot, beside the labels so far.
+func (a arrow) linesAt(p spot, down bool, placed []label) (lines []label) {
+	if down {
+		p.X, p.Y = p.Y, p.X
+	}
+	for i, text := range []string{a.amount, a.time} {
+		line := label{layered.Point{X: p.X, Y: p.Y + lineHeight*float64(i)}, text, i > 0, a.Faded}
+		reach := characterWidth * float64(utf8.RuneCountInString(text)) / 2
+		if down {
+			reach = lineHeight * (float64(i) + 0.5)
+		}
+		if text == "" || reach > p.margin || slices.ContainsFunc(placed, line.covers) {
+			break
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// shortSpan abbreviates a span for an arrow, as in "8–9 Mar" or "days 3–97".
+func shortSpan(s cases.Span) string {
+	first, err := time.Parse(time.DateOnly, s.First())
+	last, _ := time.Parse(time.DateOnly, s.Last()) // it has the same form
+	switch {
+	case err != nil:
+		return strings.Replace(s.String(), " to ", "–", 1)
+	case first.Equal(last):
+		return first.Format("2 Jan")
+	case last.Sub(first) > 300*24*time.Hour:
+		return first.Format("Jan 2006") + "–" + last.Format("Jan 2006")
+	case first.Month() == last.Month():
+		return first.Format("2") + "–" + last.Format("2 Jan")
+	}
+	return first.Format("2 Jan") + "–" + last.Format("2 Jan")
+}

@@ -1,0 +1,168 @@
+package register
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/audit/internal/heads"
+	"riskprop/party/human"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// Entry is a session in the register. Until [merge], each copy of a session has its own.
+type Entry struct {
+	evidence.Replay
+	Log         string
+	Source      string
+	RecordedBy  string   // who saved the heads, if the outcome comes from that file and no replay
+	ConfirmedBy []string // other savers with the same record
+	Began       time.Time
+	Members     []string // that have signed a first head
+	Absent      []string
+	Terms       string // such as TermsAgreed; empty if they were not compared
+	AtMost      bool   // Released has upper bounds
+	Deviations  texts
+	Notes       texts
+
+	month     string
+	signed    [32]byte             // digest of the terms in its members' starting events, or zero
+	breached  bool                 // its verification has failed because it breaks those terms
+	starts    map[string]time.Time // by member: when it sent its first head
+	maxRuns   int                  // of the terms that the session followed
+	joined    time.Time            // when the last member sent its first head
+	source    *Source              // nil if the session is lost
+	named     party.Session
+	described *session.Description // nil without a valid manifest
+	chain     *heads.Chain
+}
+
+// texts collects deviations or notes.
+type texts []string
+
+func (t *texts) addf(format string, args ...any) { *t = append(*t, fmt.Sprintf(format, args...)) }
+
+func (v *Survey) newEntry(proto, id, log string) *Entry {
+	e := &Entry{Log: log, starts: make(map[string]time.Time)}
+	e.Name = evidence.Name{Protocol: proto, Session: id}
+	if proto == schema.Propagate {
+		e.month = v.known.Invitation.MonthOf(id)
+	}
+	return e
+}
+
+func (e *Entry) noteFirstHead(r bus.Record) error {
+	slot, _ := schema.ParseSubject(r.Subject) // an invalid one names no member
+	e.joined = r.Time.UTC()
+	e.starts[slot.From] = e.joined
+	e.Began = cmp.Or(e.Began, e.joined)
+	return nil
+}
+
+// readHeads fills in what the heads alone say of a session.
+func (e *Entry) readHeads(ctx context.Context) error {
+	c, err := heads.ReadChain(ctx, e.source.Log, e.named)
+	if err != nil {
+		return err
+	}
+	e.chain = c
+	e.Members = c.Starters()
+	e.Run = c.ReachedVoting()
+	e.Status, e.Outcome = heads.StatusUnfinished, "no end yet: begun by "+human.List(e.Members)
+	switch {
+	case len(e.Members) == 0:
+		e.Status, e.Outcome = heads.StatusUnverified, "no key of the invitation has signed its first heads"
+	case c.Aborts != nil:
+		e.Status = heads.StatusFailed
+		e.Outcome = fmt.Sprintf("no result: %s ended the session, with the words %q",
+			c.Aborts[0].Slot.From, c.Aborts[0].Head.Abort.Reason)
+	}
+	return nil
+}
+
+// isJoint reports whether several members took part, so that no single one can have made the
+// session up. If the signatures fit no known roster, it goes by the senders in the subjects.
+func (e *Entry) isJoint() bool {
+	return e.chain.IsJoint() || (len(e.Members) < 2 && len(e.chain.Senders)-len(e.chain.Aborts) >= schema.MinMembers)
+}
+
+// setReplay records the result of a replay. If that does not count the released scores, the
+// announced accounts and alert_share give upper bounds.
+func (e *Entry) setReplay(r evidence.Replay) {
+	opened := e.Run || r.Status == heads.StatusResult
+	r.Run = e.Protocol == schema.Propagate && (r.Run || opened)
+	e.Replay = r
+	if r.Released != nil || !r.Run || !opened || e.described == nil {
+		return
+	}
+	e.AtMost = true
+	e.Released = maps.Clone(e.described.Accounts)
+	if m := e.described.Propagate; m.AlertShare > 0 {
+		for name, accounts := range e.Released {
+			e.Released[name] = m.Budget(accounts)
+		}
+	}
+}
+
+// isSpoiled reports whether a copy that fails verification is only an attempt that broke off before
+// it became a run, as after one member's false head.
+func (e *Entry) isSpoiled() bool {
+	prefix := evidence.Replay{Status: heads.StatusUnfinished, Transcript: e.Transcript}
+	return !e.Run && e.chain.StopsAt(e.Transcript) && e.chain.Contradiction(prefix, e.described) == ""
+}
+
+// merge returns one entry for all copies of a session: the longest copy, and of those the first
+// verified one. It keeps the deviations of the other copies. Copies whose transcripts diverge count
+// as separate sessions.
+func merge(copies []*Entry) (entries []*Entry) {
+	places := make(map[evidence.Name][]int) // in entries
+	for _, e := range copies {
+		found := slices.IndexFunc(places[e.Name], func(at int) bool { return e.isCopyOf(entries[at]) })
+		if found < 0 {
+			places[e.Name] = append(places[e.Name], len(entries))
+			entries = append(entries, e)
+			continue
+		}
+		at := places[e.Name][found]
+		best, other := entries[at], e
+		longer := e.chain.Len() - best.chain.Len()
+		if longer > 0 || (longer == 0 && e.hasEnded() && !best.hasEnded()) {
+			best, other = e, best
+		}
+		best.signed = cmp.Or(best.signed, other.signed)
+		best.breached = best.breached || other.breached
+		best.Log = cmp.Or(best.Log, other.Log)
+		best.Deviations = append(best.Deviations, other.Deviations...)
+		if best.hasEnded() && other.hasEnded() && !other.AtMost && !maps.Equal(best.Released, other.Released) {
+			best.Deviations.addf("%s and %s disagree on the released scores", best.Source, other.Source)
+		}
+		if other.confirms(best) && !slices.Contains(best.ConfirmedBy, other.RecordedBy) {
+			best.ConfirmedBy = append(best.ConfirmedBy, other.RecordedBy)
+		}
+		entries[at] = best
+	}
+	return entries
+}
+
+// confirms reports whether two parties have saved the same record of a session.
+func (e *Entry) confirms(other *Entry) bool {
+	return e.RecordedBy != "" && other.RecordedBy != "" && e.RecordedBy != other.RecordedBy &&
+		e.Status == other.Status && e.Run == other.Run && e.Transcript == other.Transcript &&
+		maps.Equal(e.Released, other.Released)
+}
+
+func (e *Entry) isCopyOf(other *Entry) bool {
+	return e.Name == other.Name && (e.Log == other.Log || e.Log == "" || other.Log == "") &&
+		(e.chain.Contains(other.chain) || other.chain.Contains(e.chain))
+}
+
+func (e *Entry) hasEnded() bool {
+	return e.Status == heads.StatusResult || e.Status == heads.StatusFailed
+}

@@ -1,0 +1,252 @@
+package register
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"riskprop/party/audit/internal/heads"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/dates"
+	"riskprop/party/internal/prose"
+	"riskprop/party/month"
+)
+
+// firstRow bounds the number of empty rows.
+const firstRow = "2000-01"
+
+// The states of a month, besides heads.StatusFailed, heads.StatusUnverified and heads.StatusLost.
+const (
+	StateDone    = "done"
+	StateOpen    = "open"
+	StateMissed  = "missed"
+	StateUnknown = "unknown"
+)
+
+// The kinds of source from which a month is known.
+const (
+	BasisLog     = "log"
+	BasisHeads   = "heads"
+	BasisExports = "exports"
+	BasisNone    = "none"
+)
+
+// Row is a month in the register.
+type Row struct {
+	Month      string
+	State      string
+	Log        string
+	Basis      string
+	Members    []string // by the terms
+	Absent     []string // from all runs
+	Ready      []string // the banks that were ever ready; nil if the month is done
+	Runs       int
+	MaxRuns    int            // with the agreed repeats; 0: no limit
+	Released   map[string]int // over all runs
+	AtMost     bool
+	Incomplete bool  // it may have had runs that Runs and Released lack
+	Deviations texts // with those of its sessions
+	Sessions   []*Entry
+
+	Agreed config.Terms // by the latest edition
+}
+
+func (b *builder) addRows(entries []*Entry) {
+	r := b.result
+	byMonth := make(map[string][]*Entry)
+	for _, name := range b.dueMonths(entries) {
+		byMonth[name] = []*Entry{}
+	}
+	for _, e := range entries {
+		// A single bank can invent a session for any month, so a session alone creates no row.
+		if len(b.survey.History(e.month)) == 0 || byMonth[e.month] == nil {
+			r.Outside = append(r.Outside, e)
+		} else {
+			byMonth[e.month] = append(byMonth[e.month], e)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byMonth)) {
+		history := b.survey.History(name)
+		if len(history) == 0 || (len(byMonth[name]) == 0 && b.isUnreadable(history[0].Excerpt().Log)) {
+			continue
+		}
+		one := b.newRow(history[0], byMonth[name])
+		r.Months = append(r.Months, one)
+		r.Deviations = append(r.Deviations, one.Deviations...)
+	}
+	r.Deviations = append(r.Deviations, deviationsOf(r.Outside)...)
+}
+
+func (b *builder) setPeriod() {
+	r := b.result
+	if len(r.Months) == 0 {
+		return
+	}
+	r.From, r.Until = r.Months[0].Month, r.Months[len(r.Months)-1].Month
+	for name := r.From; name < r.Until; name = dates.AddMonths(name, 1) {
+		if !b.wants(name) {
+			r.Omitted = append(r.Omitted, name)
+		}
+	}
+}
+
+// dueMonths returns the months that get a row: all from the first to the last complete one, and
+// later ones that several banks have begun or reported ready for. If the invitation names no first
+// month, the earliest with such activity is the first.
+func (b *builder) dueMonths(entries []*Entry) []string {
+	last := b.lastMonth()
+	var months []string
+	for _, log := range b.survey.known.Invitation.Logs(b.Now()) {
+		if b.isUnattested(log) || log.From > last {
+			continue
+		}
+		from := log.From
+		if from == "" && !b.survey.hasLog(log.Name) && b.Party != nil {
+			from = log.Until
+		}
+		months = append(months, min(cmp.Or(from, last), last))
+	}
+	for _, e := range entries {
+		if e.month != "" && (e.Status == heads.StatusLost || e.isJoint()) {
+			months = append(months, e.month)
+		}
+	}
+	for name := range b.survey.byMonth {
+		if _, credible := b.survey.ready(name); credible {
+			months = append(months, name)
+		}
+	}
+	if months == nil {
+		return nil
+	}
+	for name := max(slices.Min(months), firstRow); name <= last; name = dates.AddMonths(name, 1) {
+		months = append(months, name)
+	}
+	return slices.DeleteFunc(months, func(name string) bool { return !b.wants(name) })
+}
+
+func (b *builder) lastMonth() string { return dates.LastMonth(b.Now()) }
+
+// ready returns the banks that have offered to run a month.
+func (v *Survey) ready(name string) (banks []string, credible bool) {
+	return v.stated(name, v.byMonth[name], func(s statement) bool { return month.Waits(s.State) })
+}
+
+func (b *builder) newRow(t config.Terms, entries []*Entry) *Row {
+	runs, limit, deviations := countRuns(t, entries)
+	r := &Row{Month: t.Month, Log: t.Excerpt().Log, Members: t.Consortium.Roster().Names(), Runs: len(runs),
+		MaxRuns: limit, Released: make(map[string]int), Sessions: entries, Agreed: t,
+		Deviations: append(deviations, deviationsOf(entries)...)}
+	absences := make(map[string]int)
+	for _, e := range entries {
+		if !e.Run {
+			continue
+		}
+		r.AtMost = r.AtMost || e.AtMost
+		for name, count := range e.Released {
+			r.Released[name] += count
+		}
+		for _, name := range e.Absent {
+			absences[name]++
+			if absences[name] == r.Runs {
+				r.Absent = append(r.Absent, name)
+			}
+		}
+	}
+	r.Basis = b.basisOf(r)
+	b.setState(r, t)
+	runsLeft := r.MaxRuns == 0 || r.Runs < r.MaxRuns
+	r.Incomplete = r.State == StateUnknown || (runsLeft && (r.Basis == BasisExports || b.mayBeStale(r)))
+	if r.Basis != BasisNone {
+		b.checkEarlierRuns(r)
+	}
+	if r.State != StateDone {
+		r.Ready, _ = b.survey.ready(r.Month)
+	}
+	return r
+}
+
+func (b *builder) basisOf(r *Row) string {
+	at := slices.IndexFunc(b.survey.logs, func(s *Source) bool { return s.LogName == r.Log })
+	exported := func(e *Entry) bool { return e.source != nil && e.source.IsExport }
+	switch {
+	case at < 0 && slices.ContainsFunc(r.Sessions, exported):
+		return BasisExports
+	case at < 0:
+		return BasisNone
+	case b.survey.logs[at].Saved != nil, slices.ContainsFunc(r.Sessions,
+		func(e *Entry) bool { return e.RecordedBy != "" }):
+		return BasisHeads
+	}
+	return BasisLog
+}
+
+// setState sets the state of a month, or of its repeat if there is one. A missing result is a
+// deviation once the month can no longer get one.
+func (b *builder) setState(r *Row, t config.Terms) {
+	subject, sessions := r.Month, r.Sessions
+	if b.survey.isRepeated(r.Month) {
+		subject = "the repeat " + t.Session.ID
+		sessions = slices.DeleteFunc(slices.Clone(sessions), func(e *Entry) bool { return !e.isAttemptOf(t) })
+	}
+	has := func(status string) bool {
+		return slices.ContainsFunc(sessions, func(e *Entry) bool {
+			return e.Status == status && (e.Run || e.Deviations != nil)
+		})
+	}
+	ran := slices.ContainsFunc(sessions, func(e *Entry) bool { return e.Run })
+	deadline := t.Session.Deadline
+	expired := !deadline.IsZero() && b.Now().After(deadline)
+	spent := ran && r.MaxRuns > 0 && r.Runs >= r.MaxRuns && !has(heads.StatusUnfinished)
+	switch {
+	case has(heads.StatusResult):
+		r.State = StateDone
+	case has(heads.StatusUnverified):
+		r.State = heads.StatusUnverified
+	case has(heads.StatusLost):
+		r.State = heads.StatusLost
+	case r.Basis == BasisNone, !spent && b.mayBeStale(r):
+		r.State = StateUnknown
+	case spent, ran && expired:
+		r.State = heads.StatusFailed
+		r.Deviations.addf("%s has no result, although scores were sent", subject)
+	case expired:
+		r.State = StateMissed
+		r.Deviations.addf("%s has no result, and its deadline was %s", subject, prose.Timestamp(deadline))
+	default:
+		r.State = StateOpen
+	}
+	b.reportMissingLog(r, subject, expired || r.Month < b.lastMonth())
+}
+
+// reportMissingLog reports a month whose log is not at hand, or only in part. Offline, that is a
+// deviation only once the month is overdue.
+func (b *builder) reportMissingLog(r *Row, subject string, overdue bool) {
+	switch {
+	case r.Basis == BasisHeads && r.State == StateUnknown:
+		const text = "%s has no result in the saved heads of %s, which may have been saved while it was open: " +
+			"pass the operator's copy with --evidence"
+		if slices.Contains(b.Readable, r.Log) || (b.Party == nil && overdue) { // a former member cannot read on
+			r.Deviations.addf(text, subject, r.Log)
+		} else {
+			b.result.Notes.addf(text+".", subject, r.Log)
+		}
+	case r.Basis != BasisNone || b.isUnreadable(r.Log):
+	case b.Party != nil:
+		r.Deviations.addf("%s is on the log %s, which neither responds nor has saved heads", r.Month, r.Log)
+		b.Hooks.Notify(client.Warning, "the log %s of %s does not respond: if it was retired, "+
+			"pass a copy of the operator's saved heads with --evidence", r.Log, r.Month)
+	case r.State == StateUnknown && overdue:
+		r.Deviations.addf("%s has neither an export nor saved heads of its log %s", r.Month, r.Log)
+	}
+}
+
+func deviationsOf(entries []*Entry) (list texts) {
+	for _, e := range entries {
+		for _, text := range e.Deviations {
+			list.addf("%s: %s", e.Session, text)
+		}
+	}
+	return list
+}

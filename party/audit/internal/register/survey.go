@@ -1,0 +1,219 @@
+package register
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/audit/internal/heads"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// Source is a live log, the saved heads of a log, or an exported file.
+type Source struct {
+	Name     string // for messages
+	LogName  string // empty if an export does not state it
+	Log      bus.Log
+	IsExport bool
+	Sessions []party.Session   // of an export
+	Events   []bus.Record      // of an export that states its terms
+	Saved    *evidence.Summary // of saved heads
+
+	begun      map[string]bool // the ids with a first head
+	others     map[string]bool // those of them that no known roster can read
+	lastStored time.Time       // of the last first head, event or note
+}
+
+// Survey is what the first heads and manifests of some sources show, without any replay.
+type Survey struct {
+	known              *config.Consortium
+	logs               []*Source // live or saved
+	entries            []*Entry  // one for each copy of a session
+	copies             map[evidence.Name][]*Entry
+	statements         []statement
+	byMonth, bySession map[string][]statement
+	consents           map[string][]string       // by log: the banks that have agreed to retire it
+	histories          map[string][]config.Terms // by month
+}
+
+// statement is a bank's verified event. A ready note counts as one, without an edition.
+type statement struct {
+	schema.MonthEvent
+	from   string
+	stored time.Time
+	source *Source
+}
+
+// NewSurvey returns an empty survey. known is the trusted consortium, with all its rosters.
+func NewSurvey(known *config.Consortium) *Survey {
+	return &Survey{known: known, copies: make(map[evidence.Name][]*Entry),
+		byMonth: make(map[string][]statement), bySession: make(map[string][]statement),
+		consents: make(map[string][]string), histories: make(map[string][]config.Terms)}
+}
+
+func (v *Survey) hasLog(name string) bool {
+	return slices.ContainsFunc(v.logs, func(s *Source) bool { return s.LogName == name })
+}
+
+// Add notes the sessions and statements of a source.
+func (v *Survey) Add(ctx context.Context, s *Source) (err error) {
+	if s.IsExport {
+		return v.addSessions(ctx, s, s.Sessions)
+	}
+	if s.Log, err = heads.Index(ctx, s.Log); err != nil {
+		return err
+	}
+	if err := v.addStatements(ctx, s); err != nil {
+		return err
+	}
+	sessions, others, err := heads.Sessions(ctx, s.Log, v.known, time.Time{})
+	if err != nil {
+		return err
+	}
+	s.others = make(map[string]bool)
+	for _, id := range others {
+		s.others[id] = true
+		sessions = append(sessions, party.Session{Proto: schema.Propagate, ID: id, Roster: v.known.Roster()})
+	}
+	return v.addSessions(ctx, s, sessions)
+}
+
+func (v *Survey) addSessions(ctx context.Context, s *Source, sessions []party.Session) error {
+	for _, named := range sessions {
+		e := v.newEntry(named.Proto, named.ID, s.LogName)
+		e.Source = s.Name
+		e.source, e.named = s, named
+		err := bus.ReadAll(ctx, s.Log, 0, schema.Prefix(named.ID, named.Proto)+"0.all.*.head", e.noteFirstHead)
+		if err != nil {
+			return err
+		}
+		e.described, err = session.Describe(ctx, s.Log, named)
+		if err != nil && !errors.Is(err, bus.ErrNone) {
+			return err
+		}
+		if e.described != nil {
+			starts, err := client.Starts(ctx, s.Log, named.ID)
+			if err != nil {
+				return err
+			}
+			manifest := e.described.Propagate
+			signers := heads.SignedTerms(slices.Concat(s.Events, starts), named)
+			e.signed = credibleTerms(signers, cmp.Or(int(manifest.Threshold), v.known.Threshold))
+			e.month = config.Month(manifest)
+		}
+		v.entries = append(v.entries, e)
+		v.copies[e.Name] = append(v.copies[e.Name], e)
+	}
+	return nil
+}
+
+func (v *Survey) addStatements(ctx context.Context, s *Source) error {
+	v.logs = append(v.logs, s)
+	s.begun = make(map[string]bool)
+	rosters := heads.Rosters(v.known)
+	return bus.ReadAll(ctx, s.Log, 0, schema.FirstHeads, func(r bus.Record) error {
+		slot, _ := schema.ParseSubject(r.Subject) // OpenAny fails too
+		s.begun[slot.Session] = true
+		s.lastStored = r.Time
+		switch event, err := schema.OpenAny(r.Subject, r.Data, rosters); {
+		case err != nil:
+		case event.Head.Month != nil:
+			v.addStatement(statement{*event.Head.Month, slot.From, r.Time, s})
+		case event.Head.Note == nil:
+		case event.Head.Note.Topic == schema.NoteRetire:
+			v.consents[event.Head.Note.Name] = append(v.consents[event.Head.Note.Name], slot.From)
+		case event.Head.Note.Topic == schema.NoteReady:
+			id := event.Head.Note.Name
+			ready := schema.MonthEvent{Month: v.known.Invitation.MonthOf(id), State: schema.MonthReady}
+			v.addStatement(statement{ready, slot.From, r.Time, s})
+		}
+		return nil
+	})
+}
+
+func (v *Survey) addStatement(s statement) {
+	v.statements = append(v.statements, s)
+	v.byMonth[s.Month] = append(v.byMonth[s.Month], s)
+	v.bySession[s.Session] = append(v.bySession[s.Session], s)
+}
+
+// stated returns the members of a month that have a matching statement in a list. It is credible if
+// they outnumber the threshold, since one of them is then honest.
+func (v *Survey) stated(month string, list []statement, matches func(statement) bool) (names []string, credible bool) {
+	c := v.known.Invited(month)
+	if c == nil {
+		return nil, false
+	}
+	for _, name := range c.Roster().Names() {
+		if slices.ContainsFunc(list, func(s statement) bool { return s.from == name && matches(s) }) {
+			names = append(names, name)
+		}
+	}
+	return names, len(names) > c.Threshold
+}
+
+func (s statement) isScored() bool { return s.State == schema.MonthSent || s.State == schema.MonthDone }
+
+// confirmsRun reports whether more banks than the threshold have stated that they sent scores in a
+// session.
+func (v *Survey) confirmsRun(month, id string) bool {
+	_, credible := v.stated(month, v.bySession[id], statement.isScored)
+	return credible
+}
+
+// statedRuns returns one statement for each session in which the members confirm a run.
+func (v *Survey) statedRuns() (runs []statement) {
+	for _, id := range slices.Sorted(maps.Keys(v.bySession)) {
+		byMonth := make(map[string][]statement) // a liar can name any month
+		for _, s := range v.bySession[id] {
+			if s.isScored() {
+				byMonth[s.Month] = append(byMonth[s.Month], s)
+			}
+		}
+		for month, list := range byMonth {
+			if _, credible := v.stated(month, list, statement.isScored); credible {
+				runs = append(runs, list[0])
+			}
+		}
+	}
+	return runs
+}
+
+// keySource returns where a key generation can be replayed, preferably in a given source.
+func (v *Survey) keySource(key party.Session, preferred *Source) *Source {
+	found := preferred
+	for _, e := range v.copies[evidence.Name{Protocol: key.Proto, Session: key.ID}] {
+		if e.source.Saved != nil {
+			continue
+		}
+		if e.source == preferred {
+			return preferred
+		}
+		found = e.source
+	}
+	return found
+}
+
+// Has reports whether a source that was added has the heads of a session.
+func (v *Survey) Has(s *Source, name evidence.Name) bool {
+	return slices.ContainsFunc(v.copies[name], func(e *Entry) bool { return e.source == s })
+}
+
+// ReadableLogs returns the logs of the invitation. A bank gets only those that it is a member of.
+func ReadableLogs(p *config.Party, now time.Time) []config.Log {
+	logs := p.Logs(now)
+	own := slices.DeleteFunc(slices.Clone(logs), func(l config.Log) bool { return !slices.Contains(l.Members, p.Name) })
+	if len(own) == 0 {
+		return logs
+	}
+	return own
+}

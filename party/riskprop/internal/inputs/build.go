@@ -1,0 +1,222 @@
+package inputs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"riskprop/bus/disk"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/export"
+	"riskprop/party/human"
+	"riskprop/party/internal/alarm"
+	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
+	"riskprop/party/riskprop/internal/notify"
+)
+
+// Builder makes the data of a month, and of the earlier months that it needs.
+type Builder struct {
+	Options
+	program string // the riskprop binary
+
+	unprepared map[store.Month]error  // why an earlier month could not be prepared in this Build
+	refused    map[store.Month]string // Record.Refused of earlier months, which a dry run does not store
+	cleanups   []func()
+}
+
+// NewBuilder returns a builder that runs program to convert exports. The caller must call Close.
+func NewBuilder(o Options, program string) *Builder {
+	return &Builder{Options: o, program: program,
+		unprepared: make(map[store.Month]error), refused: make(map[store.Month]string)}
+}
+
+// Close removes the temporary folders, including those that a dry run has used as its data.
+func (b *Builder) Close() {
+	for _, cleanup := range slices.Backward(b.cleanups) {
+		cleanup()
+	}
+}
+
+// Build performs a step of kind Prepare or Reuse. late says that the month's deadline has passed,
+// which affects the month to which a report without a date is assigned.
+func (b *Builder) Build(ctx context.Context, next step.Step, training Training, late bool) error {
+	clear(b.unprepared)
+	s := &scorer{Options: b.Options, training: training, late: late, earlierFolder: b.earlierFolder}
+	return b.build(ctx, b.Month, next, s)
+}
+
+// build makes a month's data in a temporary folder, and then moves that into place, so that nobody
+// sees incomplete data. The scorer is nil for an earlier month, which needs no initial scores.
+func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, s *scorer) error {
+	old, err := b.Folders.Record(month)
+	if err != nil {
+		return err
+	}
+	if store.Exists(b.Folders.Dir(month)) && !old.Exists() {
+		return fmt.Errorf("%s was not created by riskprop monthly: move it away, or use riskprop party",
+			b.Folders.Dir(month))
+	}
+	parent := filepath.Dir(b.Config.Store().DataDir(month))
+	stage, remove, err := disk.Stage(parent)
+	if err != nil {
+		return err
+	}
+	b.cleanups = append(b.cleanups, func() {
+		remove()
+		_ = os.Remove(parent) // only if it is empty
+	})
+	dir := filepath.Join(stage, b.Config.Name)
+	alarms := old.Alarms.OfKind(alarm.Export)
+	listed := b.Exports.Rehash(month)
+	files, sameFiles := b.Exports.contentDigest(month, b.Folders.Dir(month), old)
+	if next.Kind == step.Reuse {
+		b.Notifier.Notify(client.Info, "The export of %s is gone; reusing its prepared data.", month)
+		err = copyPrepared(b.Folders.Dir(month), dir)
+	} else {
+		alarms, err = b.prepare(ctx, month, stage)
+		if b.Exports.changed(month, listed, next.Inputs.Export) {
+			remove()
+			return context.Cause(ctx) // the next step prepares it again
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if s != nil {
+		alarms = append(alarms, s.alarms()...)
+	}
+	record := old.Rebuilt(next.Inputs, alarms)
+	record.Files = files
+	if sameFiles || (old.Accepted != "" && samePayments(dir, b.Folders.Dir(month))) {
+		b.carryOver(month, dir, old, &record)
+	}
+	if s != nil {
+		if err := s.score(ctx, dir, &record); err != nil {
+			return fmt.Errorf("cannot compute the initial scores: %w",
+				cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails)))
+		}
+	}
+	if next.Kind == step.Reuse && HasModelScores(b.Folders.Dir(month)) && !HasModelScores(dir) {
+		return fmt.Errorf("the data of %s were scored by a model that is no longer available: restore the export to %s",
+			month, b.Exports.dir(month))
+	}
+	if b.Folders.DryRun {
+		b.Folders.Stage(month, dir)
+	}
+	record.LabelsFile = b.Folders.LabelsPath(b.Folders.Dir(month))
+	record.TrainOn = b.Config.Monthly.TrainOn
+	if err := store.WriteRecord(dir, record); err != nil || b.Folders.DryRun {
+		return err
+	}
+	defer remove()
+	return b.Folders.Replace(month, dir)
+}
+
+// HasModelScores reports whether the initial scores in a folder of data come from a model.
+func HasModelScores(dir string) bool { return store.Exists(filepath.Join(dir, config.ReasonsFile)) }
+
+// copyPrepared copies the files that prepare has written.
+func copyPrepared(from, to string) error {
+	accounts := filepath.Join(from, store.UnscaledFile)
+	if !store.Exists(accounts) {
+		accounts = filepath.Join(from, config.AccountsFile)
+	}
+	files := []disk.File{copyOf(accounts, config.AccountsFile)}
+	for _, name := range store.PreparedFiles {
+		if path := filepath.Join(from, name); name != config.AccountsFile && store.Exists(path) {
+			files = append(files, copyOf(path, name))
+		}
+	}
+	return disk.Output{Dir: to, Private: true}.Write(files...)
+}
+
+// copyOf returns the file at a path, to be written under a name.
+func copyOf(path, name string) disk.File {
+	return disk.File{Path: name, Text: func(out io.Writer) error {
+		in, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		defer in.Close()
+		_, err = io.Copy(out, in)
+		return err
+	}}
+}
+
+// prepare has a child process convert an export, and compare it with the latest usable month
+// before. The child gets neither the configuration nor the identity.
+func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (alarms alarm.List, err error) {
+	previous, err := b.baseline(ctx, month)
+	if err != nil {
+		return nil, err
+	}
+	c := b.Config
+	b.Exports.WarnOfStrayMappings(month)
+	progress := func(percent int) { notify.Steps(b.Notifier.Hooks, "preparing "+b.Exports.dir(month), percent, 100) }
+	progress(0)
+	reply, err := export.Prepare(ctx, cmp.Or(b.program, "riskprop"), export.Request{
+		Bank: c.Name, Month: string(month), Export: b.Exports.dir(month), Mapping: c.Monthly.Mapping,
+		Invitation: c.Consortium, Previous: previous, Out: out, Progress: progress,
+	})
+	b.Notifier.WarnRedacted(b.Exports.dir(month), reply.Warnings)
+	if err == nil && reply.Error != "" {
+		err = refusal{b.Notifier.Redact(errors.New(reply.Error), notify.SeeDetails)}
+	}
+	if err != nil {
+		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("cannot prepare the export of %s: %w", month, err))
+	}
+	if store.Exists(filepath.Join(out, c.Name, config.LabelsFile)) {
+		return nil, fmt.Errorf("%s maps a label column, which riskprop monthly does not read: remove it, "+
+			"and put the labels in %s", c.Monthly.Mapping, c.Monthly.Labels)
+	}
+	compared := "There is no previous month to compare it with."
+	if previous != "" {
+		compared = "The comparison with the previous month raised " + human.Count(len(reply.Alarms), "alarm") + "."
+	}
+	b.Notifier.Notify(client.Info, "Prepared %s: kept %d of %d rows. %s", month, reply.Kept, reply.Read, compared)
+	for _, message := range reply.Alarms {
+		alarms = append(alarms, alarm.NewExport(message))
+	}
+	return alarms, nil
+}
+
+// TryExport prepares the month's export, and discards the data.
+func (b *Builder) TryExport(ctx context.Context) (alarms alarm.List, err error) {
+	stage, remove, err := disk.Stage(filepath.Dir(b.Config.Store().DataDir(b.Month)))
+	if err != nil {
+		return nil, err
+	}
+	defer remove()
+	return b.prepare(ctx, b.Month, stage)
+}
+
+// carryOver keeps the acceptance of old alarms for the new data in dir, which have the same export
+// files or the same payments as the old data. A new alarm needs a person again. In an earlier
+// month, an alarm that differs only in its figures is not new.
+func (b *Builder) carryOver(month store.Month, dir string, old step.Record, record *step.Record) {
+	earlier := month != b.Month
+	isNew := func(a alarm.Alarm) bool {
+		return !slices.ContainsFunc(old.Alarms, func(known alarm.Alarm) bool {
+			return known == a || (earlier && known.Subject == a.Subject)
+		})
+	}
+	if record.Alarms != nil && !slices.ContainsFunc(record.Alarms, isNew) {
+		record.Accepted = old.Accepted
+	}
+	if earlier && !samePayments(dir, b.Folders.Dir(month)) {
+		b.Notifier.WarnOnce("the current mapping and bank codes change the payments of %s: "+
+			"if the mapping is only for later months, add the old layout under sources, with files: \"%[1]s/*\"", month)
+	}
+}
+
+// samePayments reports whether two folders of data have the same transactions.
+func samePayments(a, b string) bool {
+	return hashFile(filepath.Join(a, config.TransactionsFile)) == hashFile(filepath.Join(b, config.TransactionsFile))
+}

@@ -1,0 +1,158 @@
+package inputs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"riskprop/party/config"
+	"riskprop/party/export"
+	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
+	"riskprop/party/riskprop/internal/datadir"
+	"riskprop/party/riskprop/internal/notify"
+)
+
+// ExportDir returns the folder into which the bank puts a month's export.
+func ExportDir(c *config.Party, month store.Month) string {
+	return filepath.Join(c.Monthly.Exports, string(month))
+}
+
+// Exports identifies a bank's exports by their content. It records the hash of each file, so that a
+// poll needs to read only those whose size or time has changed.
+type Exports struct {
+	config   *config.Party
+	dryRun   bool
+	notifier *notify.Notifier
+
+	// unsaved has the records that are not on the disk, because of a dry run or a failed write.
+	unsaved map[store.Month]map[string]store.ExportFile
+}
+
+// NewExports returns the exports of a bank. A dry run records their hashes only in memory.
+func NewExports(c *config.Party, dryRun bool, n *notify.Notifier) *Exports {
+	return &Exports{config: c, dryRun: dryRun, notifier: n, unsaved: make(map[store.Month]map[string]store.ExportFile)}
+}
+
+func (e *Exports) dir(month store.Month) string { return ExportDir(e.config, month) }
+
+// Digest identifies a month's export. It changes with the mapping, the bank codes, and the names
+// and contents of the files, and is empty if there are no files. If the error is
+// [export.ErrUnfinished], it covers the finished ones.
+func (e *Exports) Digest(month store.Month) (string, error) {
+	dir := e.dir(month)
+	files, unlisted := e.list(month)
+	if unlisted != nil && !errors.Is(unlisted, export.ErrUnfinished) {
+		return "", fmt.Errorf("cannot read the export in %s: %w", dir, unlisted)
+	}
+	digest, err := e.digestWithMapping(month, dir, files)
+	return digest, cmp.Or(err, unlisted)
+}
+
+// earlierDigest is Digest for an earlier month, whose unfinished export counts as none.
+func (e *Exports) earlierDigest(month store.Month) (string, error) {
+	if err := datadir.CheckKept(e.config, month); err != nil {
+		return "", err
+	}
+	digest, err := e.Digest(month)
+	if errors.Is(err, export.ErrUnfinished) {
+		e.notifier.WarnOnce("%v; until then, %s is used only if it was already prepared", err, month)
+		return "", nil
+	}
+	return digest, err
+}
+
+// digestWithMapping returns the digest of some files and the mapping. If release 0.3.0 stored
+// another digest for the same export, it returns that one, so that an upgrade outdates no data.
+func (e *Exports) digestWithMapping(month store.Month, dir string, files []export.File) (string, error) {
+	if len(files) == 0 {
+		return "", nil
+	}
+	mapping, err := config.LoadMap(e.config.Monthly.Mapping)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("%w: run riskprop join again to draft it from %s", err, dir)
+	}
+	if err != nil {
+		return "", err
+	}
+	if err := e.config.Invitation.Complete(mapping, e.config.Name, string(month)); err != nil {
+		return "", fmt.Errorf("%s: %w", e.config.Monthly.Mapping, err)
+	}
+	digest := listingDigest(mapping, files)
+	stored, _ := store.ReadRecord(e.config.Store().DataDir(month)) // an error shows when the month is needed
+	if !stored.Exists() || stored.Export == digest {
+		return digest, nil
+	}
+	all := withMarkers(dir, files)
+	if all != nil && stored.Export == listingDigest(mapping, e.backdate(month, all, false)) {
+		return stored.Export, nil
+	}
+	return digest, nil
+}
+
+func listingDigest(mapping *config.Map, files []export.File) string {
+	listing := encodeMapping(mapping)
+	for _, file := range files {
+		listing = fmt.Appendln(listing, file.Name, file.Size, file.ModTime.UnixNano())
+	}
+	return store.Digest(listing)
+}
+
+// withMarkers lists an export as release 0.3.0 did, with markers such as _SUCCESS. It returns nil
+// if that list lacks one of the tables, since its digest would miss changes of that table.
+func withMarkers(dir string, tables []export.File) (files []export.File) {
+	root := os.DirFS(dir)
+	missed := make(map[string]bool)
+	for _, table := range tables {
+		missed[table.Name] = true
+	}
+	// An unreadable folder is missing from the digest, so the export counts as changed.
+	_ = fs.WalkDir(root, ".", func(name string, _ fs.DirEntry, _ error) error {
+		if info, err := fs.Stat(root, name); err == nil && !info.IsDir() {
+			files = append(files, export.File{Name: name, Size: info.Size(), ModTime: info.ModTime()})
+			delete(missed, name)
+		}
+		return nil
+	})
+	if len(missed) > 0 {
+		return nil
+	}
+	return files
+}
+
+// contentDigest returns the digest of a month's export without the mapping, and whether the data in
+// dataDir were prepared from these files. A record of release 0.3.0 has no such digest. The files
+// then count as the same if none is newer than the data.
+func (e *Exports) contentDigest(month store.Month, dataDir string, record step.Record) (digest string, same bool) {
+	files, err := e.list(month)
+	if err != nil || files == nil {
+		return record.Files, false
+	}
+	digest = listingDigest(new(config.Map), files)
+	if record.Files != "" {
+		return digest, digest == record.Files
+	}
+	data, err := os.Stat(filepath.Join(dataDir, config.TransactionsFile))
+	newer := func(f export.File) bool { return f.ModTime.After(data.ModTime()) }
+	return digest, err == nil && !slices.ContainsFunc(files, newer)
+}
+
+// changed reports whether an export differs from an earlier listing or digest. It compares the real
+// modification times, since a file that was overwritten with the same bytes may have been read
+// while it was incomplete.
+func (e *Exports) changed(month store.Month, listed []export.File, digest string) bool {
+	files, _ := export.List(e.dir(month)) // after an error the export counts as changed
+	present, _ := e.Digest(month)
+	return present != digest || !slices.Equal(files, listed)
+}
+
+// WarnOfStrayMappings warns of mapping files that lie in a month's export, and so are not applied.
+func (e *Exports) WarnOfStrayMappings(month store.Month) {
+	for _, warning := range export.StrayMappings(e.dir(month), e.config.Monthly.Mapping) {
+		e.notifier.WarnOnce("%s", warning)
+	}
+}

@@ -1,0 +1,72 @@
+package inputs
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"riskprop/party/config"
+	"riskprop/party/export"
+	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
+	"riskprop/party/riskprop/internal/datadir"
+)
+
+// Missing names the training inputs that are gone: the labels file, and the earlier months in which
+// reports are dated. Read must have been called.
+func (r *Reader) Missing() (missing []string) {
+	if !r.Config.Monthly.Learn {
+		return nil
+	}
+	if !store.Exists(r.Config.Monthly.Labels) {
+		missing = append(missing, r.Config.Monthly.Labels)
+	}
+	for _, month := range r.Month.History() {
+		switch {
+		case !r.training.outcomes.HasReportIn(month):
+		case errors.Is(datadir.CheckKept(r.Config, month), datadir.ErrForgotten):
+			missing = append(missing, fmt.Sprintf("%s (deleted with riskprop forget)", month))
+		case !store.Exists(r.Folders.Dir(month)):
+			missing = append(missing, r.Exports.dir(month))
+		}
+	}
+	return missing
+}
+
+// WrittenSince returns the paths of the inputs that were written after some time, the latest first.
+// The month's record says which earlier exports are among its inputs.
+func (r *Reader) WrittenSince(since time.Time, record step.Record) (paths []string) {
+	written := make(map[string]time.Time)
+	add := func(path string, files []export.File) {
+		for _, file := range files {
+			if file.ModTime.After(since) && file.ModTime.After(written[path]) {
+				written[path] = file.ModTime
+			}
+		}
+	}
+	settings := r.Config.Monthly
+	inputs := []string{settings.Mapping, r.ConfigFile}
+	months := []store.Month{r.Month}
+	if settings.Learn {
+		format := filepath.Join(filepath.Dir(settings.Labels), config.LabelFormatFile)
+		inputs = append(inputs, settings.Labels, format, settings.Experience)
+		for month := range record.Trained {
+			months = append(months, store.Month(month))
+		}
+	}
+	for _, path := range inputs {
+		if info, err := os.Stat(path); err == nil {
+			files, _ := export.List(path) // of a folder
+			add(path, append(files, export.File{ModTime: info.ModTime()}))
+		}
+	}
+	for _, month := range months {
+		files, _ := r.Exports.list(month)
+		add(r.Exports.dir(month), files)
+	}
+	return slices.SortedFunc(maps.Keys(written), func(a, b string) int { return written[b].Compare(written[a]) })
+}

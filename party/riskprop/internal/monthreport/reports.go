@@ -1,0 +1,135 @@
+// Package monthreport keeps a bank's monthly reports up to date outside a session. A [Writer]
+// rebuilds the report of a finished month when new outcomes arrive. While a month has no joint
+// result, [Local] gives the bank a report from its own data. Package analysis makes the content.
+package monthreport
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"riskprop/bus/disk"
+	"riskprop/party/analysis"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/store"
+	"riskprop/party/ledger"
+	"riskprop/party/riskprop/internal/datadir"
+	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/riskprop/internal/outcomes"
+)
+
+// Writer writes a bank's reports with its present outcomes.
+type Writer struct {
+	Config   *config.Party
+	Folders  *datadir.Folders
+	Labels   *outcomes.Reader
+	Notifier *notify.Notifier
+}
+
+// Finish brings the report of a finished month up to date, and marks the results of its other
+// sessions as superseded by the current one. The caller holds the month's lock.
+func (w *Writer) Finish(month store.Month, current string) error {
+	if err := w.refresh(month); err != nil {
+		return err
+	}
+	for _, session := range w.Config.Store().KeptSessions(month) {
+		if dir := w.Config.Store().RunDir(session); w.Config.Store().HasScores(session) {
+			if err := analysis.Supersede(dir, current); err != nil {
+				w.Notifier.Notify(client.Warning, "cannot mark %s as superseded: %v", dir, err)
+			}
+		}
+	}
+	return analysis.Supersede(w.Config.Store().RunDir(current), "") // a withdrawn repeat may have marked it
+}
+
+// RefreshPrevious rebuilds two reports with the present outcomes: that of the latest run before the
+// current month, and last month's local report. It calls free before it reads the data for the
+// latter.
+func (w *Writer) RefreshPrevious(current store.Month, free func()) {
+	w.refreshLocal(current.Add(-1), free)
+	for _, month := range current.History() {
+		record, err := w.Folders.Record(month)
+		if err == nil && !record.Finished() {
+			continue
+		}
+		err = w.Folders.WithLock(month, func() error { return w.refresh(month) })
+		if err != nil && !errors.Is(err, store.ErrLocked) {
+			w.Notifier.Notify(client.Warning, "cannot rebuild the previous report: %v", err)
+		}
+		return
+	}
+}
+
+// InputsDigest returns a digest of what can change a month's report after its run: the outcomes,
+// the capacity, and the frozen alerts of earlier months, which change with a repeat or a restore.
+func (w *Writer) InputsDigest(month store.Month, o *outcomes.Snapshot) string {
+	text := fmt.Appendln(nil, o.Digest, w.Config.Monthly.Alerts)
+	runs, _ := store.RunHeaders(w.Config.Scores) // a first month has none
+	for _, run := range runs {
+		info, err := os.Stat(run.Path(analysis.FrozenFile))
+		if err == nil && run.Month() < month {
+			text = fmt.Appendln(text, filepath.Base(run.Dir), info.Size())
+		}
+	}
+	return store.Digest(text)
+}
+
+// refresh rebuilds the report and the cases of a finished month, if their inputs have changed.
+func (w *Writer) refresh(month store.Month) error {
+	dir := w.Config.Store().DataDir(month)
+	record, err := store.ReadRecord(dir)
+	if err != nil {
+		return err
+	}
+	outcomes := w.Labels.Read()
+	run := disk.Output{Dir: w.Config.Store().RunDir(record.Session), Private: true}
+	inputs := w.InputsDigest(month, outcomes)
+	current := record.Labels == inputs && record.Alerts == w.Config.Monthly.Alerts
+	if current && store.Exists(run.Path(analysis.ReportFile)) {
+		return nil
+	}
+	if err := w.Folders.PointToLabels(dir, &record); err != nil {
+		return err
+	}
+	w.Notifier.Notify(client.Activity, "reading the run of %s", month)
+	result, err := analysis.ReadWith(w.Folders.Cache(dir), dir, run.Dir)
+	if err != nil {
+		return w.Notifier.Redact(err, "cannot read the run (run riskprop report for details)")
+	}
+	w.Notifier.Notify(client.Activity, "writing the report of %s", month)
+	if err := FollowPrevious(result, w.Config.Scores, w.Notifier.Hooks); err != nil {
+		return err
+	}
+	result.ReadHistory(run.Dir)
+	result.SetLabels(func(l *ledger.Ledger) ledger.Labels {
+		labels := outcomes.Labels(l, result.Concerns())
+		doubts, _ := outcomes.Journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
+		w.Notifier.WarnRedacted(outcomes.Journal.Name, doubts)
+		return labels
+	})
+	if err := run.Write(result.ReportFiles("")...); err != nil {
+		return err
+	}
+	w.Notifier.Notify(client.Info, "Rebuilt %s with the latest outcomes. %s",
+		run.Path(analysis.ReportFile), result.Summary())
+	record.Labels = inputs
+	return store.WriteRecord(dir, record)
+}
+
+// FollowPrevious compares a result with the run of the month before, if there is one.
+func FollowPrevious(result *analysis.Result, scores string, hooks client.Hooks) error {
+	previous := result.FindPrevious(scores)
+	if previous == "" {
+		return nil
+	}
+	switch err := result.Follow(previous); {
+	case errors.Is(err, analysis.ErrOtherAccounts):
+		hooks.Notify(client.Warning, "skipping the comparison with %s, which has different accounts", previous)
+	case err != nil: // its text may name accounts
+		return fmt.Errorf("cannot read the previous run in %s (run riskprop report for details)", previous)
+	}
+	return nil
+}

@@ -1,0 +1,153 @@
+package outcomes
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"riskprop/party/config"
+	"riskprop/party/internal/store"
+	"riskprop/party/ledger"
+	"riskprop/party/riskprop/internal/datadir"
+	"riskprop/party/riskprop/internal/notify"
+)
+
+// eventMonth returns the month of an outcome's date, or "".
+func eventMonth(e ledger.Event) string { return ledger.Outcome{Date: e.Date}.Month() }
+
+// isForgotten returns a function that reports whether a date is in a forgotten month.
+func isForgotten(forgotten config.Forgotten) func(ledger.Date) bool {
+	answers := make(map[ledger.Date]bool)
+	return func(date ledger.Date) bool {
+		answer, known := answers[date]
+		if !known {
+			answer = forgotten.Has(ledger.Outcome{Date: date}.Month())
+			answers[date] = answer
+		}
+		return answer
+	}
+}
+
+// forgottenReports counts the accounts that have reports only in forgotten months.
+func forgottenReports(events []ledger.Event, forgotten config.Forgotten) int {
+	return newSurvey(&ledger.Journal{Events: events}, forgotten).forgotten
+}
+
+// Erasure is the result of [Forget].
+type Erasure struct {
+	Rewritten []string   // riskprop's files that lose outcomes
+	Labels    *OldLabels // nil if the bank has no labels file
+}
+
+// OldLabels are the lines of the labels file that the bank itself has to remove, or to check.
+type OldLabels struct {
+	Lines    []int    // of forgotten months
+	Undated  int      // number of lines whose month is unknown
+	Problems []string // places of the first unreadable lines
+}
+
+// eraser removes the outcomes of forgotten months from riskprop's files.
+type eraser struct {
+	folders   *datadir.Folders
+	forgotten config.Forgotten
+	listed    map[string]bool // the accounts that the labels still name
+	rewritten []string
+}
+
+// Forget removes riskprop's copies of the outcomes of forgotten months, and finds their lines in
+// the bank's labels, which it never edits. After an error, the result says how far it came.
+func Forget(c *config.Party, forgotten config.Forgotten, dryRun bool) (Erasure, error) {
+	const readOnly = true
+	reader := NewReader(c, store.Month(forgotten.Before), readOnly, new(notify.Notifier), nil)
+	reader.everyLine = true
+	present := reader.Read()
+	e := eraser{folders: &datadir.Folders{Config: c, DryRun: dryRun}, forgotten: forgotten,
+		listed: make(map[string]bool)}
+	for _, event := range present.Journal.Events {
+		e.listed[ledger.NormalizeID(event.ID)] = true
+	}
+	if err := e.trimKept(keptFile{path: c.Store().OutcomesFile(), dryRun: dryRun}); err != nil {
+		return Erasure{Rewritten: e.rewritten}, err
+	}
+	concerned, err := e.trimUndated()
+	result := Erasure{Rewritten: e.rewritten}
+	if store.Exists(c.Monthly.Labels) {
+		result.Labels = present.oldLabels(forgotten, concerned)
+	}
+	return result, err
+}
+
+// oldLabels finds the lines of forgotten months. For a line without a date, it looks up the month
+// of its account in concerned.
+func (o *Snapshot) oldLabels(forgotten config.Forgotten, concerned map[string]string) *OldLabels {
+	labels := &OldLabels{Problems: o.State.Problems}
+	for _, event := range o.Journal.Events {
+		month := eventMonth(event)
+		if event.Date == 0 {
+			month = concerned[ledger.NormalizeID(event.ID)]
+		}
+		switch {
+		case event.Line == 0: // only the copy has it
+		case forgotten.Has(month):
+			labels.Lines = append(labels.Lines, event.Line)
+		case event.Date == 0 && month == "":
+			labels.Undated++
+		}
+	}
+	slices.Sort(labels.Lines)
+	return labels
+}
+
+// trimKept removes the forgotten months from the copy, and the accounts that the labels no longer
+// name.
+func (e *eraser) trimKept(file keptFile) error {
+	kept, events := file.read(func(keptOutcomes) bool { return true })
+	damaged := kept.Version == 0 && store.Exists(file.path)
+	peak := kept.Peak - forgottenReports(events, e.forgotten)
+	old := isForgotten(e.forgotten)
+	stale := func(event ledger.Event) bool { return old(event.Date) || !e.listed[ledger.NormalizeID(event.ID)] }
+	rest := slices.DeleteFunc(events, stale)
+	if len(rest) == len(events) && !damaged {
+		return nil
+	}
+	e.rewritten = append(e.rewritten, file.path)
+	return file.write(rest, peak, e.forgotten)
+}
+
+// trimUndated removes old reports without a date from the records of the kept months, and returns
+// the month of each such report, by account. A report stays for as long as the labels name its
+// account, since its line would otherwise count as a new report.
+func (e *eraser) trimUndated() (concerned map[string]string, err error) {
+	concerned = make(map[string]string)
+	stale := func(id, month string) bool { return e.forgotten.Has(month) && !e.listed[ledger.NormalizeID(id)] }
+	items, _ := e.folders.Config.Store().Inventory(store.Month.Valid) // monthly reports unreadable folders
+	for _, item := range items {
+		dir, month := item.Path, item.Month
+		if !slices.Contains(item.Own, store.RecordFile(dir)) {
+			continue
+		}
+		record, _ := store.ReadRecord(dir)
+		outdated := false
+		for id, about := range record.Undated {
+			concerned[ledger.NormalizeID(id)] = about
+			outdated = outdated || stale(id, about)
+		}
+		if !outdated || string(month) < e.forgotten.Before { // a held or excepted month stays whole
+			continue
+		}
+		path := store.RecordFile(dir)
+		e.rewritten = append(e.rewritten, path)
+		err := e.folders.WithLock(month, func() error {
+			record, err := store.ReadRecord(dir)
+			if err != nil || e.folders.DryRun {
+				return err
+			}
+			maps.DeleteFunc(record.Undated, stale)
+			return store.WriteRecord(dir, record)
+		})
+		if err != nil {
+			return nil, fmt.Errorf("cannot remove the reports of forgotten months from %s: %w", path, err)
+		}
+	}
+	return concerned, nil
+}

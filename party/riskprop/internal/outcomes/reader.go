@@ -1,0 +1,180 @@
+package outcomes
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/store"
+	"riskprop/party/ledger"
+	"riskprop/party/riskprop/internal/notify"
+)
+
+// Reader follows a bank's labels during one call. Read is safe for concurrent use.
+type Reader struct {
+	Program string // see config.LabelSource
+
+	config    *config.Party
+	month     store.Month
+	notifier  *notify.Notifier
+	watch     func(State)
+	kept      keptFile
+	everyLine bool // see ledger.JournalFormat
+
+	mu     sync.Mutex
+	inputs string // identifies the files from which last was read
+	last   *Snapshot
+}
+
+// NewReader returns the reader of a call for a month. It passes the state of changed labels to
+// watch, unless that is nil. In a dry run it writes no copy.
+func NewReader(c *config.Party, month store.Month, dryRun bool, n *notify.Notifier, watch func(State)) *Reader {
+	return &Reader{config: c, month: month, notifier: n, watch: watch,
+		kept: keptFile{path: c.Store().OutcomesFile(), hooks: n.Hooks, dryRun: dryRun}}
+}
+
+// Last returns the result of the latest Read, or nil.
+func (r *Reader) Last() *Snapshot {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.last
+}
+
+// Read returns the present outcomes. If they have changed, it updates the copy and warns of their
+// problems.
+func (r *Reader) Read() *Snapshot {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	source := config.LabelSource{Path: r.config.Monthly.Labels, TrainOn: r.config.Monthly.TrainOn, Monthly: true,
+		EveryLine: r.everyLine, Program: r.Program}
+	formatFile := filepath.Join(filepath.Dir(source.Path), config.LabelFormatFile)
+	if r.last != nil && fileDigest(source.Path)+fileDigest(formatFile)+r.kept.stamp() == r.inputs {
+		return r.last // without the memory for a second copy of the labels
+	}
+	labels, format, err := source.Read()
+	inputs := store.Digest(labels.Data)
+	if format.Data != nil {
+		inputs += store.Digest(format.Data)
+	}
+	if err != nil {
+		inputs += err.Error()
+	}
+	if inputs+r.kept.stamp() == r.inputs {
+		return r.last
+	}
+	missing := errors.Is(err, fs.ErrNotExist) && labels.Data == nil
+	var journal *ledger.Journal
+	if err == nil {
+		journal, err = source.Parse(labels, format)
+	}
+	forgotten, _ := r.config.Forgotten() // the month reports the error
+	doubtful := err != nil || journal.Err() != nil || journal.DateErr() != nil
+	kept, events := r.kept.read(func(head keptOutcomes) bool {
+		return doubtful || (!journal.HasDates && !head.Undated) || head.Without != digestOf(forgotten)
+	})
+	hadDates := slices.ContainsFunc(events, ledger.Event.Dated)
+	if err == nil && hadDates && !journal.HasDates && journal.Events != nil {
+		err = fmt.Errorf("%s has lost its column date: restore it, or name it in %s", source.Path, format.Name)
+	}
+	if missing {
+		err = fmt.Errorf("%w: restore the labels, or begin a file with the line id,label,date", err)
+	}
+	if err != nil {
+		journal = &ledger.Journal{Name: source.Path, Format: ledger.JournalFormat{OutcomesOnly: true}}
+		journal.BadLines.Add(err)
+	}
+	if kept.Version == 0 && journal.Err() == nil {
+		kept.Peak = r.peakBeforeUpgrade()
+	}
+	kept.Peak -= forgottenReports(events, forgotten)
+	next := newSnapshot(journal, events, kept.Peak, forgotten)
+	for _, warning := range describeWithdrawn(journal, r.kept.withdrawnBy(next), r.notifier.Detailed) {
+		r.notifier.Notify(client.Warning, "%s", warning)
+	}
+	if peak := max(kept.Peak, next.listed); peak > 0 || len(journal.Events) > 0 || store.Exists(r.kept.path) {
+		if err := r.kept.write(journal.Events, peak, forgotten); err != nil {
+			r.notifier.Notify(client.Warning, "cannot save a copy of the outcomes: %v", err)
+		}
+	}
+	if r.last == nil || r.last.Digest != next.Digest {
+		r.notifyChange(next)
+	}
+	r.inputs = inputs + r.kept.stamp()
+	r.last = next
+	return next
+}
+
+// fileDigest is [store.Digest] for a regular file. It returns "" if there is none to open.
+func fileDigest(path string) string {
+	const limit = 1 << 29 // more than is ever read
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > limit {
+		return ""
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+	hash := sha256.New()
+	_, _ = io.Copy(hash, file) // after an error, the digest differs
+	return fmt.Sprintf("%x", hash.Sum(nil))
+}
+
+// peakBeforeUpgrade returns the number of reports in the latest model, if release 0.3.0 trained it.
+// That release kept no copy of the outcomes. It allowed one report for each account, so this is
+// also the number of reported accounts.
+func (r *Reader) peakBeforeUpgrade() (peak int) {
+	for _, month := range slices.Insert(r.month.History(), 0, r.month) {
+		record, _ := store.ReadRecord(r.config.Store().DataDir(month)) // an error shows when the month is needed
+		if record.Files != "" || peak > 0 {
+			break
+		}
+		for _, reports := range record.Trained {
+			peak += reports
+		}
+	}
+	return peak
+}
+
+// AcceptFall makes the present number of reports the one with which later numbers are compared.
+func (r *Reader) AcceptFall(o *Snapshot) error {
+	if err := r.kept.write(o.Journal.Events, o.listed, o.forgotten); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	r.inputs = ""
+	r.mu.Unlock()
+	r.Read() // so that watch learns that nothing is lost any more
+	return nil
+}
+
+// notifyChange tells the caller about changed outcomes. A label may be free text about a customer,
+// so a log gets only line numbers and counts.
+func (r *Reader) notifyChange(o *Snapshot) {
+	if r.watch != nil {
+		r.watch(o.State)
+	}
+	if r.notifier.Detailed && len(o.Journal.Events) > 0 && o.State.Unreadable == 0 {
+		r.notifier.Notify(client.Info, "%s", o.summary)
+	}
+	r.notifier.WarnRedacted(o.Journal.Name, o.warnings)
+	notices := o.notices
+	if !r.notifier.Detailed && o.State.Unreadable > 0 {
+		notices = slices.Concat(notices[:1], o.State.Problems)
+		if o.Fall != nil {
+			notices = append(notices, o.Fall.Message)
+		}
+	}
+	source := config.LabelSource{Path: o.Journal.Name}
+	for _, notice := range slices.Concat(notices, source.Ignored(filepath.Dir(source.Path))) {
+		r.notifier.Notify(client.Warning, "%s", notice)
+	}
+}
