@@ -5,20 +5,20 @@
 //
 //   - A subject is written at most once. Appending the same bytes again succeeds and changes
 //     nothing, so a writer that does not know whether its last attempt was stored can simply retry.
-//     Appending other bytes fails with [ErrTaken].
+//     Appending different bytes fails with [ErrTaken].
 //   - An acknowledged record is durable. It is never changed, removed or reordered. A reader that
-//     finds otherwise returns [ErrRollback] and stops, because if it went on it would take part in
-//     two different histories.
-//   - The records whose subjects match [Heads] have one total order, given by a sequence number that
-//     starts at 1 and may have gaps. They are called heads. All other records, the parts, have no
-//     place in the order and no sequence number: they are read by their subjects alone. The heads of
-//     one member are in the order in which they were written. If a reader has seen a head before it
-//     writes its own, its own comes later.
-//   - The log is trusted to stay available and not to be set back to an earlier state. A running
-//     reader notices if it was; one that starts afterwards does not. party/SECURITY.md says what
-//     can follow from that.
-//   - The log is not trusted with the content of records, and this package does not look into it.
-//     The reader must verify from the bytes who wrote a record and whether it belongs under its
+//     detects a violation returns [ErrRollback] and stops, because continuing would mix two
+//     different histories.
+//   - Records whose subjects match [Heads] are called heads. They are totally ordered by a sequence
+//     number that starts at 1 and may have gaps. All other records are called parts. Parts are
+//     unordered, have no sequence number and are fetched by subject. Each member's heads appear in
+//     the order in which they were written, and a head appears after every head that its writer had
+//     already seen.
+//   - The log is trusted to stay available and not to be rolled back to an earlier state. A running
+//     reader detects a rollback, but one that starts afterwards does not. party/SECURITY.md
+//     describes the consequences.
+//   - The log is not trusted with the content of records, and this package does not inspect it. The
+//     reader must verify from the bytes who wrote a record and whether it belongs under its
 //     subject.
 //
 // The log is both transport and storage. There are no messages besides the records, readers do not
@@ -50,19 +50,20 @@ import (
 // them.
 const (
 	MaxRecord = 2 << 20
-	MaxHead   = 56 << 10 // of a head; JetStream needs room for headers below 64 KiB
+	MaxHead   = 56 << 10 // limit for heads; leaves space for headers within JetStream's 64 KiB limit
 )
 
 // Errors that callers distinguish with [errors.Is]. Implementations wrap them and add the subject
 // or the position concerned.
 var (
-	// ErrTaken means that the subject already holds other bytes.
+	// ErrTaken means that different data is already stored under the subject.
 	ErrTaken = errors.New("subject already holds other data")
-	// ErrNone means that the subject holds nothing, or nothing that this module could have written.
+	// ErrNone means that the subject has no record, or has one that this module could not have
+	// written.
 	ErrNone = errors.New("no record under this subject")
-	// ErrRollback means that the log lost or replaced a record that was handled before.
+	// ErrRollback means that the log has lost or replaced a record that was already processed.
 	ErrRollback = errors.New("log was rolled back: restore it, or abort the session")
-	// ErrClosed means that this side closed the handle or the connection under it.
+	// ErrClosed means that the log handle or its underlying connection was closed locally.
 	ErrClosed = errors.New("log is closed")
 	// ErrInvalid means that the subject, filter or data breaks a rule of this package. It is a bug
 	// in the caller.
@@ -71,9 +72,9 @@ var (
 
 // Record is one entry of a log.
 type Record struct {
-	Seq     uint64 // position in the log's total order, from 1; 0 for a part
+	Seq     uint64 // position in the log's total order, starting at 1; 0 for a part
 	Subject string
-	Data    []byte // 1 to MaxRecord bytes; the receiver owns them
+	Data    []byte // 1 to MaxRecord bytes, owned by the code that receives the Record
 
 	// Time is when the log stored the record, by the log's own clock, or zero if that is not known.
 	// It is for display only. The protocol must not depend on it: nobody signs it, and it may run
@@ -86,31 +87,30 @@ type Record struct {
 type Log interface {
 	// Append writes data under subject. When it returns nil, the record is durable.
 	//
-	// If the subject already holds the same bytes, Append returns nil. If it holds other bytes, the
-	// error wraps ErrTaken and names the subject. If [CheckRecord] refuses the record, the error
+	// If subject already holds the same bytes, Append returns nil. If it holds different bytes, the
+	// error wraps ErrTaken and names the subject. If [CheckRecord] rejects the record, the error
 	// wraps ErrInvalid. After any other error the record may or may not have been stored; call
 	// Append again with the same bytes to find out.
 	//
-	// Append does not keep data.
+	// Append does not retain data.
 	Append(ctx context.Context, subject string, data []byte) error
 
 	// Get returns the data under subject, or an error that wraps ErrNone. The caller owns the
 	// returned bytes.
 	Get(ctx context.Context, subject string) ([]byte, error)
 
-	// Tail calls record for every head that matches filter and has Seq > after, in order, each
-	// exactly once. It calls caughtUp each time it has reached the end of the log, and also at once
-	// if there is nothing to read. After the last head, it calls caughtUp at least once before it
-	// waits for more. Both callbacks run on the caller's goroutine, one at a time, and may take as
-	// long as they need.
+	// Tail calls record exactly once, in order, for each head that matches filter and has Seq >
+	// after. It calls caughtUp whenever it reaches the end of the log: immediately if there is
+	// nothing to read, and at least once before waiting for more heads. Both callbacks run on the
+	// caller's goroutine, one at a time, and may take as long as they need.
 	//
-	// It may take a moment until Tail delivers a head that was appended, and caughtUp may be called
-	// before that. A reader that needs a certain head reads on until it is there. But a party
-	// always gets the heads that it had written itself before it called Tail, and then caughtUp.
+	// A newly appended head may be delivered with a delay, possibly after a call to caughtUp, so a
+	// reader that needs a specific head must keep reading until it arrives. However, heads that a
+	// party itself wrote before calling Tail are always delivered before caughtUp is called.
 	//
-	// Tail returns when ctx ends, with ctx's error, or when a callback fails, with that error
-	// unchanged. Otherwise it returns an error of the log. That error wraps ErrRollback if the log
-	// ends before sequence number after, or if it lost or changed the last record that this call
-	// handled. It wraps ErrInvalid if [CheckFilter] refuses the filter.
+	// Tail returns ctx's error when ctx is done, or a callback's error unchanged. Any other error
+	// comes from the log. It wraps ErrRollback if the log's last sequence number is less than
+	// after, or if the log lost or changed the last record that this call processed. It wraps
+	// ErrInvalid if [CheckFilter] rejects filter.
 	Tail(ctx context.Context, after uint64, filter string, record func(Record) error, caughtUp func() error) error
 }

@@ -6,14 +6,16 @@ import (
 	"sync"
 )
 
-// Remote is implemented by a log across a network, which needs several transfers in flight to
-// fill the link. A wrapper around a [Log] opts in by forwarding the method, see [Window].
+// Remote is implemented by logs that are accessed over a network and need concurrent transfers to
+// saturate the link. A wrapper around a [Log] can implement it by calling [Window] on the wrapped
+// log.
 type Remote interface {
-	// Window returns how many concurrent calls of Get and of Append fill the link at present.
+	// Window returns the numbers of concurrent Get and Append calls currently needed to saturate
+	// the link.
 	Window() (reads, writes int)
 }
 
-// Window returns the window of a [Remote] log, and zeros for any other.
+// Window returns log.Window() if log implements [Remote], and 0, 0 otherwise.
 func Window(log Log) (reads, writes int) {
 	if remote, ok := log.(Remote); ok {
 		return remote.Window()
@@ -21,9 +23,10 @@ func Window(log Log) (reads, writes int) {
 	return 0, 0
 }
 
-// GetEach gets the record of every key and passes the results to each, in order and on the
-// caller's goroutine. It reads ahead by the log's [Window]. It returns the first error of each,
-// and then discards what it has read ahead; to stop without that loss, end keys instead.
+// GetEach fetches the record for every key and passes the results to the callback each, in order
+// and on the caller's goroutine. The log's [Window] determines how many records are prefetched. If
+// the callback fails, GetEach discards the prefetched records and returns the error. To stop
+// without discarding any, end the keys sequence instead.
 func GetEach[K interface{ Subject() string }](ctx context.Context, log Log, keys iter.Seq[K],
 	each func(key K, data []byte, err error) error,
 ) error {
@@ -32,7 +35,9 @@ func GetEach[K interface{ Subject() string }](ctx context.Context, log Log, keys
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	var pending []chan func() error // each receives the call of each for one key
+	// pending has one channel per outstanding key. When the Get completes, the channel receives a
+	// closure that passes the result to the callback.
+	var pending []chan func() error
 	drainTo := func(n int) error {
 		for ; len(pending) > n; pending = pending[1:] {
 			if err := (<-pending[0])(); err != nil {

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// maxSubject is the maximum length of a subject or filter, in bytes. It is far above what a slot
-// needs, and far below the 4096 bytes of a NATS protocol line.
+// maxSubject is the maximum length of a subject or filter, in bytes. It is well above the length of
+// any slot's subject, and well below the 4096-byte limit of a NATS protocol line.
 const maxSubject = 512
 
 // wildcard matches exactly one token of a subject.
 const wildcard = "*"
 
-// Heads matches the subjects of heads, which are the records that have a place in a log's order.
+// Heads is the filter that matches all heads, the records to which a log assigns sequence numbers.
 const Heads = "risk.*.*.*.all.*.head"
 
 // CheckSubject returns an error that wraps ErrInvalid unless subject consists of one or more tokens
@@ -21,9 +21,9 @@ func CheckSubject(subject string) error {
 	return checkTokens("subject", subject, false)
 }
 
-// CheckFilter returns an error that wraps ErrInvalid unless filter is a subject in which any token
-// may be "*", and matches nothing but heads. A "*" matches exactly one token. There is no wildcard
-// for several tokens.
+// CheckFilter returns an error wrapping ErrInvalid if filter is malformed or could match records
+// other than heads. A filter has the syntax of a subject, except that any token may be "*", which
+// matches exactly one token. There is no multi-token wildcard.
 func CheckFilter(filter string) error {
 	if err := checkTokens("filter", filter, true); err != nil {
 		return err
@@ -47,8 +47,8 @@ func CheckRecord(subject string, data []byte) error {
 	return nil
 }
 
-// ReadableSize reports whether the record under subject may have n bytes of data. Readers ignore
-// all others.
+// ReadableSize reports whether n bytes is a valid data size for a record under subject. Readers
+// ignore records of invalid size.
 func ReadableSize(subject string, n int) bool {
 	return 0 < n && n <= maxSize(subject)
 }
@@ -62,7 +62,7 @@ func maxSize(subject string) int {
 }
 
 // Match reports whether subject matches filter, token by token. Any token of filter may be "*". The
-// caller must have checked both.
+// caller must have validated both arguments.
 func Match(filter, subject string) bool {
 	for {
 		want, filterRest, filterMore := strings.Cut(filter, ".")
@@ -77,7 +77,7 @@ func Match(filter, subject string) bool {
 	}
 }
 
-// checkTokens checks a subject, or a filter if wild is true. kind names it in the error.
+// checkTokens validates the syntax of s, a subject or filter. kind describes s in error messages.
 func checkTokens(kind, s string, wild bool) error {
 	if len(s) > maxSubject {
 		return fmt.Errorf("%w: %s has %d bytes, want at most %d", ErrInvalid, kind, len(s), maxSubject)

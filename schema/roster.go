@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Limits of a consortium. With only two members, each could subtract its own contribution from the
-// result and learn the other's.
+// Limits on the size of a consortium. With only two members, each could subtract its own
+// contribution from the result and learn the other's.
 const (
 	MinMembers = 3
 	MaxMembers = 31
@@ -24,17 +24,17 @@ type Member struct {
 	Seal [32]byte // X25519 public key, for sealed messages
 }
 
-// Roster is the list of a session's members, sorted by name. It never changes. Party i in the
-// papers is member i-1 here.
+// Roster is an immutable list of a session's members, sorted by name. Indexes start at 0, so party
+// i in the protocol's notation is member i-1.
 type Roster struct {
 	members []Member
 	digest  [32]byte
-	former  bool // see WithFormer
+	former  bool // accept heads that list parts for non-members; see WithFormer
 }
 
-// NewRoster sorts and checks the members. There must be 3 to 31. All names must be valid, and all
-// names and keys distinct. Keys of low order are refused, because with such a key anybody could
-// sign for the member or read its messages.
+// NewRoster validates members and returns them as a sorted roster. It requires 3 to 31 members with
+// valid, distinct names and distinct keys. Low-order keys are rejected, because they would let
+// anybody sign for the member or read its messages.
 func NewRoster(members []Member) (*Roster, error) {
 	if len(members) < MinMembers || len(members) > MaxMembers {
 		return nil, fmt.Errorf("a consortium must have %d to %d members, got %d", MinMembers, MaxMembers, len(members))
@@ -77,22 +77,22 @@ func (m Member) validate() error {
 	return nil
 }
 
-// lowOrder reports whether an X25519 key has low order. The secret shared with such a key is zero,
-// whatever the other key is (RFC 7748, section 6.1).
+// hasLowOrder reports whether an X25519 public key has low order. A key exchange with such a key
+// yields zero regardless of the private key (RFC 7748, section 6.1).
 //
-// The curve has the cofactor 8 and its twist 4, so these points have only five u-coordinates, two
-// of which have a second encoding below 2^255. A trial key exchange would find them too, but would
-// double the time of reading an invitation.
+// The curve has cofactor 8 and its twist has cofactor 4, so the low-order points have only five
+// u-coordinates, two of which have a second encoding below 2^255. A trial key exchange would also
+// detect them, but would double the time needed to read an invitation.
 func lowOrder(key [32]byte) bool {
 	key[31] &= 0x7f // X25519 ignores the top bit
 	switch hex.EncodeToString(key[:]) {
 	case "0000000000000000000000000000000000000000000000000000000000000000", // 0
 		"0100000000000000000000000000000000000000000000000000000000000000", // 1
-		"e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800", // of order 8
-		"5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157", // of order 8
+		"e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800", // point of order 8
+		"5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157", // point of order 8
 		"ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f", // p-1
-		"edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f", // p, which is 0
-		"eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f": // p+1, which is 1
+		"edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f", // p ≡ 0 (mod p)
+		"eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f": // p+1 ≡ 1 (mod p)
 		return true
 	}
 	return false
@@ -107,7 +107,7 @@ func montgomery(key [32]byte) [32]byte {
 	slices.Reverse(key[:])
 	y := new(big.Int).SetBytes(key[:])
 	u := new(big.Int)
-	u.ModInverse(new(big.Int).Sub(one, y), p) // stays 0 if y = 1
+	u.ModInverse(new(big.Int).Sub(one, y), p) // if y = 1, there is no inverse and u stays 0
 	u.Mul(u, y.Add(y, one)).Mod(u, p).FillBytes(key[:])
 	slices.Reverse(key[:])
 	return key
@@ -116,7 +116,7 @@ func montgomery(key [32]byte) [32]byte {
 // Len returns the number of members.
 func (r *Roster) Len() int { return len(r.members) }
 
-// Member returns member i, from 0.
+// Member returns the member at zero-based index i.
 func (r *Roster) Member(i int) Member { return r.members[i] }
 
 // Names returns the members' names in the order of the roster.
@@ -128,7 +128,7 @@ func (r *Roster) Names() []string {
 	return names
 }
 
-// Index returns the index of the member called name, and whether there is one.
+// Index returns the index of the member with the given name and reports whether it was found.
 func (r *Roster) Index(name string) (int, bool) {
 	return slices.BinarySearchFunc(r.members, name, func(m Member, name string) int {
 		return strings.Compare(m.Name, name)
@@ -138,9 +138,9 @@ func (r *Roster) Index(name string) (int, bool) {
 // Digest returns a digest of all names and keys.
 func (r *Roster) Digest() [32]byte { return r.digest }
 
-// WithFormer returns a roster with which [Open] also accepts heads that list parts for others than
-// its members. It serves to look up what members have signed under an earlier roster, never to run
-// or replay a session.
+// WithFormer returns a copy of r that makes [Open] also accept heads listing parts addressed to
+// non-members. Use it to inspect records signed under an earlier roster, never to run or replay a
+// session.
 func (r Roster) WithFormer() *Roster {
 	r.former = true
 	return &r

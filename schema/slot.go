@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Names of the protocols, which are the third token of a subject.
+// Protocol names, used as the third token of a subject.
 const (
 	Keygen    = "keygen"
 	Propagate = "propagate"
@@ -18,15 +18,15 @@ const All = "all"
 
 // Limits of a slot's fields.
 const (
-	MaxName    = 32     // length of a member's name
-	MaxSession = 64     // length of a session's ID
-	MaxRound   = 999999 // highest number of a round
-	MaxPart    = 99999  // highest number of a part
-	MaxPage    = 9999   // highest number of a page
+	MaxName    = 32     // maximum length of a member name
+	MaxSession = 64     // maximum length of a session ID
+	MaxRound   = 999999 // highest round number
+	MaxPart    = 99999  // highest part number
+	MaxPage    = 9999   // highest page number
 )
 
-// ErrUntrusted is wrapped by all errors about bytes that anybody could have written. Such a record
-// is counted and ignored.
+// ErrUntrusted is wrapped by errors about unauthenticated records, which anybody could have
+// written. Such records are counted and otherwise ignored.
 var ErrUntrusted = errors.New("untrusted record")
 
 // untrusted returns an error that wraps [ErrUntrusted].
@@ -34,18 +34,18 @@ func untrusted(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrUntrusted, fmt.Sprintf(format, args...))
 }
 
-// Part is the number of a part of a message, from 0, or [HeadPart].
+// Part is the zero-based index of a part (a chunk of a message), or [HeadPart].
 type Part int
 
-// HeadPart stands for the head. It is written after the parts, except for withheld ones (see
-// party.Message).
+// HeadPart is the Part value that identifies a head. A member writes its head after its parts,
+// except that withheld parts follow the head (see party.Message).
 const HeadPart Part = -1
 
 // Slot is the address of one record.
 type Slot struct {
 	Session, Proto string
 	Round          int
-	Page           int // the number of a head's page, from 1; 0 for the head itself, and for parts
+	Page           int // page number, starting at 1; 0 for the head itself and for parts
 	To, From       string
 	Part           Part
 }
@@ -62,14 +62,14 @@ func (s Slot) Subject() string {
 	return strings.Join([]string{"risk", s.Session, s.Proto, round, s.To, s.From, part}, ".")
 }
 
-// Prefix returns what the subjects of a session begin with.
+// Prefix returns the prefix shared by all subjects of the given session and protocol.
 func Prefix(session, proto string) string { return "risk." + session + "." + proto + "." }
 
 // HeadFilter returns a filter that matches the subjects of a session's heads and their pages, and
 // no others.
 func HeadFilter(session, proto string) string { return Prefix(session, proto) + "*." + All + ".*.head" }
 
-// FirstHeads matches the subjects of the heads in the first rounds of all sessions, without pages.
+// FirstHeads is a filter that matches the round 0 heads of all sessions, but not their pages.
 const FirstHeads = "risk.*.*.0." + All + ".*.head"
 
 // ParseSubject is the exact inverse of [Slot.Subject]. It refuses every subject that Subject would

@@ -4,31 +4,31 @@ import (
 	"github.com/vmihailenco/msgpack/v5"
 )
 
-// A session's manifest selects its protocol: [ManifestVersion] selects [Protocol], ManifestVersion2
-// selects Protocol5, and ManifestVersion3 selects Protocol6. The version of a manifest is that of
-// its session file.
+// The manifest version, which equals the session file's version, determines a session's protocol:
+// [ManifestVersion] selects [Protocol], ManifestVersion2 selects Protocol5, and ManifestVersion3
+// selects Protocol6.
 const (
 	ManifestVersion2 = 2
 	Protocol5        = 5
-	ManifestVersion3 = 3 // of a propagation only
+	ManifestVersion3 = 3 // valid only for propagation manifests
 	Protocol6        = 6
 )
 
-// Features is what sets a protocol apart from the others. Code that depends on the protocol asks for
-// a feature, and not for a number. It is exported for riskprop's own commands.
+// Features describes the behaviour that varies between protocol versions. Code should test for a
+// feature instead of comparing version numbers.
 type Features struct {
 	Protocol     uint8
-	Keygen       bool // a key generation can have this version too
-	Extended     bool // a manifest has the fields of version 2, and up to MaxEdges2 edges
-	Reconciles   bool // banks match pairs of accounts, and not amounts, and accept that in a round
-	PlainInitial bool // a party sends itself its initial scores as integers, and not as ciphertexts
-	OwnKey       bool // a propagation generates its key, and has the fields of version 3
-	Hybrid       bool // the keys that seal parts also depend on ML-KEM
-	TypedHeads   bool // an abort has a code, and a note has fields, in place of prose
+	Keygen       bool // the version is also valid for key generation manifests
+	Extended     bool // manifests include the version 2 fields and allow up to MaxEdges2 edges
+	Reconciles   bool // banks match edges by account pair, not amount, and confirm in an accept round
+	PlainInitial bool // a party sends its initial scores to itself as integers, not Paillier ciphertexts
+	OwnKey       bool // a propagation generates its own key; manifests include the version 3 fields
+	Hybrid       bool // the keys that encrypt parts are also derived from an ML-KEM secret
+	TypedHeads   bool // aborts carry a code and notes carry structured fields, instead of free text
 }
 
-// VersionFeatures is the table of all that differs between the versions of a manifest. The result
-// is zero for an unknown version. It is exported for riskprop's own commands.
+// VersionFeatures returns the features of a manifest version, or the zero value if the version is
+// unknown. It is the central table of differences between versions.
 func VersionFeatures(version uint8) Features {
 	switch version {
 	case ManifestVersion:
@@ -42,12 +42,13 @@ func VersionFeatures(version uint8) Features {
 	return Features{}
 }
 
-// ProtocolFeatures is [VersionFeatures] by protocol. It is exported for riskprop's own commands.
+// ProtocolFeatures is like [VersionFeatures] but takes a protocol number.
 func ProtocolFeatures(protocol uint8) Features {
-	return VersionFeatures(protocol - Protocol + ManifestVersion) // both are numbered without gaps
+	// Protocols and manifest versions are both numbered consecutively.
+	return VersionFeatures(protocol - Protocol + ManifestVersion)
 }
 
-// Speaks reports whether this program implements a protocol.
+// Speaks reports whether this program implements the given protocol version.
 func Speaks(protocol int) bool { return Protocol <= protocol && protocol <= Protocol6 }
 
 // Protocol returns the protocol of the session, or 0 if the version is unknown.
@@ -63,12 +64,13 @@ func (m PropagateManifest) Protocol() uint8 { return VersionFeatures(m.Version).
 
 func (m PropagateManifest) extended() bool { return VersionFeatures(m.Version).Extended }
 
-// manifest4 is the encoding of a version 1 manifest: the fields of PropagateManifest that are not
-// tagged "-". It is released, and testdata/wire.txt pins its bytes.
+// manifest4 is the wire format of a version 1 manifest (protocol 4): the fields of
+// PropagateManifest that are not tagged "-". The format has been released and must not change;
+// testdata/wire.txt holds the expected bytes.
 type manifest4 PropagateManifest
 
-// manifest5 is the encoding of a version 2 manifest. It is released too: a new field needs a new
-// version, with a struct of its own.
+// manifest5 is the wire format of a version 2 manifest (protocol 5). The format has been released,
+// so adding a field requires a new version with its own struct.
 type manifest5 struct {
 	Base           manifest4
 	LimitUnmatched bool
@@ -79,15 +81,15 @@ type manifest5 struct {
 	OpenShare      uint32
 }
 
-// manifest6 is the encoding of a version 3 manifest.
+// manifest6 is the wire format of a version 3 manifest (protocol 6).
 type manifest6 struct {
-	Base       manifest5 // with an empty key and key session
+	Base       manifest5 // Key and KeySession are left empty
 	KeyBits    uint32
 	Threshold  uint32
 	AlertShare uint32
 }
 
-// EncodeMsgpack encodes the manifest in the layout of its version. Use [Encode].
+// EncodeMsgpack encodes m in the wire format for m.Version. Callers should use [Encode] instead.
 func (m PropagateManifest) EncodeMsgpack(enc *msgpack.Encoder) error {
 	if !m.extended() {
 		return enc.Encode(manifest4(m))
@@ -101,8 +103,8 @@ func (m PropagateManifest) EncodeMsgpack(enc *msgpack.Encoder) error {
 	return enc.Encode(manifest6{base, m.KeyBits, m.Threshold, m.AlertShare})
 }
 
-// DecodeMsgpack decodes any layout. Use [Decode], which also refuses a layout that is not that
-// of the version.
+// DecodeMsgpack decodes a manifest in any version's wire format. Callers should use [Decode], which
+// also checks that the format matches the declared version.
 func (m *PropagateManifest) DecodeMsgpack(dec *msgpack.Decoder) error {
 	raw, err := dec.DecodeRaw()
 	if err != nil {

@@ -1,35 +1,36 @@
-// Package archive keeps the records of a log in one file, to be read offline and in many years.
+// Package archive stores the records of a log in a single file, for offline use and long-term
+// retention.
 //
-// [Create] begins a file, or goes on with one that was interrupted. [Open] checks a whole file and
-// returns it as a read-only [bus.Log]. Like all of bus, the package does not know what the records
-// mean. The checksums in a file find accidents, not forgeries: the reader must verify from the
-// bytes who wrote a record.
+// [Create] starts a new archive or resumes an interrupted one. [Open] validates an entire archive
+// and returns it as a read-only [bus.Log]. Like the rest of bus, this package does not interpret
+// records. The checksums detect accidental corruption, not forgery, so the reader must authenticate
+// each record from its contents.
 //
 // # Format
 //
-// A file is a tar archive within gzip, which common tools open: tar tzvf FILE lists it. It has
-// these entries, in this order:
+// An archive is a gzip-compressed tar file that standard tools can open: tar tzvf FILE lists it. It
+// contains the following entries, in order:
 //
-//   - Documents, such as consortium.yaml. The caller of Create gives them and their names. A name has
-//     1 to 100 letters, digits, dots, - and _, and begins with a letter or digit. There are at most 64
+//   - Documents, such as consortium.yaml, supplied by the caller of Create. A name consists of 1 to
+//     100 letters, digits, dots, - and _, and begins with a letter or digit. There are at most 64
 //     documents of at most 1 MiB each.
-//   - Records. Heads are in the log's order, and are named log/SEQUENCE/SUBJECT, with the sequence
-//     number in decimal and zeros in front up to 12 digits. Their modification time is when the log
-//     stored them, or 0 if that is not known. Parts are named parts/SUBJECT. They have neither a sequence
-//     number nor a time, and come wherever the exporter put them. Package bus says which records are
-//     heads and which are parts, and what subjects and data are allowed.
+//   - Records. Heads appear in log order and are named log/SEQUENCE/SUBJECT, where SEQUENCE is the
+//     decimal sequence number, zero-padded to 12 digits. Their modification time is when the log
+//     stored them, or 0 if unknown. Parts are named parts/SUBJECT. They have neither a sequence
+//     number nor a time, and may appear anywhere among the records. Package bus defines heads and
+//     parts, and which subjects and data are valid.
 //
-// Sequence numbers rise, with gaps. No document and no subject occurs twice. All entries are
-// regular files in the pax format (POSIX.1-2001). An extended header has at most the keys path, for
-// long names, and mtime, for fractions of a second. Mode, owner and group are the same for all
-// entries and mean nothing, so the same contents give the same bytes.
+// Sequence numbers increase and may have gaps. Document names and subjects are unique. All entries
+// are regular files in the pax format (POSIX.1-2001). The only keys allowed in an extended header
+// are path, for long names, and mtime, for fractional seconds. Mode, owner and group are fixed and
+// carry no meaning, so the same contents produce the same bytes.
 //
-// Each entry, with its headers and padding, is a gzip member of its own (RFC 1952, section 2.2),
-// and the next one follows directly. So a record can be read without those before it, a checksum
-// tells which one is damaged, and an interrupted file can go on after its last complete member. One
-// more member holds the end of a tar archive, 1024 zero bytes. Nothing follows it, and a file
-// without it is incomplete. Entries of 16 KiB or more are stored as they are, because encrypted
-// records do not get smaller. A reader must still expect any gzip.
+// Each entry, with its headers and padding, is a separate gzip member (RFC 1952, section 2.2), and
+// the members are concatenated. As a result, records can be read individually, a checksum failure
+// identifies the damaged one, and an interrupted export can resume after the last complete member.
+// A final member holds the tar end-of-archive marker, 1024 zero bytes. Nothing may follow it, and a
+// file without it is incomplete. Entries of 16 KiB or more are stored uncompressed, because
+// encrypted records do not compress. Readers must nevertheless accept any valid gzip encoding.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -44,27 +45,27 @@ import (
 	"riskprop/bus"
 )
 
-// Limits of a file.
+// Limits on the contents of an archive. Sizes are in bytes.
 const (
 	maxDocuments = 64
 	maxDocument  = 1 << 20
-	maxHeaders   = 4 << 10 // of one entry; 2 KiB is enough for the longest subject
+	maxHeaders   = 4 << 10 // tar headers of one entry; 2 KiB is enough for the longest subject
 	maxMember    = maxHeaders + bus.MaxRecord
 )
 
-// ErrDamaged means that a file was read and is not sound: it is incomplete, damaged, or no archive
-// of a log at all.
+// ErrDamaged means that a file is readable but is truncated, corrupt or not a log archive.
 var ErrDamaged = errors.New("use another copy of the file, or export it again if its log still exists")
 
-// Document is a file that goes with the records, such as the consortium's configuration.
+// Document is a file stored alongside the records, such as the consortium's configuration.
 type Document struct {
-	Name string // such as consortium.yaml; the package comment says what is allowed
+	Name string // file name, such as consortium.yaml; see the package comment for valid names
 	Data []byte
 }
 
 var documentName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)
 
-// checkDocuments returns an error unless a file may begin with these documents.
+// checkDocuments checks that documents have valid, unique names and are within the count and size
+// limits.
 func checkDocuments(documents []Document) error {
 	if len(documents) > maxDocuments {
 		return fmt.Errorf("more than %d documents", maxDocuments)

@@ -13,19 +13,20 @@ import (
 	"riskprop/bus"
 )
 
-// contents is an open file and what is known of it. The data of records stays on the disk.
+// contents is an open archive file with its documents and an index of its records. Record data
+// stays on disk.
 type contents struct {
 	file      *os.File
 	unpacker  *unpacker
 	documents []Document
-	records   map[string]place // by subject
+	records   map[string]place // keyed by subject
 	heads     []string         // the subjects of the heads, in order
-	end       int64            // offset after the last entry
+	end       int64            // file offset just past the last entry
 }
 
-// place is where the file has a record.
+// indexEntry holds a record's sequence number and its byte range [from, to) in the file.
 type place struct {
-	seq      uint64 // 0 for a part
+	seq      uint64 // sequence number of a head; 0 for a part
 	from, to int64
 }
 
@@ -33,7 +34,7 @@ func newContents(file *os.File) *contents {
 	return &contents{file: file, unpacker: newUnpacker(), records: make(map[string]place)}
 }
 
-// last returns the sequence number of the last head, or 0 if there is none.
+// lastSeq returns the sequence number of the last head, or 0 if there is none.
 func (c *contents) last() uint64 {
 	if len(c.heads) == 0 {
 		return 0
@@ -41,9 +42,9 @@ func (c *contents) last() uint64 {
 	return c.records[c.heads[len(c.heads)-1]].seq
 }
 
-// scan reads the file from its beginning to its end, and calls each for every record, unless it is
-// nil. The record's data is valid until each returns. After an error that wraps ErrDamaged, c has
-// everything before the damage.
+// scan reads and indexes the whole file. If the callback each is non-nil, it is called for every
+// record; the record's data is valid only during that call. If the error wraps ErrDamaged, c holds
+// all entries that precede the damage.
 func (c *contents) scan(each func(bus.Record) error) error {
 	c.unpacker.seek(c.file, 0, math.MaxInt64)
 	for {
@@ -70,7 +71,8 @@ func (c *contents) scan(each func(bus.Record) error) error {
 	}
 }
 
-// damaged explains why scan cannot read the next entry. name is the entry's, if it is known.
+// scanError converts err, a failure to read the next entry, into an error wrapping ErrDamaged. File
+// system errors are returned unchanged. name is the entry's name, or empty if unknown.
 func (c *contents) damaged(name string, err error) error {
 	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
 		return err
@@ -85,7 +87,7 @@ func (c *contents) damaged(name string, err error) error {
 	return fmt.Errorf("%s: %s: damaged: %v; %w", c.file.Name(), where, err, ErrDamaged)
 }
 
-// addDocument takes d for the next entry, which ends at offset to, unless it must not be there.
+// addDocument validates d and records it as the next entry, which ends at file offset end.
 func (c *contents) addDocument(d Document, to int64) error {
 	if len(c.records) > 0 {
 		return errors.New("unexpected document after the first record")
@@ -98,7 +100,8 @@ func (c *contents) addDocument(d Document, to int64) error {
 	return nil
 }
 
-// checkRecord returns an error unless r may be the next entry.
+// checkRecord checks that r is valid, is not a duplicate and, if it is a head, is in sequence
+// order.
 func (c *contents) checkRecord(r bus.Record) error {
 	if err := bus.CheckRecord(r.Subject, r.Data); err != nil {
 		return err
@@ -117,12 +120,12 @@ func (c *contents) checkRecord(r bus.Record) error {
 	return nil
 }
 
-// addRecord takes r for the next entry, which ends at offset to, unless checkRecord refuses it.
+// addRecord validates r and indexes it as the next entry, which ends at file offset end.
 func (c *contents) addRecord(r bus.Record, to int64) error {
 	if err := c.checkRecord(r); err != nil {
 		return err
 	}
-	subject := strings.Clone(r.Subject) // which may be a part of something large
+	subject := strings.Clone(r.Subject) // r.Subject may be a substring; avoid retaining the larger string
 	c.records[subject] = place{r.Seq, c.end, to}
 	if r.Seq != 0 {
 		c.heads = append(c.heads, subject)

@@ -14,22 +14,22 @@ import (
 	"riskprop/bus"
 )
 
-// The folders of the records in the tar archive.
+// Directories in the tar archive that hold the records.
 const (
 	headsFolder = "log"
 	partsFolder = "parts"
 )
 
-const block = 512 // of a tar archive
+const block = 512 // tar block size in bytes
 
-// entry is an entry of the tar archive.
+// entry is one file in the tar archive: a document or a record.
 type entry struct {
 	name string
-	time time.Time // zero if not known
+	time time.Time // modification time; zero if unknown
 	data []byte
 }
 
-// fromRecord returns the entry for r.
+// fromRecord converts r to a tar entry.
 func fromRecord(r bus.Record) entry {
 	if r.Seq == 0 {
 		return entry{name: partsFolder + "/" + r.Subject, data: r.Data}
@@ -37,12 +37,13 @@ func fromRecord(r bus.Record) entry {
 	return entry{name: fmt.Sprintf("%s/%012d/%s", headsFolder, r.Seq, r.Subject), time: r.Time, data: r.Data}
 }
 
-// record returns the record that e holds. The second result is false if e has no record's name.
+// record converts e to a record and reports whether e's name has the form used for records.
 func (e entry) record() (bus.Record, bool) {
 	folder, subject := path.Split(e.name)
 	r := bus.Record{Subject: subject, Data: e.data}
 	if number, head := strings.CutPrefix(folder, headsFolder+"/"); head {
-		r.Seq, _ = strconv.ParseUint(strings.TrimSuffix(number, "/"), 10, 64) // if this fails, the names differ
+		// An invalid number is caught by the name comparison below.
+		r.Seq, _ = strconv.ParseUint(strings.TrimSuffix(number, "/"), 10, 64)
 		r.Time = e.time
 	}
 	return r, fromRecord(r).name == e.name
@@ -61,15 +62,15 @@ func (e entry) write(w io.Writer) error {
 	return t.Flush()
 }
 
-// writeEnd writes the end of a tar archive.
+// writeEnd writes the tar end-of-archive marker.
 func writeEnd(w io.Writer) error { return tar.NewWriter(w).Close() }
 
-// isEnd reports whether plain is what writeEnd writes.
+// isEnd reports whether plain is the tar end-of-archive marker.
 func isEnd(plain []byte) bool { return len(plain) == 2*block && isZero(plain) }
 
 func isZero(b []byte) bool { return len(bytes.Trim(b, "\x00")) == 0 }
 
-// parseEntry is the reverse of write. The entry's data is a part of plain.
+// parseEntry parses a tar entry written by entry.write. The returned entry's data aliases plain.
 func parseEntry(plain []byte) (entry, error) {
 	in := bytes.NewReader(plain)
 	header, err := tar.NewReader(in).Next()

@@ -12,10 +12,10 @@ import (
 	"riskprop/bus"
 )
 
-// Log is a file as a log that takes no records. It keeps an index in memory, of about 200 bytes for
-// each record, and reads the records from the file. It is safe for concurrent use.
+// Log is a read-only [bus.Log] backed by an archive file. It keeps an in-memory index of about 200
+// bytes per record and reads record data on demand. It is safe for concurrent use.
 type Log struct {
-	mu       sync.Mutex // for reading records
+	mu       sync.Mutex // serializes reading from and closing the file
 	contents *contents
 	closed   chan struct{}
 	once     sync.Once
@@ -23,24 +23,25 @@ type Log struct {
 
 var _ bus.Log = (*Log)(nil)
 
-// Open reads a whole file and returns it as a log. On the way it calls each for every record, in
-// the file's order, unless each is nil. The next record overwrites the data of the last, so each
-// must copy what it wants to keep. If each fails, Open returns its error unchanged. Only when Open
-// returns it is known that the file is sound to its end.
+// Open validates the entire archive at path and returns it as a log. If the callback each is
+// non-nil, it is called for every record in file order, before the rest of the file has been
+// validated. The data buffer is reused, so the callback must copy any data that it retains. If the
+// callback fails, Open returns its error unchanged.
 //
-// If the file can be read but is not sound, the error wraps ErrDamaged. It names the first entry
-// that is wrong, by its position in the list of tar tzf.
+// If the file is readable but invalid, the error wraps ErrDamaged. It identifies the first corrupt
+// entry by its position in the output of tar tzf or, for a truncated file, gives the last complete
+// head.
 func Open(path string, each func(bus.Record) error) (*Log, error) {
 	log, err := Salvage(path, each)
 	if log != nil && err != nil {
-		log.Close() // it was only read
+		log.Close() // read-only, so a close error loses no data
 		return nil, err
 	}
 	return log, err
 }
 
-// Salvage is [Open], except that with ErrDamaged it also returns a log, which has the entries before
-// the damage.
+// Salvage is like [Open], but if the error wraps ErrDamaged, it also returns a log containing the
+// entries that precede the damage.
 func Salvage(path string, each func(bus.Record) error) (*Log, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -56,14 +57,14 @@ func Salvage(path string, each func(bus.Record) error) (*Log, error) {
 	contents := newContents(file)
 	err = contents.scan(each)
 	if err != nil && !errors.Is(err, ErrDamaged) {
-		file.Close() // it was only read
+		file.Close() // read-only, so a close error loses no data
 		return nil, err
 	}
 	return &Log{contents: contents, closed: make(chan struct{})}, err
 }
 
-// Close closes the file. Running Tails and all later calls return an error that wraps
-// bus.ErrClosed.
+// Close closes the file. Active Tail calls, and later calls to Append, Get and Tail, return an
+// error wrapping bus.ErrClosed.
 func (l *Log) Close() (err error) {
 	l.once.Do(func() {
 		close(l.closed)
@@ -74,7 +75,7 @@ func (l *Log) Close() (err error) {
 	return err
 }
 
-// Document returns a document, or nil if there is none with this name.
+// Document returns a copy of the named document's data, or nil if there is no such document.
 func (l *Log) Document(name string) []byte {
 	for _, d := range l.contents.documents {
 		if d.Name == name {
@@ -84,8 +85,8 @@ func (l *Log) Document(name string) []byte {
 	return nil
 }
 
-// Append implements bus.Log. It succeeds if the file holds the same record already, and otherwise
-// fails.
+// Append implements bus.Log. The archive is read-only, so Append succeeds only if it already
+// contains an identical record.
 func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 	if err := bus.CheckRecord(subject, data); err != nil {
 		return err
@@ -112,7 +113,7 @@ func (l *Log) Get(ctx context.Context, subject string) ([]byte, error) {
 }
 
 // Tail implements bus.Log. The file does not grow, so after the last head Tail calls caughtUp once
-// and waits for ctx to end.
+// and blocks until ctx is done or the log is closed.
 func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error,
 ) error {
@@ -160,7 +161,7 @@ func (l *Log) read(ctx context.Context, subject string) (bus.Record, error) {
 	return l.contents.read(subject)
 }
 
-// usable returns ErrClosed after Close, and otherwise ctx's error.
+// checkUsable returns bus.ErrClosed if the log is closed, and ctx.Err() otherwise.
 func (l *Log) usable(ctx context.Context) error {
 	select {
 	case <-l.closed:

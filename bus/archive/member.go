@@ -9,11 +9,12 @@ import (
 	"io"
 )
 
-// worthwhile is the size from which an entry is not compressed. Records are encrypted and do not get
-// smaller, but the headers of a small one are larger than the record.
+// compressLimit is the size at or above which an entry is stored uncompressed. Encrypted records do
+// not compress, but small entries are worth compressing for their tar headers, which can be larger
+// than the record.
 const worthwhile = 16 << 10
 
-// packer makes gzip members. Its buffers serve for all of them.
+// packer encodes gzip members (self-contained gzip streams), reusing its buffers between calls.
 type packer struct {
 	plain, member bytes.Buffer
 	fast, none    *gzip.Writer
@@ -26,7 +27,8 @@ func newPacker() *packer {
 	return p
 }
 
-// pack returns a member that holds what write writes. The bytes are valid until the next call.
+// pack calls write and returns its output as a gzip member. The result is valid until the next call
+// to pack.
 func (p *packer) pack(write func(io.Writer) error) ([]byte, error) {
 	p.plain.Reset()
 	if err := write(&p.plain); err != nil {
@@ -43,31 +45,31 @@ func (p *packer) pack(write func(io.Writer) error) ([]byte, error) {
 	return p.member.Bytes(), err
 }
 
-// unpacker reads gzip members. Its buffers serve for all of them.
+// unpacker reads gzip members one at a time, reusing its buffers between calls.
 type unpacker struct {
 	section *io.SectionReader
-	input   *bufio.Reader // never reads beyond a member for gzip, as it is an io.ByteReader
+	input   *bufio.Reader // implements io.ByteReader, so gzip does not read past the end of a member
 	gzip    gzip.Reader
 	plain   bytes.Buffer
 }
 
 func newUnpacker() *unpacker { return &unpacker{input: bufio.NewReaderSize(nil, 64<<10)} }
 
-// seek lets next continue with the bytes of file in [from, to).
+// seek sets the unpacker's input to the byte range [from, to) of file.
 func (u *unpacker) seek(file io.ReaderAt, from, to int64) {
 	u.section = io.NewSectionReader(file, from, to-from)
 	u.input.Reset(u.section)
 }
 
-// offset returns how many bytes were read since seek.
+// offset returns the number of input bytes consumed since the last seek.
 func (u *unpacker) offset() int64 {
-	read, _ := u.section.Seek(0, io.SeekCurrent) // never fails
+	read, _ := u.section.Seek(0, io.SeekCurrent) // querying the current position cannot fail
 	return read - int64(u.input.Buffered())
 }
 
-// next returns the next entry. Its data is valid until the next call. The error is io.EOF at the end of
-// a complete archive, and io.ErrUnexpectedEOF if the file ends before. With any other error, the
-// entry's name may be known, for the message.
+// next returns the next entry, whose data is valid until the next call. It returns io.EOF at the
+// end of a complete archive, and io.ErrUnexpectedEOF if the file is truncated. On other errors, the
+// entry's name is set if known, for use in error messages.
 func (u *unpacker) next() (entry, error) {
 	if err := u.gzip.Reset(u.input); err == io.EOF {
 		return entry{}, io.ErrUnexpectedEOF
@@ -87,7 +89,7 @@ func (u *unpacker) next() (entry, error) {
 	return e, cmp.Or(err, malformed)
 }
 
-// nothingMore returns io.EOF unless the file goes on.
+// expectEOF returns io.EOF if the input is exhausted, and a different error otherwise.
 func (u *unpacker) nothingMore() error {
 	_, err := u.input.ReadByte()
 	if err == nil {

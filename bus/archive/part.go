@@ -9,8 +9,8 @@ import (
 	"riskprop/bus/disk"
 )
 
-// openPart opens the unfinished file for path, or creates it, and locks it.
-// Release it with [disk.UnlockAndClose].
+// openPartial opens or creates the unfinished archive path+".part" and locks it. The caller must
+// release it with [disk.UnlockAndClose].
 func openPart(path string) (*os.File, error) {
 	for {
 		if err := disk.CheckNew(path); err != nil {
@@ -30,8 +30,9 @@ func openPart(path string) (*os.File, error) {
 	}
 }
 
-// claim locks an unfinished file. It returns false if the file was finished in the meantime, and must
-// not be written any more.
+// claim locks an unfinished archive and reports whether the caller may write to it. It returns
+// false, nil if another export has already finished the file, in which case the caller should retry
+// with a new one.
 func claim(file *os.File) (bool, error) {
 	free, err := disk.Lock(file)
 	if err != nil {
@@ -53,7 +54,7 @@ func claim(file *os.File) (bool, error) {
 		return false, err
 	}
 	names, err := disk.Names(file)
-	if names > 1 { // Finish was killed after it gave the file its name
+	if names > 1 { // Finish was interrupted between linking the final name and removing the .part name
 		return false, os.Remove(file.Name())
 	}
 	return err == nil, err

@@ -13,17 +13,17 @@ import (
 	"riskprop/bus/disk"
 )
 
-// Writer writes a file. Until Finish, the file is beside its place and has .part after its name. A
-// Writer is not safe for concurrent use.
+// Writer writes an archive. The data goes to the destination path plus ".part" until Finish renames
+// the file. A Writer is not safe for concurrent use.
 type Writer struct {
 	path     string
 	contents *contents
 	packer   *packer
 }
 
-// Create begins the file path, which must not exist yet; an error that says it does wraps
-// fs.ErrExist. If an earlier export to path was interrupted, and began with the same documents, the
-// Writer goes on after the last complete record. Otherwise it starts anew.
+// Create returns a Writer for a new archive at path. If path already exists, the error wraps
+// fs.ErrExist. If an earlier export to path with the same documents was interrupted, the Writer
+// resumes after its last complete record. Otherwise it starts from scratch.
 func Create(path string, documents []Document) (*Writer, error) {
 	if err := checkDocuments(documents); err != nil {
 		return nil, fmt.Errorf("cannot write %s: %w", path, err)
@@ -39,7 +39,8 @@ func Create(path string, documents []Document) (*Writer, error) {
 	return w, nil
 }
 
-// begin finds out what the file has already, and removes what it cannot go on with.
+// begin prepares the file for appending records. If the file already holds the same documents, it
+// is truncated after its last valid entry. Otherwise it is emptied and the documents are written.
 func (w *Writer) begin(documents []Document) error {
 	err := w.contents.scan(nil)
 	if err != nil && !errors.Is(err, ErrDamaged) {
@@ -64,7 +65,7 @@ func (w *Writer) begin(documents []Document) error {
 	return nil
 }
 
-// write writes e after the last entry and returns the offset behind it.
+// write writes e after the last entry and returns the file offset at which e ends.
 func (w *Writer) write(e entry) (int64, error) {
 	member, err := w.packer.pack(e.write)
 	if err != nil {
@@ -80,9 +81,9 @@ func (w *Writer) Has(subject string) bool {
 	return there
 }
 
-// Add writes the next head, or a part. If the file has the same record already, Add does nothing,
-// so a Writer that goes on can be given all records again. If the file has another record
-// under this subject, the error wraps bus.ErrTaken.
+// Add appends r to the archive. Heads must be added in sequence order. Adding an identical record
+// again does nothing, so a resumed export can simply add every record. If a different record exists
+// under r.Subject, the error wraps bus.ErrTaken.
 func (w *Writer) Add(r bus.Record) error {
 	if w.Has(r.Subject) {
 		return w.compare(r)
@@ -97,7 +98,7 @@ func (w *Writer) Add(r bus.Record) error {
 	return w.contents.addRecord(r, to)
 }
 
-// compare returns an error if the file has another record under r's subject.
+// checkIdentical returns an error if r differs from the record already stored under its subject.
 func (w *Writer) compare(r bus.Record) error {
 	have, err := w.contents.read(r.Subject)
 	if err != nil {
@@ -109,9 +110,9 @@ func (w *Writer) compare(r bus.Record) error {
 	return nil
 }
 
-// Finish ends the file, makes it durable and gives it its name. If there is a file with this name
-// by now, the error wraps fs.ErrExist. After any error, the unfinished file remains for a later
-// Create.
+// Finish writes the end-of-archive marker, syncs the file and renames it to the destination path.
+// If that path now exists, the error wraps fs.ErrExist. If Finish fails without renaming the file,
+// a later Create can resume it.
 func (w *Writer) Finish() error {
 	file, end := w.contents.file, w.contents.end
 	member, err := w.packer.pack(writeEnd)
@@ -121,7 +122,7 @@ func (w *Writer) Finish() error {
 	if _, err := file.WriteAt(member, end); err != nil {
 		return err
 	}
-	// A write that failed may have left something behind the end.
+	// Truncate, because an earlier failed write may have left bytes past the end marker.
 	if err := errors.Join(file.Truncate(end+int64(len(member))), file.Sync()); err != nil {
 		return err
 	}
@@ -135,7 +136,8 @@ func (w *Writer) Finish() error {
 	return errors.Join(disk.SyncFolder(filepath.Dir(w.path)), disk.UnlockAndClose(file))
 }
 
-// Close leaves the unfinished file for a later Create. After Finish it does nothing.
+// Close unlocks and closes the unfinished file, leaving it for a later Create to resume. It does
+// nothing after a successful Finish.
 func (w *Writer) Close() error {
 	if err := disk.UnlockAndClose(w.contents.file); !errors.Is(err, fs.ErrClosed) {
 		return err

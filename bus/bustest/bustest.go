@@ -1,8 +1,7 @@
 // Package bustest contains the conformance tests for implementations of bus.Log.
 //
-// An implementation's own test calls [Run] with a function that starts an empty log. The tests
-// never sleep. They wait for records and calls, and reach their time limit only if the log loses
-// one.
+// An implementation's test calls [Run] with a function that starts an empty log. The tests never
+// sleep: they wait for records and callbacks, and time out only if the log fails to deliver one.
 //
 // This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package bustest
@@ -18,24 +17,24 @@ import (
 	"riskprop/bus"
 )
 
-// Members are the members who write to the log in the tests.
+// Members lists the names under which the tests write to the log.
 var Members = []string{"a", "b", "c", "d"}
 
-// hang is the time after which a waiting test fails. A working log comes nowhere near it.
+// testTimeout bounds how long a test waits for the log. A working log responds much sooner.
 const hang = 60 * time.Second
 
 // Factory gives access to one log, which is initially empty.
 type Factory struct {
-	// Open returns a new handle, as for another party of the session. It must be closed by the
-	// test's cleanup.
+	// Open returns a new handle to the log, as a separate party would use. It must register a
+	// cleanup with t that closes the handle.
 	Open func(t *testing.T) bus.Log
-	// Restart stops the log's store and starts it again. The tests do not use handles that were
-	// opened before. Restart is nil if the store does not outlive its process.
+	// Restart stops and restarts the log's backing store. The tests do not reuse handles opened
+	// before the restart. Restart is nil if the store is not persistent.
 	Restart func(t *testing.T)
 }
 
-// Run runs all tests. It calls start once for each test. start returns an empty log, and must
-// register a cleanup for what it starts.
+// Run runs the conformance tests, calling start once per test. start must create an empty log and
+// register cleanups for any resources that it allocates.
 func Run(t *testing.T, start func(t *testing.T) Factory) {
 	for _, c := range []struct {
 		name string
@@ -75,28 +74,28 @@ func Run(t *testing.T, start func(t *testing.T) Factory) {
 	}
 }
 
-// trial is one test, with the log that was started for it.
+// fixture pairs a running test with the Factory for its log.
 type trial struct {
 	*testing.T
 	factory Factory
 }
 
-// open returns a new handle of the log.
+// open returns a new handle to the log.
 func (t trial) open() bus.Log { return t.factory.Open(t.T) }
 
-// limited returns a context that ends after the time limit.
+// timeoutContext returns a context that is cancelled after testTimeout or when the test ends.
 func limited(t trial) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), hang)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// slot returns the subject of from's head in round i.
+// slot returns the subject of the given sender's head in round i.
 func slot(from string, i int) string {
 	return fmt.Sprintf("risk.session.propagate.%d.all.%s.head", i, from)
 }
 
-// part returns the subject of a part of from's, for all.
+// part returns the subject of part i of the given sender's broadcast in round 1.
 func part(from string, i int) string {
 	return fmt.Sprintf("risk.session.propagate.1.all.%s.%d", from, i)
 }
@@ -104,10 +103,10 @@ func part(from string, i int) string {
 // payload returns data that is different for each subject.
 func payload(subject string) []byte { return []byte("data of " + subject) }
 
-// blob returns size bytes that depend on seed and do not compress.
+// blob returns size bytes of incompressible pseudorandom data derived from seed.
 func blob(seed byte, size int) []byte {
 	out := make([]byte, size)
-	rand.NewChaCha8([32]byte{seed}).Read(out) // never fails
+	rand.NewChaCha8([32]byte{seed}).Read(out) // ChaCha8.Read never fails
 	return out
 }
 
@@ -119,7 +118,7 @@ func mustAppend(t trial, log bus.Log, subject string, data []byte) {
 	}
 }
 
-// appendSlots appends from's slots first to last.
+// appendSlots appends the given sender's heads for rounds first to last, inclusive.
 func appendSlots(t trial, log bus.Log, from string, first, last int) {
 	t.Helper()
 	for i := first; i <= last; i++ {
@@ -127,7 +126,7 @@ func appendSlots(t trial, log bus.Log, from string, first, last int) {
 	}
 }
 
-// appendInTurns appends the slots 1 to last of several members, round by round.
+// appendInTurns appends one head per member for each of the rounds 1 to last, in round order.
 func appendInTurns(t trial, log bus.Log, last int, members ...string) {
 	t.Helper()
 	for i := 1; i <= last; i++ {
@@ -137,7 +136,8 @@ func appendInTurns(t trial, log bus.Log, last int, members ...string) {
 	}
 }
 
-// appendAside appends from's first n slots. Unlike appendSlots, it can run in a goroutine.
+// appendNonFatal appends the given sender's heads for rounds 0 to n-1. Unlike appendSlots, it does
+// not call t.Fatalf, so it may run on any goroutine.
 func appendAside(t trial, log bus.Log, from string, n int) {
 	ctx := limited(t)
 	for i := range n {
@@ -148,16 +148,16 @@ func appendAside(t trial, log bus.Log, from string, n int) {
 	}
 }
 
-// follower runs a Tail in the background and collects the calls of its callbacks.
+// follower runs Tail in the background and queues an event for each callback.
 type follower struct {
 	t      trial
-	events chan *bus.Record // nil for a call of caughtUp
-	done   chan error       // Tail's result
+	events chan *bus.Record // delivered records; a nil element represents a call to caughtUp
+	done   chan error       // receives the error returned by Tail
 	cancel context.CancelFunc
 }
 
-// follow starts a Tail, which ends with the test. When the buffer of events is full, its callbacks
-// block.
+// follow runs Tail in a goroutine that is stopped when the test ends. The callbacks block while the
+// event buffer is full.
 func follow(t trial, log bus.Log, after uint64, filter string) *follower {
 	ctx, cancel := context.WithCancel(limited(t))
 	f := &follower{t: t, events: make(chan *bus.Record, 4096), done: make(chan error, 1), cancel: cancel}
@@ -183,10 +183,11 @@ func follow(t trial, log bus.Log, after uint64, filter string) *follower {
 	return f
 }
 
-// followAll follows all heads from the beginning.
+// followAll starts a follower that reads all heads from the beginning of the log.
 func followAll(t trial, log bus.Log) *follower { return follow(t, log, 0, bus.Heads) }
 
-// next returns the next event.
+// next waits for the next Tail callback and returns its record, or nil if the callback was
+// caughtUp.
 func (f *follower) next() *bus.Record {
 	f.t.Helper()
 	select {
@@ -198,7 +199,7 @@ func (f *follower) next() *bus.Record {
 	return nil
 }
 
-// caughtUp waits for a call of caughtUp, and fails if a record comes first.
+// expectCaughtUp waits for Tail to call caughtUp, and fails the test if a record arrives first.
 func (f *follower) caughtUp() {
 	f.t.Helper()
 	if r := f.next(); r != nil {
@@ -206,7 +207,8 @@ func (f *follower) caughtUp() {
 	}
 }
 
-// until returns the next n records, once Tail has caught up. It fails if there are more than n.
+// collect waits for n records followed by a call to caughtUp, and returns the records. It fails the
+// test if more than n arrive.
 func (f *follower) until(n int) []bus.Record {
 	f.t.Helper()
 	var out []bus.Record
@@ -224,7 +226,7 @@ func (f *follower) until(n int) []bus.Record {
 	}
 }
 
-// stop ends the Tail, which must return the context's error.
+// stop cancels the Tail call and checks that it returns context.Canceled.
 func (f *follower) stop() {
 	f.t.Helper()
 	f.cancel()
@@ -233,8 +235,8 @@ func (f *follower) stop() {
 	}
 }
 
-// checkSlots fails unless records are from's slots first to last, in order, with increasing
-// sequence numbers.
+// checkSlots checks that records are the given sender's heads for rounds first to last, in order
+// and with increasing sequence numbers.
 func checkSlots(t trial, records []bus.Record, from string, first, last int) {
 	t.Helper()
 	if len(records) != last-first+1 {

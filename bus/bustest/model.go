@@ -12,14 +12,14 @@ import (
 	"riskprop/bus"
 )
 
-// reference is the simplest possible log. A Log must agree with it.
+// reference is a minimal in-memory log against which the implementation under test is compared.
 type reference struct {
 	subjects []string
 	data     map[string][]byte
 }
 
-// model makes random calls on two handles of one log and compares each result with the reference.
-// All runs of the property share the log, so later runs test a log that is not empty.
+// model makes random calls on two handles to one log and compares each result with the reference
+// log. All iterations of the property test share the log, so later ones exercise a non-empty log.
 func model(t trial) {
 	logs := []bus.Log{t.open(), t.open()}
 	ref := &reference{data: map[string][]byte{}}
@@ -41,13 +41,15 @@ func model(t trial) {
 			}
 		}
 	})
-	var got []string // the heads of different members can be in any order
+	var got []string
 	for _, r := range followAll(t, logs[0]).until(len(ref.subjects)) {
 		if !bytes.Equal(r.Data, ref.data[r.Subject]) {
 			t.Fatalf("%s is %x, want %x", r.Subject, r.Data, ref.data[r.Subject])
 		}
 		got = append(got, r.Subject)
 	}
+	// Compare the order per member, because heads of different members may be interleaved
+	// arbitrarily.
 	byMember := func(a, b string) int { return cmp.Compare(strings.Split(a, ".")[5], strings.Split(b, ".")[5]) }
 	slices.SortStableFunc(got, byMember)
 	slices.SortStableFunc(ref.subjects, byMember)
@@ -56,7 +58,8 @@ func model(t trial) {
 	}
 }
 
-// append appends to the reference. It returns nil or bus.ErrTaken, and may be repeated.
+// append stores data under subject, or returns bus.ErrTaken if subject holds different data. It is
+// idempotent.
 func (r *reference) append(subject string, data []byte) error {
 	there, ok := r.data[subject]
 	if !ok {

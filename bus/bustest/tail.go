@@ -60,7 +60,7 @@ func tailAfter(t trial) {
 			}
 		}
 	}
-	// after need not match the filter.
+	// Tail can start after a head that does not itself match the filter.
 	first := slices.IndexFunc(all, func(r bus.Record) bool { return r.Subject == slot("b", 1) })
 	before := 0
 	for _, r := range all[:first] {
@@ -76,7 +76,7 @@ func tailAfterEnd(t trial) {
 	log := t.open()
 	appendSlots(t, log, "a", 1, 3)
 	last := followAll(t, log).until(3)[2].Seq
-	after := last + 100 // a log can hold some records twice, which nobody sees
+	after := last + 100 // well past the end, since hidden duplicates may also use sequence numbers
 	called := errors.New("called")
 	err := t.open().Tail(limited(t), after, bus.Heads,
 		func(bus.Record) error { return called }, func() error { return called })
@@ -136,7 +136,7 @@ func tailSameFilter(t trial) {
 	checkSlots(t, one.until(3), "a", 4, 6)
 	one.stop()
 	appendSlots(t, log, "a", 7, 9)
-	checkSlots(t, two.until(6), "a", 4, 9) // the end of one does not affect the other
+	checkSlots(t, two.until(6), "a", 4, 9) // stopping one reader does not affect the other
 }
 
 func tailRecordError(t trial) {
@@ -205,8 +205,8 @@ func tailAgain(t trial) {
 	}
 }
 
-// tailSlowReader blocks the first call of record until more records have been written than any
-// buffer holds.
+// tailSlowReader checks that a slow reader loses no records. It blocks the first record callback
+// until more records have been written than any buffer can hold.
 func tailSlowReader(t trial) {
 	const records = 600
 	writer, reader := t.open(), t.open()

@@ -46,7 +46,7 @@ func dataIsCopied(t trial) {
 	checkGet(t, log, slot("a", 1), []byte("original"))
 }
 
-// race calls Append from n handles at once and returns the errors.
+// race appends to the same subject concurrently from n handles and returns each call's error.
 func race(t trial, n int, data func(i int) []byte) []error {
 	logs := make([]bus.Log, n)
 	for i := range logs {
@@ -113,7 +113,7 @@ func manyWriters(t trial) {
 	}
 }
 
-// checkGet fails unless subject holds want.
+// checkGet checks that Get returns want for subject.
 func checkGet(t trial, log bus.Log, subject string, want []byte) {
 	t.Helper()
 	got, err := log.Get(limited(t), subject)
@@ -122,7 +122,7 @@ func checkGet(t trial, log bus.Log, subject string, want []byte) {
 	}
 }
 
-// checkNone fails unless subject holds nothing.
+// checkNone checks that Get returns ErrNone for subject.
 func checkNone(t trial, log bus.Log, subject string) {
 	t.Helper()
 	if data, err := log.Get(limited(t), subject); !errors.Is(err, bus.ErrNone) || data != nil {
@@ -130,7 +130,7 @@ func checkNone(t trial, log bus.Log, subject string) {
 	}
 }
 
-// checkTaken fails unless the log refuses data because subject holds something else.
+// checkTaken checks that appending data fails with an ErrTaken error that names subject.
 func checkTaken(t trial, log bus.Log, subject string, data []byte) {
 	t.Helper()
 	err := log.Append(limited(t), subject, data)
@@ -212,11 +212,11 @@ func endedContext(t trial) {
 	if _, err := log.Get(ctx, slot("a", 1)); !errors.Is(err, context.Canceled) {
 		t.Errorf("Get = %v, want the context's error", err)
 	}
-	mustAppend(t, log, slot("a", 1), []byte("x")) // succeeds whether or not the record was stored
+	mustAppend(t, log, slot("a", 1), []byte("x")) // succeeds even if the cancelled Append stored the record
 }
 
-// parts checks that a part is as durable as a head, whether it is for all or for one party, and
-// that Tail does not deliver it.
+// parts checks that both broadcast and single-recipient parts are write-once and readable from
+// another handle, and that Tail does not deliver them.
 func parts(t trial) {
 	log, other := t.open(), t.open()
 	for _, to := range []string{"all", "b", "a"} {

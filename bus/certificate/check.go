@@ -1,5 +1,5 @@
-// Package certificate checks the certificates of servers, and makes those that no authority has to
-// issue: for the connections between the servers of a consortium, and for development.
+// Package certificate validates servers' TLS certificates. It also generates certificates where no
+// external CA is needed: for connections between a consortium's servers, and for development.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -14,21 +14,22 @@ import (
 	"time"
 )
 
-// Soon is the time before the end of a certificate in which it must be renewed.
+// Soon is how long before a certificate's expiry [Use.Check] starts warning that it must be
+// renewed.
 const Soon = 14 * 24 * time.Hour
 
 // ErrUseless means that a server cannot use its certificate.
 var ErrUseless = errors.New("unusable certificate")
 
-// Use says what a certificate is for.
+// Use describes the intended use of a certificate.
 type Use struct {
-	Hosts []string       // names or addresses of the server; the certificate must have one. If empty, any will do
-	Roots *x509.CertPool // the CA that the other side trusts; nil if that is not known
-	Route bool           // for connections between servers, where it is the client's certificate as well
+	Hosts []string       // server names or addresses; if any are given, the certificate must match one
+	Roots *x509.CertPool // CAs that the peer trusts; nil if unknown
+	Route bool           // whether the certificate is also a client certificate for server-to-server links
 }
 
-// Check returns an error that wraps ErrUseless if the certificate will not do, and warnings if it
-// will not do for long, or perhaps not for everybody. Both say what to do.
+// Check returns an error wrapping ErrUseless if c is unsuitable for u. It returns warnings if c
+// expires soon or might not be trusted by every peer. Both errors and warnings suggest a remedy.
 func (u Use) Check(c tls.Certificate, now time.Time) (warnings []string, err error) {
 	leaf := c.Leaf
 	if err := u.checkLeaf(leaf, now); err != nil {
@@ -57,7 +58,7 @@ func (u Use) Check(c tls.Certificate, now time.Time) (warnings []string, err err
 	return warnings, nil
 }
 
-// checkLeaf checks the server's own certificate, apart from who has issued it.
+// checkLeaf checks leaf's validity period, host name and key usages, but not its issuer.
 func (u Use) checkLeaf(leaf *x509.Certificate, now time.Time) error {
 	var wrongName error
 	for _, host := range u.Hosts {
@@ -85,7 +86,8 @@ func (u Use) checkLeaf(leaf *x509.Certificate, now time.Time) error {
 	return nil
 }
 
-// permits reports whether a certificate permits an extended key usage.
+// permits reports whether c allows the given extended key usage. A certificate that lists none
+// allows all.
 func permits(c *x509.Certificate, use x509.ExtKeyUsage) bool {
 	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 ||
 		slices.Contains(c.ExtKeyUsage, use) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)

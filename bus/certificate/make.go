@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// How long certificates are valid, in years. They begin a little early, for clocks that run slow.
+// Certificate lifetimes, in years. Certificates are backdated by clockSkew to tolerate slow clocks.
 const (
 	developmentYears = 1
 	routeYears       = 30
@@ -23,16 +23,16 @@ const (
 // Pair is a certificate and its private key, both in PEM.
 type Pair struct{ Cert, Key []byte }
 
-// Development creates a CA, and a server's certificate for each host, which is a name or an
-// address. All are valid for one year from now.
+// Development creates a CA and one server certificate per host. A host is a DNS name or an IP
+// address. The certificates are valid for one year from now.
 func Development(hosts []string, now time.Time) (ca []byte, pairs []Pair, err error) {
 	return issue("riskprop development CA", hosts, now, developmentYears, x509.ExtKeyUsageServerAuth)
 }
 
-// Routes creates a file for each host, with which its server knows the others and is known to them.
-// It has a certificate, its key, and the CA that all servers trust on these connections, and nobody
-// anywhere else. So a certificate of another CA admits nobody as a server. They are valid for 30
-// years.
+// Routes returns one PEM file per host for mutual TLS between servers. Each file contains the
+// host's certificate, a shared CA certificate and the host's private key. The CA is used only for
+// these connections and is the only one trusted on them, so a certificate from another CA cannot be
+// used to join as a server. The certificates are valid for 30 years.
 func Routes(hosts []string, now time.Time) (files [][]byte, err error) {
 	ca, pairs, err := issue("riskprop routes", hosts, now, routeYears,
 		x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
@@ -42,8 +42,8 @@ func Routes(hosts []string, now time.Time) (files [][]byte, err error) {
 	return files, err
 }
 
-// issue creates a CA and a certificate for each host. The keys are ECDSA keys on P-256. That of the
-// CA is discarded, so that nobody can issue more certificates: to renew them, create a new CA.
+// issue creates a CA and one certificate per host, using ECDSA P-256 keys. The CA's private key is
+// discarded so that nobody can issue further certificates; renewal requires a new CA.
 func issue(
 	name string, hosts []string, now time.Time, years int, uses ...x509.ExtKeyUsage,
 ) (ca []byte, pairs []Pair, err error) {
