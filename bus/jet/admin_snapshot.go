@@ -18,10 +18,10 @@ import (
 	"riskprop/bus"
 )
 
-// ErrSnapshot means that data are not a complete snapshot of a log's stream.
+// ErrSnapshot means that the input is not a complete snapshot of one of a log's streams.
 var ErrSnapshot = errors.New("incomplete or invalid snapshot")
 
-// errFormat means that an older server has made a snapshot.
+// errFormat means that a snapshot is not in the format of nats-server 2.15 or newer.
 var errFormat = errors.New("unsupported format: expected that of nats-server 2.15 or newer")
 
 // Limits on the entries of a snapshot, in bytes.
@@ -30,17 +30,17 @@ const (
 	maxSnapshotSubject = 4 << 10
 )
 
-// Contents is what a snapshot has.
+// Contents summarizes a snapshot.
 type Contents struct {
-	Taken    time.Time // by the clock of the server
+	Taken    time.Time // when the snapshot was taken, by the server's clock
 	Messages uint64
-	Bytes    int64 // of the messages' data
+	Bytes    int64 // total size of the message payloads
 }
 
-// ReadSnapshot reads a snapshot of one of a log's streams to its end. It calls each for every
-// record that the stream has, unless each is nil. Data are valid until each returns. Ignored
-// messages are left out. The error wraps [ErrSnapshot] if the snapshot is damaged, has a gap, or is
-// of another stream.
+// ReadSnapshot reads an entire snapshot of one of a log's streams. If each is not nil, it is called
+// for every record; messages that fail [bus.CheckRecord] are skipped. A record's Data is valid only
+// until each returns. The error wraps [ErrSnapshot] if the snapshot is damaged, has a gap, or
+// belongs to another stream.
 func ReadSnapshot(r io.Reader, log, stream string, each func(bus.Record) error) (Contents, error) {
 	in := bufio.NewReader(s2.NewReader(r))
 	s := &snapshot{in: in, entries: archive.NewReader(in), log: log, stream: stream}
@@ -63,18 +63,18 @@ func ReadSnapshot(r io.Reader, log, stream string, each func(bus.Record) error) 
 	}
 }
 
-// snapshot is one that is being read. Its entries are the state of the stream, its messages, and an
-// empty one that marks the end.
+// snapshotReader decodes a snapshot archive, which holds the stream's state, one entry per message,
+// and an empty entry that marks the end.
 type snapshot struct {
 	Contents
 	in          *bufio.Reader
-	entries     *archive.Reader // of in
+	entries     *archive.Reader // wraps the buffered reader above
 	log, stream string
-	last        uint64 // sequence number of the last message that there must be
+	last        uint64 // expected sequence number of the last message
 	buffer      []byte
 }
 
-// begin reads the state of the stream.
+// readState reads and validates the first entry, which holds the stream's state.
 func (s *snapshot) begin() error {
 	if magic, err := s.in.Peek(len(archive.MagicBytes)); err == nil && string(magic) != archive.MagicBytes {
 		return errFormat
@@ -143,8 +143,8 @@ func (s *snapshot) next() (bus.Record, error) {
 	}, nil
 }
 
-// read reads the data of an entry, which are valid until the next call. The caller has checked
-// their size.
+// read returns the header and payload of e in a buffer that the next call reuses. The caller must
+// have checked their sizes.
 func (s *snapshot) read(e *archive.Header) ([]byte, error) {
 	n := int(e.HeaderSize + e.PayloadSize)
 	s.buffer = slices.Grow(s.buffer[:0], n)[:n]
@@ -154,7 +154,8 @@ func (s *snapshot) read(e *archive.Header) ([]byte, error) {
 	return s.buffer, nil
 }
 
-// cause returns the error of the input, if it has one: package archive reports all alike.
+// cause returns the underlying reader's error, if any, in place of err, because package archive
+// does not distinguish read errors. It converts io.EOF to io.ErrUnexpectedEOF.
 func (s *snapshot) cause(err error) error {
 	_, failed := s.in.Peek(1)
 	if err = cmp.Or(failed, err); errors.Is(err, io.EOF) {
@@ -163,8 +164,8 @@ func (s *snapshot) cause(err error) error {
 	return err
 }
 
-// recordIn returns the subject of the record that a stream has as a message under subject, and
-// whether the stream can have that.
+// recordSubject converts the NATS subject of a message in stream to its record subject. It also
+// reports whether the subject is valid for that stream.
 func recordIn(log, stream, subject string) (record string, ok bool) {
 	prefix, filter := HeadsPrefix, bus.Heads
 	if member, ok := strings.CutPrefix(stream, HeadsStream(log, "")); ok {

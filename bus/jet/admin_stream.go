@@ -14,21 +14,22 @@ import (
 	"riskprop/bus"
 )
 
-// codeUpdateRefused is the server's code for a change of a stream that it does not allow.
+// codeUpdateRefused is the error code with which the server rejects a stream update.
 const codeUpdateRefused jetstream.ErrorCode = 10052
 
-// ErrOld means that a log was made by a version of this module that kept its records elsewhere.
+// ErrOld means that a log was created by an earlier version of this module, with an incompatible
+// stream layout.
 var ErrOld = errors.New("this log was created by an earlier version of riskprop, and this version cannot read it: " +
 	"export the keys with that version (riskprop key export), then create a log with another name")
 
 // LogConfig describes the streams and the consumers of a log.
 type LogConfig struct {
-	Name     string   // name of the log, one token
-	Members  []string // each writes to streams of its own
-	Auditors []string // they read like members
-	Quota    int64    // bytes that the parts of a member may take; 0: what its stream has, and NewQuota for a new one
-	NewQuota int64    // 0: no limit
-	Previous Stored   // the log whose placement a new one inherits, if any
+	Name     string   // log name; must be a single subject token
+	Members  []string // member names; each member writes to its own streams
+	Auditors []string // auditor names; auditors have read-only access
+	Quota    int64    // byte limit on each member's parts; if 0, existing streams keep their limit
+	NewQuota int64    // byte limit for new parts streams if Quota is 0; 0 means unlimited
+	Previous Stored   // optional earlier log whose server placement a new log inherits
 	Owner    *Owner   // recorded on new streams; may be nil
 	Borrowed bool     // see Config.Borrowed
 
@@ -66,35 +67,38 @@ func (c LogConfig) readers() []string { return append(slices.Clone(c.Members), c
 // StreamState is the state of one stream, as reported by a server.
 type StreamState struct {
 	Name     string
-	Member   string // whose records it holds; empty for the common stream
+	Member   string // member whose records the stream holds; empty for the common stream
 	Replicas int
-	Behind   int    // how many replicas do not have everything yet, and cannot replace another one
+	Behind   int    // number of replicas that have not caught up and so cannot take over
 	Leader   string // name of the server that leads the stream; empty without a cluster
 	Messages uint64
 	Bytes    uint64 // size on each replica's disk
-	Quota    int64  // maximum of Bytes, or -1
+	Quota    int64  // upper limit on Bytes, or -1 if unlimited
 
 	Created time.Time
 	First   time.Time // when the first message was stored; before Created if it was recovered
-	Last    time.Time // when the last one was
+	Last    time.Time // when the last message was stored
 
 	FormerQuota int64 // the quota before Shrink; 0 unless the stream is shrunk
 }
 
-// Reserves reports whether the servers keep room for a stream that [Shrink] would give back.
+// Reserves reports whether the servers reserve storage for the stream that [Shrink] would release.
 func (s StreamState) Reserves() bool { return s.Quota > 0 && s.FormerQuota == 0 }
 
-// AlmostFull reports whether a member has used most of the quota of a stream that is not shrunk.
+// AlmostFull reports whether the stream has used at least 80% of its quota. It is false for a
+// shrunk stream.
 func (s StreamState) AlmostFull() bool {
 	return s.Reserves() && float64(s.Bytes) >= 0.8*float64(s.Quota)
 }
 
-// Prepare creates what is missing of a log's streams and consumers, and corrects what is different.
-// So it also adds a member to a log that is in use, and changes the quotas and the number of
-// replicas. It takes nothing away: a member that is not listed any more keeps its streams. The
-// error wraps a *ConfigError for each stream and consumer that the server does not let it correct.
-// It wraps [ErrLimit] if the account is too small, and [syscall.ENOSPC] if the servers cannot
-// reserve the quotas. Only the operator can call Prepare.
+// Prepare creates a log's missing streams and consumers, and updates any whose configuration
+// differs from cfg. It can therefore add a member to a live log, and change the quotas and the
+// number of replicas. A member that is no longer listed keeps its streams. Only the operator can
+// call Prepare.
+//
+// The error wraps a *ConfigError for the first stream or consumer that the server refuses to
+// update. It wraps [ErrLimit] if the account's limits are too low, and [syscall.ENOSPC] if the
+// servers cannot reserve the quotas.
 func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -111,13 +115,15 @@ func (o *operator) prepare(ctx context.Context) error {
 	if err := o.checkNames(ctx, cfg.streamNames()...); err != nil {
 		return err
 	}
-	// This fails first on a full disk, where creating a lost stream again would delete its files.
+	// Rewrite the metadata first to detect a full disk, on which recreating a lost stream would
+	// delete its files.
 	if err := o.rewriteStreams(ctx); err != nil {
 		return err
 	}
 	var wanted []jetstream.StreamConfig
 	for _, member := range cfg.Members {
-		// The parts come first: if their quota is refused, the heads must not keep a share of it.
+		// Create the parts stream first, so that if the quota is refused, no heads stream is left
+		// with a reservation derived from it.
 		wanted = append(wanted, o.parts(member), o.heads(member))
 	}
 	for _, want := range append(wanted, o.common()) {
@@ -135,15 +141,16 @@ func (o *operator) prepare(ctx context.Context) error {
 	return o.rewriteStreams(ctx)
 }
 
-// Check returns the state of the streams that exist: those of the members, then the common one. The
-// error wraps bus.ErrNone if a stream or a consumer is missing, and a *ConfigError if one is
-// different from what Prepare makes.
+// Check returns the state of the log's existing streams: the members' streams first, then the
+// common stream. The error wraps bus.ErrNone if a stream or consumer is missing, and a *ConfigError
+// if its configuration differs from the one Prepare would set.
 func Check(ctx context.Context, nc *Conn, cfg LogConfig) ([]StreamState, error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
 		return nil, err
 	}
-	if err := o.once(ctx, o.readAccount, o.api("INFO")); errors.Is(err, ErrLimit) { // other errors recur below
+	// Other errors are ignored here because the checks below will report them.
+	if err := o.once(ctx, o.readAccount, o.api("INFO")); errors.Is(err, ErrLimit) {
 		return nil, err
 	}
 	var wanted []jetstream.StreamConfig
@@ -155,7 +162,7 @@ func Check(ctx context.Context, nc *Conn, cfg LogConfig) ([]StreamState, error) 
 	readers := cfg.readers()
 	states, behind := make([]StreamState, len(wanted)), make([]int, len(readers))
 	errs := make([]error, len(wanted)+len(readers))
-	var running sync.WaitGroup // concurrently, so that an outage costs RetryFor only once
+	var running sync.WaitGroup // check concurrently, so that an outage delays Check by only one RetryFor
 	for i, want := range wanted {
 		running.Go(func() {
 			errs[i] = o.each(ctx, want.Name, func(ctx context.Context) error {
@@ -181,7 +188,7 @@ func Check(ctx context.Context, nc *Conn, cfg LogConfig) ([]StreamState, error) 
 	return slices.DeleteFunc(states, func(s StreamState) bool { return s.Name == "" }), errors.Join(errs...)
 }
 
-// ReadHead returns the head under a subject. It is for the operator; members use Log.Get.
+// ReadHead returns the head stored under subject. It is for the operator; members use Log.Get.
 func ReadHead(ctx context.Context, nc *Conn, cfg LogConfig, subject string) (data []byte, err error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -190,19 +197,21 @@ func ReadHead(ctx context.Context, nc *Conn, cfg LogConfig, subject string) (dat
 	return o.Get(ctx, subject)
 }
 
-// belongs reports whether a stream is one of a log.
+// belongsToLog reports whether the named stream is part of log.
 func belongs(stream, log string) bool {
 	rest, ok := strings.CutPrefix(stream, log)
 	return ok && (rest == "" || rest == "-PRIVATE" || ofMember(rest))
 }
 
-// ofMember reports whether a name, without that of a log, is like that of a member's stream.
+// isMemberSuffix reports whether name, a stream name with the log name removed, has the form used
+// for per-member streams.
 func ofMember(name string) bool {
 	return strings.HasPrefix(name, HeadsStream("", "")) || strings.HasPrefix(name, PartsStream("", "")) ||
 		strings.HasPrefix(name, "-COPY-")
 }
 
-// clusterReplicas is the number of replicas of a log on a cluster, of which one may fail.
+// clusterReplicas is the number of replicas of a log on a cluster. Three replicas tolerate one
+// failure.
 const clusterReplicas = 3
 
 // operator manages the streams of a log.
@@ -212,11 +221,11 @@ type operator struct {
 	cluster  bool
 	replicas int
 	trial    bool      // see isTrial
-	placeBy  time.Time // if not zero, when to stop waiting for enough servers
+	placeBy  time.Time // deadline for the cluster to find enough servers for a stream; zero if none
 	account  account
-	restored int64 // bytes that Restore puts into the common stream
+	restored int64 // estimated size in bytes of the common stream after Restore
 
-	savedOwner map[string]string // the mark of the backup that Restore loads
+	savedOwner map[string]string // ownership metadata from the backup being restored
 }
 
 func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error) {
@@ -239,7 +248,7 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 	return o, err
 }
 
-// each calls do for a stream, and again while its error is transient.
+// retryStream runs do, an operation on stream, and retries it after transient errors.
 func (o *operator) each(ctx context.Context, stream string, do func(context.Context) error) error {
 	err := o.persist(ctx, do,
 		o.api("STREAM.INFO."+stream), o.api("STREAM.CREATE."+stream), o.api("STREAM.UPDATE."+stream))
@@ -249,8 +258,9 @@ func (o *operator) each(ctx context.Context, stream string, do func(context.Cont
 	return nil
 }
 
-// advise adds the repair to a lasting failure of the common stream. A cluster elects no leader for
-// a stream whose messages all servers have lost.
+// advise adds repair instructions to err if it is a transient error on the common stream that
+// outlasted the retries. Such an error can mean damage: a cluster elects no leader for a stream
+// whose messages are lost on all servers.
 func (o *operator) advise(stream string, err error) error {
 	if stream != o.want.Name || !transient(err) || errors.Is(err, ErrLimit) {
 		return err
@@ -259,7 +269,7 @@ func (o *operator) advise(stream string, err error) error {
 		err, commonAdvice)
 }
 
-// eachConsumer calls do for the consumer of a reader, and again while its error is transient.
+// retryConsumer runs do, an operation on reader's consumer, and retries it after transient errors.
 func (o *operator) eachConsumer(ctx context.Context, reader string, do func(context.Context) error) error {
 	name := o.want.Name + "." + reader
 	if err := o.persist(ctx, do, o.api("CONSUMER.INFO."+name), o.api("CONSUMER.CREATE."+name)); err != nil {
@@ -268,7 +278,7 @@ func (o *operator) eachConsumer(ctx context.Context, reader string, do func(cont
 	return nil
 }
 
-// prepareStream creates a stream, or corrects it.
+// prepareStream creates a stream, or updates an existing one to match want.
 func (o *operator) prepareStream(ctx context.Context, want jetstream.StreamConfig) error {
 	info, err := o.inspect(ctx, want)
 	var wrong *ConfigError
@@ -285,7 +295,8 @@ func (o *operator) prepareStream(ctx context.Context, want jetstream.StreamConfi
 	return err
 }
 
-// inspect checks a stream and returns its state, even if the error is a *ConfigError.
+// inspect compares a stream's configuration with want. It returns the stream's info even if the
+// error is a *ConfigError.
 func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*jetstream.StreamInfo, error) {
 	s, err := o.js.Stream(ctx, want.Name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
@@ -336,7 +347,6 @@ func (o *operator) inspectConsumer(ctx context.Context, reader string) (behind i
 	return behindOf(info.Cluster, o.replicas), nil
 }
 
-// stateOf returns the state of a stream.
 func stateOf(member string, info *jetstream.StreamInfo) StreamState {
 	s := StreamState{
 		Name:     info.Config.Name,
@@ -358,7 +368,7 @@ func stateOf(member string, info *jetstream.StreamInfo) StreamState {
 	return s
 }
 
-// behindOf returns how many replicas do not have everything that the leader has.
+// replicasBehind returns the number of replicas that have not caught up with the leader.
 func behindOf(cluster *jetstream.ClusterInfo, replicas int) int {
 	if cluster == nil {
 		return 0

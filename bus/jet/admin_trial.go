@@ -15,29 +15,30 @@ import (
 	"riskprop/bus"
 )
 
-// A trial is a consortium from riskprop demo --setup. Its log holds one session and is then thrown
-// away, so it reserves less for heads, and may have a single replica in a cluster.
+// A trial is a consortium created by riskprop demo --setup. Its log is discarded after one session,
+// so it reserves less storage for heads and may have a single replica even in a cluster.
 
-// trialName matches the random names of trials' logs.
+// trialName matches the randomly generated name of a trial log.
 var trialName = regexp.MustCompile(`^TRIAL-[A-Z2-7]{6}$`)
 
 // placementTimeout is how long a trial tries to get three replicas. A new cluster refuses them until
 // its leader has heard from three servers, each of which reports at least every ten seconds.
 const placementTimeout = 15 * time.Second
 
-// errTooLarge means that a smaller log might be accepted.
+// errTooLarge means that a log exceeds a storage limit, so a smaller one might be accepted.
 var errTooLarge = errors.New("the log is too large")
 
-// IsTrialName reports whether a log is named like that of a trial.
+// IsTrialName reports whether log has the form of a trial log's name.
 func IsTrialName(log string) bool { return trialName.MatchString(log) }
 
-// isTrial reports whether the handle is on a trial's log.
+// isTrial reports whether l is a trial log.
 func (l *Log) isTrial() bool {
 	return IsTrialName(l.cfg.Stream) && l.inSharedAccount() && !l.cfg.Owner.isInvited()
 }
 
-// PrepareTrial is [Prepare] for the new log of a trial. If a cluster refuses three replicas, it
-// creates one, and returns the cause. After an error, the caller calls [DeleteTrial].
+// PrepareTrial is like [Prepare], but for a new trial log. If a cluster refuses three replicas, it
+// uses a single replica and returns the reason in fallback. After an error, the caller should clean
+// up with [DeleteTrial].
 func PrepareTrial(ctx context.Context, nc *Conn, cfg LogConfig) (fallback string, err error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -57,7 +58,8 @@ func PrepareTrial(ctx context.Context, nc *Conn, cfg LogConfig) (fallback string
 	return p.Cause, o.adviseTrial(ctx, o.prepare(ctx))
 }
 
-// adviseTrial replaces a remedy that needs a consortium's commands by one that suits a trial.
+// adviseTrial adapts the remedy in a storage or account limit error to a trial, where the commands
+// for managing a consortium do not apply.
 func (o *operator) adviseTrial(ctx context.Context, err error) error {
 	p, explained := errors.AsType[*Problem](err)
 	if !explained || !(errors.Is(err, errTooLarge) || errors.Is(err, ErrLimit)) {
@@ -73,7 +75,7 @@ func (o *operator) adviseTrial(ctx context.Context, err error) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
 	defer cancel()
-	logs, _ := o.Logs(ctx) // without the list, the advice is only shorter
+	logs, _ := o.Logs(ctx) // on failure, the remedy just omits earlier trials
 	maps.DeleteFunc(logs, func(name string, _ Stored) bool { return name == o.want.Name || !IsTrialName(name) })
 	if len(logs) > 0 {
 		remedy += "; or, if one of these earlier trials is yours, delete it with riskprop demo --teardown NAME: " +
@@ -82,7 +84,7 @@ func (o *operator) adviseTrial(ctx context.Context, err error) error {
 	return problem(p.Cause, remedy, err)
 }
 
-// keepTrialReplicas makes the operator keep a trial's log at one replica, if it was created so.
+// keepTrialReplicas sets o.replicas to 1 if the trial log already exists with a single replica.
 func (o *operator) keepTrialReplicas(ctx context.Context) error {
 	return o.persist(ctx, func(ctx context.Context) error {
 		s, err := o.js.Stream(ctx, o.want.Name)
@@ -96,9 +98,10 @@ func (o *operator) keepTrialReplicas(ctx context.Context) error {
 	}, o.api("STREAM.INFO."+o.want.Name))
 }
 
-// DeleteTrial is [Delete] for a trial's log, even if that has lost streams. It refuses the log of
-// another owner. If cfg.Owner is nil, it refuses one that has an invitation, or sessions with
-// another id than session: a real consortium may have chosen a name like a trial's.
+// DeleteTrial is like [Delete], but for a trial log, and works even if some streams are missing. It
+// refuses to delete another owner's log. If cfg.Owner is nil, it refuses a log that has an
+// invitation or a session other than the given one, because a real consortium may have chosen a
+// name that looks like a trial's.
 func DeleteTrial(ctx context.Context, nc *Conn, cfg LogConfig, session string) (size int64, err error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -142,8 +145,8 @@ func (o *operator) checkOnlySession(ctx context.Context, streams []*jetstream.St
 	return err
 }
 
-// checkNotTornDown returns an error if the servers say that a trial's log is gone. Any other log
-// may yet be created or restored, so its parties keep waiting.
+// checkNotTornDown returns an error if l is a trial log that no longer exists on the servers. Other
+// missing logs may yet be created or restored, so their parties keep waiting.
 func (l *Log) checkNotTornDown(ctx context.Context) error {
 	if !l.isTrial() {
 		return nil

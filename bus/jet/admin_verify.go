@@ -20,22 +20,24 @@ const (
 	// scanBatch is the number of messages that one consumer scans. The operator may neither
 	// acknowledge messages nor answer flow control, so this is what bounds the data in flight.
 	scanBatch = 1000
-	// scanDraws bounds the consumers for one batch. The cluster places each on a random replica.
+	// maxScanConsumers limits the number of consumers created for one batch. The cluster places
+	// each on a random replica, so reaching every replica can take many tries.
 	scanDraws = 50
-	// A replica that is up to date, but idle for scanIdle heartbeats, lacks the next message.
+	// If an up-to-date replica delivers nothing for scanIdle heartbeats, sent scanBeat apart, the
+	// next message is considered lost.
 	scanBeat = 250 * time.Millisecond
 	scanIdle = 20
 	// scanWait is how long to wait for replicas that are starting.
 	scanWait = 5 * time.Second
-	// A replica that is silent for scanSilence counts as offline: a killed server does not sign
-	// off.
+	// A replica that is silent for scanSilence is considered offline, because a killed server does
+	// not announce its shutdown.
 	scanSilence = 3 * time.Second
 )
 
 // Verify makes every replica of the named streams read its messages, which verifies their
-// checksums. Only headers are transferred. It takes the streams in turn, newest messages first, so
-// it is also useful with a deadline. It needs one temporary consumer, and only the operator can
-// call it.
+// checksums. Only headers are transferred. It scans the streams round-robin, newest batch first, so
+// a scan cut short by a deadline is still useful. It needs one temporary consumer, and only the
+// operator can call it.
 //
 // If a replica cannot read a message, the error is a [*Problem] that wraps [ErrDamaged] and names
 // the server. Any other error means that no damage was found, but the scan is incomplete. It is a
@@ -77,22 +79,22 @@ func Verify(ctx context.Context, nc *Conn, cfg LogConfig, streams ...string) err
 	return v.result()
 }
 
-// verifier is one call of Verify.
+// verifier holds the state of one call to Verify.
 type verifier struct {
 	*operator
 	batch          uint64
 	scans          []*scan
-	damage, behind map[string]string // the first finding for each server
-	commonDamaged  bool              // a finding is in the common stream
-	unavailable    error             // the first warning: something cannot be scanned
-	failed         error             // the first other reason why something was not scanned
+	damage, behind map[string]string // first report of damage and of lag, keyed by server name
+	commonDamaged  bool              // whether damage was found in the common stream
+	unavailable    error             // first warning about an offline server, account limit or permission
+	failed         error             // first error, other than a warning, that left the scan incomplete
 }
 
-// scan is what remains to be verified of a stream.
+// scan tracks the progress of verifying one stream.
 type scan struct {
 	stream   string
 	replicas int
-	servers  []string // those that are running, the leader first
+	servers  []string // running servers that hold a replica, leader first
 	last     uint64
 }
 
@@ -114,7 +116,8 @@ func (v *verifier) leader(c *jetstream.ClusterInfo) string {
 	return c.Leader
 }
 
-// plan finds the running replicas of a stream. Until ready, it waits for all to be up to date.
+// plan records the stream's running replicas in s. It waits for all replicas to catch up, but not
+// past the deadline ready.
 func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
 	offline := func(r *jetstream.PeerInfo) bool {
 		return r.Offline || r.Active > scanSilence || (r.Active == 0 && !r.Current)
@@ -176,7 +179,8 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 					fmt.Sprintf("the server %q cannot read message %d of %s", server, lost, s.stream))
 			}
 		}
-		_ = v.once(context.WithoutCancel(ctx), func(ctx context.Context) error { // otherwise it expires
+		// If the deletion fails, the consumer expires on its own.
+		_ = v.once(context.WithoutCancel(ctx), func(ctx context.Context) error {
 			return v.js.DeleteConsumer(ctx, s.stream, consumer.Name)
 		})
 		if err != nil || len(left) == 0 {
@@ -186,7 +190,8 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 	return fmt.Errorf("the cluster did not place a consumer on the servers %q", left)
 }
 
-// draw creates a consumer on any one replica. It delivers one batch, once somebody subscribes.
+// createScanConsumer creates a consumer on a replica chosen by the cluster. Once it has a
+// subscriber, it delivers one batch, starting at sequence number first.
 func (v *verifier) draw(ctx context.Context, stream string, first uint64) (*jetstream.ConsumerInfo, error) {
 	name := "verify-" + rand.Text()
 	call := "CONSUMER.CREATE." + stream + "." + name
@@ -202,8 +207,9 @@ func (v *verifier) draw(ctx context.Context, stream string, first uint64) (*jets
 	}, v.api(call))
 }
 
-// firstLost returns the first message from first to last that a consumer skips, or 0. Deliveries
-// have their own numbers, which tell a loss in transit from one on disk.
+// firstLost returns the lowest sequence number in [first, last] that a consumer fails to deliver,
+// or 0. Deliveries are numbered separately from the stream, which distinguishes a loss in transit
+// from a loss on disk.
 func (v *verifier) firstLost(ctx context.Context, deliveries string, first, last uint64) (uint64, error) {
 	messages := make(chan *nats.Msg, 2*scanBatch)
 	sub, err := v.nc.ChanSubscribe(deliveries, messages)
@@ -220,7 +226,7 @@ func (v *verifier) firstLost(ctx context.Context, deliveries string, first, last
 		case <-ctx.Done():
 			return 0, ctx.Err()
 		}
-		var delivered, passed uint64 // before m
+		var delivered, passed uint64 // consumer and stream sequence numbers reached before m
 		meta, err := m.Metadata()
 		if err == nil {
 			delivered = meta.Sequence.Consumer - 1
@@ -255,7 +261,8 @@ func (v *verifier) result() error {
 	return cmp.Or(v.failed, v.unavailable)
 }
 
-// remedy advises a restore only if all servers of a stream are known to be damaged.
+// remedy returns repair instructions for the damage found. It recommends a restore only if all
+// servers that hold some stream are known to be damaged.
 func (v *verifier) remedy() string {
 	known := v.failed == nil && v.unavailable == nil
 	var intact []string
@@ -277,10 +284,10 @@ func (v *verifier) remedy() string {
 		return "stop that server, move its damaged store away and start it again: it copies the log from the others"
 	}
 	slices.Sort(intact)
-	if len(slices.Compact(intact)) > 1 { // more than three servers, with different streams
+	if len(slices.Compact(intact)) > 1 { // the streams are spread over more than three servers
 		return "keep all stores, and ask the servers' administrator to replace those replicas from the intact ones"
 	}
-	// Two empty servers can form a new cluster without the log.
+	// Never advise emptying two stores: two empty servers can form a new cluster without the log.
 	return fmt.Sprintf("the server %q is intact: stop the parties and all servers, move the other two stores away, "+
 		"put a copy of its store in place of each (never empty two stores), and start all again", intact[0])
 }

@@ -13,27 +13,27 @@ import (
 )
 
 const (
-	// Watch looks every second while heads are missing or something fails, and otherwise less and
-	// less often: a look takes three or four requests for each member.
+	// Watch checks every second while heads are missing or requests fail. It backs off while the
+	// log is idle, because a check costs three or four requests per member.
 	lookEvery     = time.Second
 	idleLookEvery = 10 * time.Second
-	// patience is how long heads may be missing in the common stream before Watch mends that. After
-	// that it waits at least for recovery, since leaders that change often make the stream take heads
-	// twice.
+	// firstRepairDelay is how long the common stream may stall before Watch attempts a repair.
+	// Further attempts are at least repairInterval apart, because frequent leader changes make the
+	// stream copy heads twice.
 	patience = 5 * time.Second
 	recovery = 15 * time.Second
 )
 
-// Progress says how far the common stream has come with the heads of a member.
+// Progress describes how many of a member's heads have been copied to the common stream.
 type Progress struct {
-	Written uint64 // heads that the member's stream has
-	Taken   uint64 // those of them that the common stream has
+	Written uint64 // number of heads in the member's own stream
+	Taken   uint64 // number of heads copied to the common stream
 }
 
-// Missing returns the number of heads that the common stream lacks. It can lack some for a moment.
+// Missing returns the number of heads not yet copied to the common stream. A brief lag is normal.
 func (p Progress) Missing() uint64 { return p.Written - min(p.Written, p.Taken) }
 
-// Follow returns the progress for each member.
+// Follow returns the current [Progress] of each member, keyed by name.
 func Follow(ctx context.Context, nc *Conn, cfg LogConfig) (map[string]Progress, error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -56,7 +56,8 @@ func (o *operator) follow(ctx context.Context) (map[string]Progress, error) {
 	return all, nil
 }
 
-// look returns the progress for the members whose streams answer at once, and why others do not.
+// checkProgress queries each member's streams once, without retrying. It returns the progress it
+// could read, together with any errors.
 func (o *operator) look(ctx context.Context) (map[string]Progress, error) {
 	all := make(map[string]Progress)
 	var errs []error
@@ -103,7 +104,7 @@ func Settle(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	return err
 }
 
-// progress returns the progress for a member.
+// progress returns how many heads member has written and how many have reached the common stream.
 func (o *operator) progress(ctx context.Context, member string) (p Progress, err error) {
 	var some bool
 	if p.Taken, some, err = o.taken(ctx, member); err != nil {
@@ -120,8 +121,8 @@ func (o *operator) progress(ctx context.Context, member string) (p Progress, err
 	return p, nil
 }
 
-// taken finds the last head that the common stream has from a member, and returns its number in the
-// member's own stream. Headers also name that number, but a member can forge them.
+// lastCopied finds member's last head in the common stream and returns its sequence number in the
+// member's own stream. The message headers also carry that number, but a member can forge them.
 func (o *operator) taken(ctx context.Context, member string) (seq uint64, found bool, err error) {
 	heads := o.heads(member)
 	last, err := o.last(ctx, o.want.Name, heads.Subjects[0])
@@ -132,7 +133,7 @@ func (o *operator) taken(ctx context.Context, member string) (seq uint64, found 
 	return original.Seq, true, err
 }
 
-// position is where a stream has a message.
+// position identifies a message within a stream.
 type position struct {
 	Subject string
 	Seq     uint64
@@ -149,12 +150,14 @@ func (o *operator) last(ctx context.Context, stream, subject string) (position, 
 	return answer.Message, err
 }
 
-// Watch looks until ctx ends whether the common stream has all heads of the members, and reports
-// it. When a server fails, the stream can stop taking the heads of a member for half a minute or
-// longer. If it lacks heads and has taken none for some seconds, Watch makes another server lead
-// it, which ends that. If that does not help, or there is no other server, it calls [Retake]. It
-// reports either as mended. If the account requires a size for the common stream, Watch raises it
-// before the stream is full. It returns early if the log is another consortium's.
+// Watch periodically checks that the members' heads reach the common stream, and passes each result
+// to report. It runs until ctx is done or it finds that the log belongs to another consortium.
+//
+// After a server failure, the common stream can stop copying a member's heads for half a minute or
+// longer. If copying stalls for several seconds, Watch forces a leader change to restart it. If
+// that does not help, or there is no other server, it calls [Retake]. After either repair, report
+// is called with mended set. If the account requires a size limit on the common stream, Watch
+// raises the limit before the stream is full.
 func Watch(
 	ctx context.Context, nc *Conn, cfg LogConfig, report func(all map[string]Progress, mended bool, err error),
 ) error {
@@ -175,10 +178,10 @@ func Watch(
 		if len(all) > 0 {
 			here = stay{}
 			err = errors.Join(err, o.once(ctx, o.grow))
-		} else if err != nil && !errors.Is(err, ErrIncomplete) { // a loss is an answer
+		} else if err != nil && !errors.Is(err, ErrIncomplete) { // ErrIncomplete means that the server did respond
 			o.noAnswer(&here, err)
 		}
-		if errors.Is(err, ErrOtherOwner) { // the log was deleted, and its name has been taken
+		if errors.Is(err, ErrOtherOwner) { // the log was deleted and another consortium reused its name
 			return err
 		}
 		mended, failed := o.mend(ctx, w.due(time.Now(), all))
@@ -194,8 +197,8 @@ func Watch(
 	}
 }
 
-// nextLook returns the time from one look to the next, given the previous one. It doubles while the
-// log is complete and nobody writes.
+// nextCheckInterval returns the interval until Watch's next check, given the previous interval
+// pause. The interval doubles, up to a limit, while no heads are missing or being written.
 func nextLook(pause time.Duration, before, now map[string]Progress, err error) time.Duration {
 	idle := err == nil && maps.Equal(before, now)
 	for _, p := range now {
@@ -207,7 +210,9 @@ func nextLook(pause time.Duration, before, now map[string]Progress, err error) t
 	return min(max(2*pause, lookEvery), idleLookEvery)
 }
 
-// mend does what is due for members, by the number of the attempt, from 1.
+// repair tries to restart the copying of heads for the members in due, which maps each to its
+// attempt number, starting at 1. With several replicas, every third attempt calls retake and the
+// others force a leader change. With one replica, every attempt but the first calls retake.
 func (o *operator) mend(ctx context.Context, due map[string]int) (mended bool, err error) {
 	lead := false
 	for member, attempt := range due {
@@ -231,14 +236,13 @@ func (o *operator) mend(ctx context.Context, due map[string]int) (mended bool, e
 	return mended, err
 }
 
-// Retake makes the common stream take all heads of a member again, from a copy. Readers ignore
-// second copies.
+// Retake makes the common stream fetch all of member's heads again, from a new copy of the member's
+// heads stream. Readers ignore the duplicates.
 //
-// This is against a member that keeps the common stream from taking another's heads. The server
-// remembers by a header of a stream's messages what it has taken from where. It means to refuse
-// this header from members, but overlooks it after certain others. Nobody can forge such a header
-// for a copy before it is there, since its name is random. The writer of the forged header is on
-// the log.
+// This defends against a malicious member that blocks another member's heads. The server tracks its
+// position in each source stream with a message header. It is meant to reject that header from
+// members, but misses it when it follows certain other headers. The copy has a random name, so
+// nobody can forge a header for it in advance. The log shows who wrote a forged header.
 func Retake(ctx context.Context, nc *Conn, cfg LogConfig, member string) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -289,18 +293,19 @@ func (o *operator) retake(ctx context.Context, member string) error {
 	return o.deleteCopy(ctx, member, before)
 }
 
-// watcher knows for each member how long the common stream has taken nothing from it.
+// watcher tracks, for each member, how long the copying of its heads to the common stream has been
+// stalled.
 type watcher map[string]standing
 
-// standing is the last progress for a member.
+// stallState records a member's last observed progress and the repair attempts made since.
 type standing struct {
 	taken    uint64
-	since    time.Time // when it was made, or the last attempt to mend that there is none
+	since    time.Time // when copying last advanced or was up to date, or a repair was last tried
 	attempts int
 }
 
-// due returns the members for which the log must be mended, with the number of the attempt. After a
-// few attempts for a member they become rare, since one can write heads that no stream takes over.
+// dueRepairs updates w and returns the members that need a repair now, each with its attempt
+// number. Repeated attempts back off, because a member can write heads that will never be copied.
 func (w watcher) due(now time.Time, all map[string]Progress) map[string]int {
 	members := make(map[string]int)
 	for member, p := range all {
@@ -316,7 +321,7 @@ func (w watcher) due(now time.Time, all map[string]Progress) map[string]int {
 	return members
 }
 
-// pauseBefore returns how long to wait before an attempt to mend the log for a member.
+// repairDelay returns how long to wait before the given repair attempt, counting from 1.
 func pauseBefore(attempt int) time.Duration {
 	switch {
 	case attempt == 1:

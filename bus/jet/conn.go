@@ -9,15 +9,15 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// The pause between two attempts to connect to the same server grows by reconnectWait with each, up
-// to longestWait: a party that is not admitted any more would fill the servers' logs.
+// The delay between attempts to connect to the same server grows by reconnectWait each time, up to
+// longestWait. Otherwise a party whose access was revoked would flood the servers' logs.
 const (
 	reconnectWait = 250 * time.Millisecond
 	longestWait   = 10 * time.Second
 )
 
-// pause returns how long to wait after so many attempts. Not all parties come back at the same
-// moment.
+// reconnectDelay returns how long to wait after the given number of attempts. It adds jitter so
+// that the parties do not all reconnect at once.
 func pause(attempts int) time.Duration {
 	return min(time.Duration(attempts)*reconnectWait, longestWait) + rand.N(reconnectWait)
 }
@@ -54,7 +54,7 @@ func Options(name string, handlers ...func(error)) []nats.Option {
 		nats.CustomInboxPrefix(InboxPrefix(name)),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { report(err) }),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
-			if err != nil { // nil if this side closed it
+			if err != nil { // err is nil if the client closed the connection
 				report(fmt.Errorf("connection lost: %w", err))
 			}
 		}),

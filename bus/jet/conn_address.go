@@ -40,13 +40,14 @@ func checkTransport(scheme, address string, allowNonTLS bool) error {
 	return nil
 }
 
-// certifiedName returns the name that the certificate at host:port must have. Clusters usually
-// advertise bare IP addresses. As in nats.go, such a server must have the name of a configured one.
+// certifiedName returns the host name to verify in the certificate of the server at address.
+// Clusters usually advertise bare IP addresses; as in nats.go, a server discovered that way is
+// verified against the host name of a configured server.
 func certifiedName(address string, configured []string) string {
 	host, _, _ := net.SplitHostPort(address)
 	name := host
 	for _, server := range configured {
-		_, known, _ := parseServer(server) // Dial has checked it
+		_, known, _ := parseServer(server) // already validated by Dial
 		if known == address || net.ParseIP(host) == nil {
 			return host
 		}
@@ -81,7 +82,7 @@ func hostPort(u *url.URL) string {
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port))
 }
 
-// loopback reports whether host:port is on the loopback interface.
+// isLoopback reports whether address, a host:port, is on the loopback interface.
 func loopback(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
 	addr, err := netip.ParseAddr(host)

@@ -9,8 +9,8 @@ import (
 
 // certificateOffer is the response to a server's request for a client certificate.
 type certificateOffer struct {
-	certificate *tls.Certificate // nil if none was sent
-	err         error            // why the configured one could not be read
+	certificate *tls.Certificate // nil if no certificate was sent
+	err         error            // error from loading the configured certificate
 }
 
 // clientCertificate implements tls.Config.GetClientCertificate.

@@ -25,12 +25,12 @@ const dialTimeout = 5 * time.Second
 // Reasons why Dial cannot use a server. The error of Dial wraps one of them for each server,
 // together with the error of the client library.
 var (
-	// ErrUnreachable means that there is no connection to the address, or no answer.
+	// ErrUnreachable means that the connection failed or the server did not respond.
 	ErrUnreachable = errors.New("cannot reach the server: check that it is running and that the address is right")
 	// ErrCertificate means that the server's certificate could not be verified.
 	ErrCertificate = errors.New("cannot verify the server's certificate: " +
 		"check that the configured CA issued it, that it names this host, and that it has not expired")
-	// ErrNoTLS means that the server does not speak the NATS protocol, or not with TLS 1.3.
+	// ErrNoTLS means that the server does not support the NATS protocol over TLS 1.3.
 	ErrNoTLS = errors.New("the server does not speak the NATS protocol with TLS 1.3: " +
 		"check that this is its address for clients")
 	// ErrNotAdmitted means that the server refuses the party's login.
@@ -47,36 +47,37 @@ type Credentials struct {
 	NKey string                       // public user key, U...
 	Sign func([]byte) ([]byte, error) // signs the server's challenge with the private key
 
-	// These are called for each connection, so that what they read can be renewed meanwhile.
-	JWT    func() (string, error) // returns a document about the key, for servers in operator mode; otherwise nil
-	Secret func() (string, error) // returns a password or a token, which replaces the key; otherwise nil
-	CA     func() ([]byte, error) // returns root certificates in PEM; if nil, the system's count
+	// These functions are called for each connection, so credentials can be renewed without a
+	// restart.
+	JWT    func() (string, error) // returns the user JWT for servers in operator mode; may be nil
+	Secret func() (string, error) // returns a password or token to use instead of the key; may be nil
+	CA     func() ([]byte, error) // returns root certificates in PEM; if nil, the system roots are used
 
 	// Certificate is called if a server asks for a client certificate.
 	// It and its result may be nil.
 	Certificate func() (*tls.Certificate, error)
 
-	User   string // whose password Secret returns; empty for a token
-	Source string // names the file or the variables with the login; empty if that is the party's own key
+	User   string // user name if Secret returns a password; empty for a token
+	Source string // file or variables that supplied the login; empty if the party's own key is used
 
-	// SharedAccount means that all parties use the account that has the streams. Without a Source,
-	// the party then connects anonymously to servers that do not take its key.
+	// SharedAccount means that all parties use the NATS account that holds the streams. If Source
+	// is empty and a server rejects the party's key, the party then connects anonymously.
 	SharedAccount bool
-	AllowNonTLS   bool // nats:// may name another machine
-	Discover      bool // given one server, also reconnect to those that it advertises
+	AllowNonTLS   bool // allow nats:// for non-loopback addresses
+	Discover      bool // if only one server is configured, also reconnect to the servers it advertises
 
-	InboxPrefix string // of the subjects on which replies arrive; if empty, InboxPrefix(Name)
+	InboxPrefix string // prefix of reply subjects; defaults to InboxPrefix(Name)
 
-	Proxy Proxy // through which the servers are reached
+	Proxy Proxy // HTTP proxy used to reach the servers, if any
 }
 
 // Dial connects to the first of servers that admits the party. If the connection is lost later, it
-// reconnects to any of them, and tries forever. Unless c.Discover is set, it ignores other servers
-// that these advertise. handlers are called for asynchronous errors.
+// retries all of them indefinitely. Servers advertised by the cluster are ignored unless c.Discover
+// is set. handlers are called for asynchronous errors.
 //
-// Servers all have the form tls://host:port, or all wss://host[:port][/path], and must support TLS
-// 1.3. Those that expect the TLS handshake first are detected. On the loopback interface, or
-// with AllowNonTLS, nats://host:port is also allowed, without TLS.
+// The addresses must all use the same scheme, tls://host:port or wss://host[:port][/path], and the
+// servers must support TLS 1.3. Dial detects servers that expect the TLS handshake first. On the
+// loopback interface, or with AllowNonTLS, nats://host:port is also allowed, without TLS.
 //
 // The error says for each server why it cannot be used and what to do. Where the reason is known,
 // the error wraps ErrUnreachable, ErrCertificate, ErrNoTLS, ErrNotAdmitted, ErrCrowded or ErrProxy.
@@ -97,13 +98,13 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		nats.Timeout(dialTimeout),
 		nats.SetCustomDialer(d),
 		closeWhenIdle,
-		nats.SkipHostLookup(), // left to the dialer or the proxy
+		nats.SkipHostLookup(), // the dialer or the proxy resolves host names
 		nats.ReconnectErrHandler(func(_ *nats.Conn, err error) { d.failure.Store(new(d.explain(err))) }),
 		nats.ReconnectHandler(func(*nats.Conn) { d.failure.Store(nil) }),
 		nats.DontRandomize(),
 		nats.IgnoreDiscoveredServers(),
 		nats.CustomInboxPrefix(cmp.Or(c.InboxPrefix, InboxPrefix(c.Name))),
-		nats.IgnoreAuthErrorAbort(), // a server that is being reconfigured may not know us for a while
+		nats.IgnoreAuthErrorAbort(), // a server being reconfigured may briefly reject the login
 		func(o *nats.Options) error {
 			o.CustomDialer = securingDialer{o.CustomDialer, d}
 			o.Secure = scheme != "nats" // if false, the server may still require TLS
@@ -130,7 +131,7 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 			}
 			return nc, nil
 		}
-		d.last.close() // the client library leaves it open after a failed WebSocket upgrade
+		d.last.close() // nats.go leaves the connection open after a failed WebSocket upgrade
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
@@ -140,9 +141,9 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 	return nil, errors.Join(errs...)
 }
 
-// reconnectWithDiscovery replaces a working connection by one that learns the cluster's other
-// servers. On a first attempt, discovery would offer a refused login to all of them, and report only
-// the last one's error.
+// reconnectWithDiscovery replaces nc with a connection that discovers the cluster's other servers.
+// Discovery is off for the first connection, because the client library would retry a rejected
+// login on every server and report only the last error.
 func reconnectWithDiscovery(nc *nats.Conn) (*nats.Conn, error) {
 	nc.Close()
 	options := nc.Opts
@@ -150,7 +151,7 @@ func reconnectWithDiscovery(nc *nats.Conn) (*nats.Conn, error) {
 	return options.Connect()
 }
 
-// CertificateEnd returns when the certificate of a server ends, even if that was in the past.
+// CertificateEnd returns the expiry time of server's certificate, even if it has already expired.
 func CertificateEnd(ctx context.Context, server string, c Credentials) (time.Time, error) {
 	nc, err := Dial(ctx, []string{server}, c)
 	var refused *tls.CertificateVerificationError
@@ -162,7 +163,7 @@ func CertificateEnd(ctx context.Context, server string, c Credentials) (time.Tim
 	}
 	defer nc.Close()
 	state, err := nc.TLSConnectionState()
-	if err != nil { // the library does not know of a handshake that the dialer performed
+	if err != nil { // nats.go has no TLS state if the dialer performed the handshake
 		if route, _ := Probe(ctx, server, c.Proxy); route.TLS != nil {
 			state, err = *route.TLS, nil
 		}
@@ -173,8 +174,8 @@ func CertificateEnd(ctx context.Context, server string, c Credentials) (time.Tim
 	return state.PeerCertificates[0].NotAfter, nil
 }
 
-// roots returns the root certificates. As in package tls, nil stands for the system's, which are
-// read only once.
+// roots returns the configured root certificates. As in package tls, nil selects the system roots,
+// which are loaded only once.
 func (c Credentials) roots() (*x509.CertPool, error) { return readRoots(c.CA) }
 
 // noSystemRoots reports whether the system trusts no CA. On macOS and Windows, which verify
@@ -184,7 +185,7 @@ func noSystemRoots() bool {
 	return err == nil && roots.Equal(x509.NewCertPool())
 }
 
-// readRoots parses the certificates that read returns. Without read, it returns nil.
+// readRoots parses the PEM certificates that read returns. It returns nil if read is nil.
 func readRoots(read func() ([]byte, error)) (*x509.CertPool, error) {
 	if read == nil {
 		return nil, nil
@@ -206,7 +207,7 @@ func reconnectError(nc *nats.Conn) error {
 	if !dialed || nc.IsClosed() {
 		return nil
 	}
-	if err := nc.LastError(); err != nil { // the library keeps only errors from the greeting onwards
+	if err := nc.LastError(); err != nil { // nats.go does not record errors that precede the server's greeting
 		return d.inner.explain(err)
 	}
 	if err := d.inner.failure.Load(); err != nil {
@@ -232,7 +233,8 @@ func (d *dialer) explain(err error) error {
 		return err
 	case clientCertErr != nil:
 		return clientCertErr
-	case strings.Contains(err.Error(), "invalid websocket connection"): // also if a reverse proxy's server is down
+	// This error also occurs if the server behind a reverse proxy is down.
+	case strings.Contains(err.Error(), "invalid websocket connection"):
 		err = fmt.Errorf("%w: check the path, and that proxies pass WebSocket upgrades", err)
 	case refusesLogin(err):
 		return d.credentials.refused(d.scheme, err)
@@ -261,22 +263,23 @@ func (d *dialer) explain(err error) error {
 	return fmt.Errorf("%w (%w)", meaning, err)
 }
 
-// dialer makes network connections. Until established is called, they end with Dial's context.
+// dialer opens network connections for the client library. Until established is called, cancelling
+// the context passed to Dial closes them.
 type dialer struct {
 	scheme      string
-	servers     []string // as configured
+	servers     []string // configured server URLs
 	credentials Credentials
 
 	mu   sync.Mutex
-	ctx  context.Context // nil after established
+	ctx  context.Context // context passed to Dial; nil once established has been called
 	stop []func() bool
 
-	last link // the latest attempt; the client library makes one at a time
+	last link // latest connection attempt; the client library never dials concurrently
 
 	verified atomic.Bool                      // the latest attempt negotiated TLS 1.3 with a valid certificate
-	heard    atomic.Bool                      // in the latest attempt, the client library has read something
-	failure  atomic.Pointer[error]            // of the latest reconnect that failed before the greeting
-	offer    atomic.Pointer[certificateOffer] // nil unless the server has asked for one in the latest attempt
+	heard    atomic.Bool                      // the client library received data in the latest attempt
+	failure  atomic.Pointer[error]            // error from the latest reconnect that failed before the greeting
+	offer    atomic.Pointer[certificateOffer] // nil unless a client certificate was requested in the latest attempt
 }
 
 func (d *dialer) tlsConfig(roots *x509.CertPool) *tls.Config {
@@ -312,7 +315,8 @@ func (d *dialer) Dial(_, address string) (net.Conn, error) {
 	d.verified.Store(false)
 	d.heard.Store(false)
 	d.offer.Store(nil)
-	if err := checkTransport(d.scheme, address, d.credentials.AllowNonTLS); err != nil { // a discovered server
+	// Discovered servers have not been validated by checkServers.
+	if err := checkTransport(d.scheme, address, d.credentials.AllowNonTLS); err != nil {
 		return nil, err
 	}
 	roots, err := d.credentials.roots()
@@ -337,8 +341,9 @@ func (d *dialer) Dial(_, address string) (net.Conn, error) {
 	return drainedConn{l.conn, &d.heard}, nil
 }
 
-// drainedConn leaves it to Read to report that the server has hung up. The client library writes
-// CONNECT and PING separately, and would miss a refusal that arrives between them.
+// drainedConn ignores write errors caused by the server closing the connection, so that Read
+// reports the failure instead. The client library writes CONNECT and PING separately, and would
+// otherwise miss a refusal that arrives between them.
 type drainedConn struct {
 	net.Conn
 	heard *atomic.Bool // set once Read has returned data

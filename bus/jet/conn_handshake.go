@@ -14,24 +14,26 @@ import (
 )
 
 const (
-	// greetingWait is how long a tls:// server has to speak first, before the client starts TLS. A
-	// later greeting still works. A server with handshake_first waits 2 s by default.
+	// greetingWait is how long the client waits for a tls:// server's greeting before it starts
+	// TLS. A late greeting is still handled. A server with handshake_first waits 2 s for the
+	// handshake by default.
 	greetingWait = 250 * time.Millisecond
 	maxGreeting  = 64 << 10 // bytes
 
-	// The first byte of TLS records.
+	// TLS record types, found in the first byte of a record.
 	recordAlert, recordHandshake = 21, 22
 )
 
-// greeting is what a server announces in its first line.
+// greeting holds fields of the INFO line that a server sends on a new connection.
 type greeting struct {
 	Version      string `json:"version"`
 	TLSRequired  bool   `json:"tls_required"`
 	TLSAvailable bool   `json:"tls_available"`
 }
 
-// greetedConn removes the plain-text greeting, if there is one, from the start of a connection. So
-// one handshake works whether the server greets before TLS or after it (handshake_first).
+// greetedConn strips the plain-text greeting, if any, from the start of a connection, so that the
+// same TLS handshake works whether the server sends its greeting before TLS or after it
+// (handshake_first).
 type greetedConn struct {
 	net.Conn
 	r       *bufio.Reader
@@ -47,7 +49,8 @@ func (c *greetedConn) Read(p []byte) (int, error) {
 	return c.r.Read(p)
 }
 
-// readGreeting waits for the server's first byte, and reads a greeting unless TLS starts there.
+// readGreeting waits for the server's first byte, then reads the greeting unless that byte starts a
+// TLS record.
 func (c *greetedConn) readGreeting() error {
 	if c.started {
 		return nil
@@ -74,12 +77,12 @@ func (c *greetedConn) readGreeting() error {
 	return nil
 }
 
-// handshake waits for a tls:// server to greet, and starts TLS if it does not. After a prompt
-// greeting, TLS is left to the client library.
+// handshake waits up to greetingWait for a tls:// server's greeting, and starts TLS if none
+// arrives. Otherwise it leaves the TLS handshake to the client library.
 func (l *link) handshake(config *tls.Config) error {
 	l.greeted = &greetedConn{Conn: l.conn, r: bufio.NewReaderSize(l.conn, maxGreeting)}
 	l.conn = l.greeted
-	_ = l.conn.SetDeadline(time.Now().Add(greetingWait)) // if this fails, so does reading
+	_ = l.conn.SetDeadline(time.Now().Add(greetingWait)) // if this fails, the read below fails too
 	_, err := l.greeted.r.Peek(1)
 	_ = l.conn.SetDeadline(time.Now().Add(dialTimeout))
 	switch {
@@ -98,7 +101,7 @@ func (l *link) secure(config *tls.Config) error {
 	return l.tls.Handshake()
 }
 
-// unread returns a connection that yields data before its own bytes.
+// unread wraps conn so that reads return data first and then continue from conn.
 func unread(conn net.Conn, data []byte) net.Conn {
 	if len(data) == 0 {
 		return conn

@@ -8,8 +8,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// chooseAccounts is the remedy for a consortium that expects accounts which the servers do not
-// have.
+// chooseAccounts is the remedy shown when a consortium expects per-party NATS accounts that the
+// servers do not have.
 const chooseAccounts = "to use one account for all parties, set shared_account: true in each configuration " +
 	"(with an invitation, run riskprop invite --shared-account); for separate accounts, see docs/nats.md"
 
@@ -22,8 +22,8 @@ func (c Credentials) connect(server string, options []nats.Option) (*nats.Conn, 
 	return nc, err
 }
 
-// login returns the option that authenticates the party. The library takes no error from the
-// handler of a secret, so one that cannot be read any more is refused by the server.
+// login returns the option that authenticates the party. The client library's password and token
+// callbacks cannot return an error, so an unreadable secret shows up as a rejected login.
 func (c Credentials) login() nats.Option {
 	secret := func() string {
 		text, _ := c.Secret()
@@ -40,13 +40,15 @@ func (c Credentials) login() nats.Option {
 	return nats.UserInfoHandler(func() (string, string) { return c.User, secret() })
 }
 
-// refusesLogin reports whether a server has refused a login, or does not take its kind.
+// isLoginRefused reports whether err means that the server rejected the login or does not support
+// its authentication method.
 func refusesLogin(err error) bool {
 	return errors.Is(err, nats.ErrAuthorization) || errors.Is(err, nats.ErrAuthExpired) ||
 		errors.Is(err, nats.ErrNkeysNotSupported)
 }
 
-// refused explains an error for which refusesLogin holds. The server itself gives no reason.
+// explainRefusal adds a likely cause and remedy to err, a rejected login. The server itself gives
+// no reason.
 func (c Credentials) refused(scheme string, err error) error {
 	switch {
 	case c.JWT != nil:
@@ -68,13 +70,13 @@ func (c Credentials) refused(scheme string, err error) error {
 	return fmt.Errorf("%w (%w)", ErrNotAdmitted, err)
 }
 
-// inSharedAccount reports whether a connection from Dial is in the account of all parties.
+// inSharedAccount reports whether nc was created by Dial with SharedAccount set.
 func inSharedAccount(nc *Conn) bool {
 	d, dialed := nc.Opts.CustomDialer.(securingDialer)
 	return dialed && d.inner.credentials.SharedAccount
 }
 
-// inSharedAccount reports whether the handle is in the account of all parties.
+// inSharedAccount reports whether l uses a NATS account shared by all parties.
 func (l *Log) inSharedAccount() bool {
 	if l.cfg.Borrowed {
 		return l.cfg.APIPrefix == DefaultAPIPrefix

@@ -8,24 +8,24 @@ import (
 	"time"
 )
 
-// AskServer is the subject on which users ask their server about themselves. The answer includes
-// the server's time.
+// AskServer is the subject on which a client requests information about its own NATS user. The
+// reply includes the server's time.
 const AskServer = "$SYS.REQ.USER.INFO"
 
-const maxServerInfo = 64 << 10 // maximum size of the answer in bytes
+const maxServerInfo = 64 << 10 // maximum size of an AskServer reply, in bytes
 
-// Now returns the time by the clock of the server that the log is connected to. It writes nothing
-// to the log. It makes one attempt, with a timeout of 3 seconds. The error wraps ErrDenied if the
-// server's configuration does not permit the request.
+// Now returns the current time according to the connected server. It writes nothing to the log. It
+// makes one attempt, with a timeout of 3 seconds. The error wraps ErrDenied if the server's
+// configuration does not permit the request.
 //
-// A server can return any time. Use it only for decisions that this party could also base on its
-// own clock.
+// The result is untrusted. Use it only for decisions that this party could also base on its own
+// clock.
 func (l *Log) Now(ctx context.Context) (time.Time, error) {
 	info, err := l.askServer(ctx)
 	return info.Server.Time, err
 }
 
-// serverInfo is what a server says about itself and a user.
+// serverInfo is the reply to an AskServer request.
 type serverInfo struct {
 	Server struct{ Time time.Time }
 	Data   struct {
@@ -35,7 +35,7 @@ type serverInfo struct {
 	}
 }
 
-// askServer makes one attempt to ask the server about itself and this party.
+// askServer requests the server's time and this party's permissions, without retrying.
 func (l *Log) askServer(ctx context.Context) (info serverInfo, err error) {
 	try := func(ctx context.Context) error {
 		m, err := l.nc.RequestWithContext(ctx, AskServer, nil)
@@ -51,7 +51,7 @@ func (l *Log) askServer(ctx context.Context) (info serverInfo, err error) {
 	return info, nil
 }
 
-// readServerInfo reads a server's answer.
+// readServerInfo parses and validates the reply to an AskServer request.
 func readServerInfo(answer []byte) (info serverInfo, err error) {
 	if len(answer) > maxServerInfo {
 		return info, fmt.Errorf("the answer has %d bytes, want at most %d", len(answer), maxServerInfo)

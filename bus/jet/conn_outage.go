@@ -37,7 +37,7 @@ type Outages struct {
 	present Outage
 }
 
-// Met records an attempt that got no answer.
+// Met records an attempt that failed with err, starting an outage if none is in progress.
 func (o *Outages) Met(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -47,7 +47,7 @@ func (o *Outages) Met(err error) {
 	o.present.Err = err
 }
 
-// Over records an answer of any kind, which ends the outage.
+// Over ends the current outage. Call it when the log responds, even with an error.
 func (o *Outages) Over() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -61,22 +61,22 @@ func (o *Outages) Present() (Outage, bool) {
 	return o.present, o.present.Err != nil
 }
 
-// ErrBehind means that the common stream has not taken over a head of this member for some time, so
-// that nobody else reads it.
+// ErrBehind means that one of this member's heads is overdue in the common stream, so the other
+// parties cannot see it yet.
 var ErrBehind = errors.New("this member's head is stored, but has not reached the common stream: " +
 	"ask the operator to run riskprop log watch")
 
-// maxBehind is how long a head may be on its way to the common stream before that is an outage.
+// maxBehind is how long a head may take to reach the common stream before an outage is reported.
 const maxBehind = 10 * time.Second
 
-// underway are the heads that a handle has written and perhaps not read yet. It is safe for
-// concurrent use.
+// pendingHeads tracks the heads that a Log has written but may not have read back yet. It is safe
+// for concurrent use.
 type underway struct {
 	mu    sync.Mutex
-	heads map[string]time.Time // by subject: when they were written
+	heads map[string]time.Time // write time of each head, keyed by subject
 }
 
-// add notes that a record was written.
+// add records that a head was just written to subject. It ignores other kinds of record.
 func (u *underway) add(subject string) {
 	if !bus.Match(bus.Heads, subject) {
 		return
@@ -89,8 +89,9 @@ func (u *underway) add(subject string) {
 	u.heads[subject] = time.Now()
 }
 
-// late returns when the first head was written that a reader should have seen by now, or the zero
-// time. The reader has come to the end of the log.
+// oldestOverdue removes the heads in seen, then returns the write time of the oldest head that
+// matches filter and is older than maxBehind, or the zero time. The caller must have read to the
+// end of the log.
 func (u *underway) late(filter string, seen map[string]bool) (first time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -126,7 +127,8 @@ func (l *Log) Outage() (Outage, bool) {
 	if err := crowded(l.nc.LastError()); !connected && err != nil {
 		present.Err = err
 	}
-	if version := l.nc.ConnectedServerVersion(); out && version != "" { // New has checked only the first server
+	// Check the version again, because New checked only the server it was connected to at the time.
+	if version := l.nc.ConnectedServerVersion(); out && version != "" {
 		if old := oldServer(version, l.cfg.APIPrefix == MemberAPIPrefix, InCluster(l.nc)); old != nil {
 			present.Err = fmt.Errorf("%w (%w)", old, present.Err)
 		}
@@ -142,6 +144,6 @@ func (l *Log) Connected() bool {
 }
 
 // Current reports whether Tail is waiting at the end of the log. Unlike [Log.Connected], it is also
-// false while Tail runs a callback, resumes after an outage, or receives old heads that another
-// process of the party has asked for.
+// false while Tail runs a callback, resumes after an outage, or receives a replay of old heads
+// requested by another process of the same party.
 func (l *Log) Current() bool { return l.idleOn.Load() == l.reconnects()+1 && l.Connected() }

@@ -10,17 +10,18 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// permission is a subject that a party in a shared account uses.
+// permission describes access to a subject that a party needs in a shared account.
 type permission struct {
 	subject   string
-	pattern   string // what to ask the administrator for
+	pattern   string // subject pattern that the administrator should allow
 	subscribe bool
-	effect    string // of its absence, if sessions can run without it
+	effect    string // consequence if an optional permission is missing; empty if it is required
 }
 
 // CheckPermissions returns a problem for each permission that the parties of a log would be missing
-// with nc's login. The problems wrap [ErrDenied]. The log must not exist yet, because the check
-// tries each subject: a login may not be permitted to ask the server for its permissions.
+// with nc's login. The problems wrap [ErrDenied]. A login may not be allowed to query its own
+// permissions, so the check publishes or subscribes to each subject. The log must therefore not
+// exist yet.
 func CheckPermissions(ctx context.Context, nc *Conn, cfg LogConfig) (problems []*Problem, err error) {
 	l, err := New(ctx, nc, Config{Stream: cfg.Name, Party: "operator", RetryFor: cfg.RetryFor, Borrowed: cfg.Borrowed})
 	if err != nil {
@@ -43,8 +44,8 @@ func CheckPermissions(ctx context.Context, nc *Conn, cfg LogConfig) (problems []
 	return problems, nil
 }
 
-// MayReceive reports whether nc's login may subscribe to its inboxes. After a lost connection it
-// returns true, and leaves the error to the next request.
+// MayReceive reports whether nc's login may subscribe to its inboxes. If the connection is lost, it
+// returns true and lets the next request report the error.
 func MayReceive(nc *Conn) bool {
 	allowed, _ := permission{subject: nc.NewInbox() + ".*", subscribe: true}.try(nc)
 	return allowed
@@ -65,7 +66,7 @@ func (l *Log) permissions(cfg LogConfig) (all []permission) {
 	}
 	for _, reader := range cfg.readers() {
 		inbox := l.nc.Opts.InboxPrefix
-		if inbox == InboxPrefix(l.nc.Opts.Name) { // each party has its own
+		if inbox == InboxPrefix(l.nc.Opts.Name) { // by default, each party has its own inbox prefix
 			inbox = InboxPrefix(reader)
 		}
 		read := api("CONSUMER.RESET", cfg.Name+"."+reader)
@@ -78,14 +79,15 @@ func (l *Log) permissions(cfg LogConfig) (all []permission) {
 			permission{subject: "$JS.FC." + cfg.Name + "." + reader + ".probe", pattern: "$JS.FC.>",
 				effect: "reading a long log will stall"})
 	}
-	remove := api("STREAM.DELETE", cfg.Name+"-PROBE") // of no log, in case the request is handled late
+	// Name a nonexistent stream, so that a delayed request cannot delete the new log.
+	remove := api("STREAM.DELETE", cfg.Name+"-PROBE")
 	remove.effect = "--teardown will need another login"
 	return append(all, remove, permission{subject: AskServer, pattern: AskServer,
 		effect: "the banks cannot read the servers' clock"})
 }
 
-// try reports whether the server permits the subject. The server handles a connection in order, so
-// it has reported a violation by the end of a flush.
+// try reports whether the server permits p.subject. The server processes a connection's messages in
+// order, so any violation has been reported by the time Flush returns.
 func (p permission) try(nc *Conn) (allowed bool, err error) {
 	if p.subscribe {
 		var sub *nats.Subscription

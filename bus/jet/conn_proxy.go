@@ -24,7 +24,8 @@ type Proxy struct {
 	// URL returns the http:// or https:// proxy for a server's host:port, or nil for none. A user
 	// and password in it are sent with Basic authentication.
 	URL func(server string) (*url.URL, error)
-	// CA returns the root certificates of an https:// proxy in PEM. If nil, the system's are used.
+	// CA returns the root certificates of an https:// proxy in PEM. If nil, the system roots are
+	// used.
 	CA func() ([]byte, error)
 	// Optional also permits direct connections: tls:// prefers them, and wss:// falls back to them.
 	Optional bool
@@ -43,7 +44,7 @@ func (p Proxy) tunnel(ctx context.Context, proxy *url.URL, address string) (net.
 		return nil, proxyDown(proxy, err)
 	}
 	defer context.AfterFunc(ctx, func() { raw.Close() })()
-	_ = raw.SetDeadline(time.Now().Add(2 * dialTimeout)) // the proxy has to connect, too
+	_ = raw.SetDeadline(time.Now().Add(2 * dialTimeout)) // allow time for the proxy's own dial
 	conn := raw
 	if proxy.Scheme == "https" {
 		conn, err = p.secure(raw, proxy)
@@ -53,7 +54,7 @@ func (p Proxy) tunnel(ctx context.Context, proxy *url.URL, address string) (net.
 	}
 	if err != nil {
 		raw.Close()
-		if ctx.Err() != nil { // which has closed the connection
+		if ctx.Err() != nil { // the cancellation closed the connection, so report it as the cause
 			err = proxyDown(proxy, ctx.Err())
 		}
 		return nil, err
@@ -73,14 +74,14 @@ func (p Proxy) secure(conn net.Conn, proxy *url.URL) (net.Conn, error) {
 		return client, nil
 	case interrupted(err):
 		return nil, proxyDown(proxy, err)
-	default: // not wrapped, or the proxy's certificate would be taken for the server's
+	default: // do not wrap err, or a certificate error would be attributed to the NATS server
 		return nil, fmt.Errorf("%w %s: %v: check its CA (proxy_ca), or use http:// if it does not use TLS",
 			ErrProxy, proxyName(proxy), err)
 	}
 }
 
-// requestTunnel sends CONNECT. Its errors quote nothing of the reply, which could echo the
-// password.
+// requestTunnel sends a CONNECT request for address. Its errors do not quote the reply, which could
+// echo the password.
 func requestTunnel(conn net.Conn, proxy *url.URL, address string) (net.Conn, error) {
 	request := &http.Request{
 		Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address,
@@ -111,7 +112,7 @@ func requestTunnel(conn net.Conn, proxy *url.URL, address string) (net.Conn, err
 		return unread(conn, early), nil
 	case code >= 500, code == http.StatusRequestTimeout, code == http.StatusTooManyRequests:
 		return nil, fmt.Errorf("%w (the proxy %s answers %s)", ErrUnreachable, proxyName(proxy), status)
-	case code == http.StatusProxyAuthRequired, code == http.StatusUnauthorized: // tinyproxy sends both
+	case code == http.StatusProxyAuthRequired, code == http.StatusUnauthorized: // tinyproxy uses both codes
 		remedy = "check the user and password (spaces are significant); only Basic authentication is supported"
 		if proxy.User == nil {
 			remedy = "configure proxy, proxy_user and proxy_password_file"
@@ -120,12 +121,12 @@ func requestTunnel(conn net.Conn, proxy *url.URL, address string) (net.Conn, err
 	return nil, fmt.Errorf("%w %s: it answers %s: %s", ErrProxy, proxyName(proxy), status, remedy)
 }
 
-// proxyDown returns the error for a proxy that may work later.
+// proxyDown wraps err, a possibly temporary failure to reach proxy, in ErrUnreachable.
 func proxyDown(proxy *url.URL, err error) error {
 	return fmt.Errorf("%w (the proxy %s does not answer: %w)", ErrUnreachable, proxyName(proxy), err)
 }
 
-// interrupted reports whether a connection failed, as opposed to what was sent on it.
+// isNetworkError reports whether err is a network failure or EOF, as opposed to a protocol error.
 func interrupted(err error) bool {
 	_, network := errors.AsType[net.Error](err)
 	return network || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)

@@ -8,8 +8,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// explain is translate with the causes that a request without responders can have. The server gives
-// that one answer for a missing stream, a missing import and a lack of JetStream.
+// explain is like translate, but also diagnoses "no responders" errors. The server returns that
+// same error for a missing stream, a missing account import and disabled JetStream.
 func (l *Log) explain(ctx context.Context, err error) error {
 	if !noResponders(err) {
 		return translate(err)
@@ -21,7 +21,7 @@ func (l *Log) explain(ctx context.Context, err error) error {
 		p := problem("the server has no JetStream, and cannot reach a server that has it",
 			"start it with nats-server -js, or connect to the servers that store the log; "+
 				"for a leaf node, see docs/nats.md")
-		if l.cfg.RetryFor == Forever || InCluster(l.nc) { // its JetStream servers may come back
+		if l.cfg.RetryFor == Forever || InCluster(l.nc) { // the JetStream servers may return, so allow retries
 			p.wraps = []error{err}
 		}
 		return p
@@ -37,8 +37,9 @@ func (l *Log) explain(ctx context.Context, err error) error {
 	return errNoResponse("the log "+l.cfg.Stream, err)
 }
 
-// lacksJetStream reports whether no JetStream answers. A leaf node can have none of its own, and
-// reach that of its hub. A member with its own account may not ask, and so cannot tell.
+// lacksJetStream reports whether JetStream is unavailable through the connected server. A leaf node
+// without JetStream may still reach its hub's. The result is false for a member with its own
+// account, which is not permitted to check.
 func (l *Log) lacksJetStream(ctx context.Context) bool {
 	if enabled, _ := l.nc.ConnectedServerJetStream(); enabled || l.cfg.APIPrefix == MemberAPIPrefix {
 		return false
@@ -47,9 +48,9 @@ func (l *Log) lacksJetStream(ctx context.Context) bool {
 	return errors.Is(err, nats.ErrNoResponders)
 }
 
-// checkImports finds out why a member's request had no responders. It returns an error if the
-// member is in the log's own account, which has no imports. It requests nothing that the server
-// forbids, since that would be logged as an attack.
+// checkImports diagnoses a member's "no responders" error. It returns an error if the member is
+// logged in to the log's own account, which has no imports. It avoids requests that the server
+// forbids, since they would be logged as an attack.
 func (l *Log) checkImports(ctx context.Context) error {
 	m, err := l.nc.RequestWithContext(ctx, AskServer, nil)
 	if err != nil {
@@ -62,7 +63,7 @@ func (l *Log) checkImports(ctx context.Context) error {
 		return nil
 	}
 	if _, err := l.nc.RequestWithContext(ctx, l.api(call), nil); !errors.Is(err, nats.ErrNoResponders) {
-		return nil // a subject mapping stands in for the imports
+		return nil // a subject mapping is used instead of imports
 	}
 	var stream jetstream.StreamInfo
 	if m, err = l.nc.RequestWithContext(ctx, direct, nil); err != nil || readAnswer(m.Data, &stream) != nil {

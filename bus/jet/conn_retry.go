@@ -20,37 +20,38 @@ const (
 )
 
 const (
-	codeNoPeers      jetstream.ErrorCode = 10005 // sent by a cluster for a replicated stream, while servers are missing
-	codeNoQuorum     jetstream.ErrorCode = 10008 // sent by a server that knows no leader of the cluster
-	codeMoreReplicas jetstream.ErrorCode = 10126 // sent while not all servers know that a stream has got more replicas
-	codeStorageFull  jetstream.ErrorCode = 10023 // sent by a server whose disk was full, even after space was freed
-	codeNoRoom       jetstream.ErrorCode = 10047 // sent if the other streams leave too little of the disk for a quota
+	codeNoPeers      jetstream.ErrorCode = 10005 // too few servers are available for a replicated stream
+	codeNoQuorum     jetstream.ErrorCode = 10008 // the server knows of no cluster leader
+	codeMoreReplicas jetstream.ErrorCode = 10126 // a stream's increased replica count has not reached all servers
+	codeStorageFull  jetstream.ErrorCode = 10023 // the server's disk filled up; persists even after space is freed
+	codeNoRoom       jetstream.ErrorCode = 10047 // too little unreserved storage remains for a stream's quota
 )
 
-// errAgain means that an attempt got an answer that decides nothing.
+// errAgain means that the server's reply was inconclusive and the request should be retried.
 var errAgain = errors.New("temporary failure")
 
 // backoff is an increasing pause between attempts. The zero value is ready to use.
 type backoff struct{ wait time.Duration }
 
-// pause waits for the next pause, and reports whether it ended before ctx.
+// pause sleeps for the next backoff interval. It returns false if ctx is done first.
 func (b *backoff) pause(ctx context.Context) bool {
 	b.wait = min(max(2*b.wait, minWait), maxWait)
 	return sleep(ctx, b.wait)
 }
 
-// silentFor is how long a server may give no answer before the next one is tried.
+// failoverTimeout is how long a server may be unresponsive before the client tries another.
 const silentFor = 10 * time.Second
 
-// stay is the time for which a server has given no answer.
+// silenceTimer records when requests on a connection began to go unanswered.
 type stay struct {
 	since      time.Time
 	connection uint64
 }
 
-// noAnswer connects to another server if this one has given no answer for some time. It takes
-// connections, but may be cut off from the servers that have the log. It is not while Tail hears
-// from the log: then only this request gets no answer, and would get none elsewhere.
+// failOverIfSilent records a failed request, and switches servers if requests have failed for
+// failoverTimeout. A server can accept connections while cut off from the servers that store the
+// log. If Tail is still receiving from the log, the server is not cut off and switching would not
+// help, so the connection is kept.
 func (l *Log) noAnswer(s *stay, err error) {
 	heard := l.heard.Load()
 	switch connection := l.reconnects(); {
@@ -63,21 +64,22 @@ func (l *Log) noAnswer(s *stay, err error) {
 	}
 }
 
-// persist calls try until it succeeds, fails with an error that is not transient, or
-// Config.RetryFor has passed. try sends requests to subjects.
+// persist calls try until it succeeds, fails with a permanent error, or Config.RetryFor has passed.
+// subjects lists the subjects that try uses, so that permission violations can be detected.
 func (l *Log) persist(ctx context.Context, try func(context.Context) error, subjects ...string) error {
 	return l.transfer(ctx, nil, func(ctx context.Context) (int, error) { return 0, try(ctx) }, subjects...)
 }
 
-// transfer is persist for a record whose attempts take their turns in a window. try returns the
-// record's size. Config.RetryFor counts from the first turn, and excludes time on the link.
+// transfer is like persist, but each attempt first waits for capacity in w, which limits concurrent
+// transfers. try returns the size of the record transferred. Config.RetryFor is measured from the
+// first attempt and excludes time in transit.
 func (l *Log) transfer(
 	ctx context.Context, w *partWindow, try func(context.Context) (int, error), subjects ...string,
 ) error {
 	return l.retry(ctx, w, tryTimeout, try, subjects...)
 }
 
-// retry is transfer with the timeout of its first attempt.
+// retry is like transfer, but lets the caller set the timeout of the first attempt.
 func (l *Log) retry(
 	ctx context.Context, w *partWindow, timeout time.Duration, try func(context.Context) (int, error),
 	subjects ...string,
@@ -89,7 +91,7 @@ func (l *Log) retry(
 	deadline := time.Now().Add(l.cfg.RetryFor)
 	var b backoff
 	var here stay
-	var last error // the last answer; a timeout only if there is none
+	var last error // latest error other than a timeout, or else the first timeout
 	for ; ; l.retries.Add(1) {
 		var size int
 		begun, allowed := time.Now(), min(timeout, time.Until(deadline))
@@ -113,12 +115,12 @@ func (l *Log) retry(
 		if last == nil || !timedOut {
 			last = err
 		}
-		if timedOut && w != nil { // the links between the servers may be slow, or their disks
+		if timedOut && w != nil { // allow for slow disks or slow links between the servers
 			timeout = min(timeout*3/2, maxTryTimeout)
 		}
 		deadline = deadline.Add(max(0, time.Since(begun)-allowed))
 		limited, cancel := context.WithDeadline(ctx, deadline)
-		again := b.pause(limited) // within the turn, so that failing transfers do not fill the link
+		again := b.pause(limited) // pause before releasing w, so that retries do not saturate the link
 		cancel()
 		release(size, false)
 		if !again && ctx.Err() == nil {
@@ -128,7 +130,7 @@ func (l *Log) retry(
 		if release, err = w.acquire(ctx); err != nil {
 			return err
 		}
-		if _, out := l.outages.Present(); !out { // it has waited for transfers that succeed
+		if _, out := l.outages.Present(); !out { // time queued behind successful transfers is excluded from RetryFor
 			deadline = deadline.Add(time.Since(queued))
 		}
 	}
@@ -146,13 +148,13 @@ func (l *Log) explainTimeout(err error, subjects []string) error {
 	return fmt.Errorf("%w: %s (run riskprop doctor)", err, causes)
 }
 
-// once makes one attempt with tryTimeout.
+// once calls try a single time, with a timeout of tryTimeout.
 func (l *Log) once(ctx context.Context, try func(context.Context) error, subjects ...string) error {
 	return l.attempt(ctx, tryTimeout, try, subjects...)
 }
 
-// attempt calls try with a context that ends after the timeout, see withTimeout, or when the server
-// does not permit subjects.
+// attempt calls try with a context that is cancelled after timeout (see withTimeout), or when the
+// server denies access to one of subjects.
 func (l *Log) attempt(
 	ctx context.Context, timeout time.Duration, try func(context.Context) error, subjects ...string,
 ) error {
@@ -170,8 +172,8 @@ func (l *Log) attempt(
 	return l.explain(ctx, err)
 }
 
-// ended returns why ctx has ended. If it comes from guard.watch and ended because of a permission
-// violation, the error wraps ErrDenied.
+// contextError returns the reason why ctx is done. If guard.watch cancelled it because of a
+// permission violation, the error wraps ErrDenied.
 func ended(ctx context.Context) error {
 	if cause := context.Cause(ctx); errors.Is(cause, nats.ErrPermissionViolation) {
 		return fmt.Errorf("%w: %w", ErrDenied, cause)
@@ -181,8 +183,8 @@ func ended(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// transient reports whether the same request may succeed later. That is the case if the connection
-// is down, a cluster is electing a leader, or the answer was late or decided nothing.
+// transient reports whether a request that failed with err may succeed later, for example because
+// the connection is down, a cluster is electing a leader, or the reply was late or inconclusive.
 func transient(err error) bool {
 	for _, target := range []error{
 		errAgain,
@@ -209,8 +211,7 @@ func transient(err error) bool {
 		api.ErrorCode == codeNoPeers || api.ErrorCode == codeMoreReplicas
 }
 
-// apiError returns the error that the JetStream API sent, or the zero value if err is another
-// error.
+// apiError returns the JetStream API error in err's chain, or the zero value if there is none.
 func apiError(err error) jetstream.APIError {
 	var je jetstream.JetStreamError
 	if errors.As(err, &je) && je.APIError() != nil {

@@ -14,23 +14,23 @@ import (
 // often drop packets instead of refusing a connection.
 const headStart = 2 * time.Second
 
-// target is a server and the means to reach it.
+// target holds a server's address and the proxy and TLS settings for connecting to it.
 type target struct {
 	scheme, address string
 	proxy           Proxy
 	config          *tls.Config
 }
 
-// link is an attempt to reach a server by one route.
+// link is the result of one attempt to connect to a server, directly or through a proxy.
 type link struct {
-	proxy   string       // without credentials; empty for a direct connection
-	raw     net.Conn     // the TCP connection or tunnel; nil if there was none
-	greeted *greetedConn // for tls://
+	proxy   string       // proxy URL without credentials; empty for a direct connection
+	raw     net.Conn     // TCP connection or tunnel; nil if dialling failed
+	greeted *greetedConn // wraps raw to strip the greeting; set only for tls://
 	tls     *tls.Conn    // nil until TLS is started
-	conn    net.Conn     // the outermost of these
-	err     error        // if set, the connection is closed
+	conn    net.Conn     // outermost connection layer: tls, greeted or raw
+	err     error        // why the attempt failed; if set, the connection is closed
 
-	bypassed error // why the preferred route failed, if this is the other one
+	bypassed error // why the preferred route failed, if this link uses the fallback
 }
 
 func (l link) close() {
@@ -63,8 +63,9 @@ func (t target) reach(ctx context.Context) link {
 	return either(ctx, direct, proxied)
 }
 
-// either returns the first route that works. If both fail, the error names both and wraps only the
-// preferred one's, so that the fallback never decides whether a caller waits or gives up.
+// raceRoutes returns the first link that connects. It starts fallback when preferred fails or after
+// headStart. If both fail, the error describes both failures but wraps only the one from preferred,
+// so that the fallback never determines whether a caller retries.
 func either(ctx context.Context, preferred, fallback func(context.Context) link) link {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -100,8 +101,8 @@ func either(ctx context.Context, preferred, fallback func(context.Context) link)
 	return first
 }
 
-// open connects through proxy, or directly if that is nil. For wss://, the handshake is left to the
-// client library, which panics if it is told to skip it.
+// open connects through proxy, or directly if proxy is nil. For wss://, the TLS handshake is left
+// to the client library, which panics if told to skip it.
 func (t target) open(ctx context.Context, proxy *url.URL) (l link) {
 	if proxy == nil {
 		l.raw, l.err = dialTCP(ctx, t.address)
@@ -121,12 +122,14 @@ func (t target) open(ctx context.Context, proxy *url.URL) (l link) {
 		l.close()
 		return l
 	}
-	// The library's TLS handshake for wss:// has no deadline of its own. It clears this one later.
+	// The client library sets no deadline for the wss:// TLS handshake, so set one here. The
+	// library clears it later.
 	_ = l.conn.SetDeadline(time.Now().Add(2 * dialTimeout))
 	return l
 }
 
-// dialTCP tries each address of a host for dialTimeout, however long resolving takes.
+// dialTCP resolves address and tries each IP address for up to dialTimeout. The timeout does not
+// cover name resolution.
 func dialTCP(ctx context.Context, address string) (conn net.Conn, err error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -142,19 +145,19 @@ func dialTCP(ctx context.Context, address string) (conn net.Conn, err error) {
 	return conn, err
 }
 
-// Route is what Probe has found out.
+// Route describes the connection attempt made by Probe.
 type Route struct {
-	Proxy       string               // URL without credentials; empty for a direct connection
-	Bypassed    error                // why the preferred route failed, if the other one was taken
+	Proxy       string               // proxy URL without credentials; empty for a direct connection
+	Bypassed    error                // why the preferred route failed, if the fallback was used
 	Connected   bool                 // the TCP connection or the tunnel was established
-	Version     string               // of the server, if it greets before TLS
+	Version     string               // server version, if announced before the TLS handshake
 	TLSOptional bool                 // the server also admits clients without TLS
-	TLS         *tls.ConnectionState // not verified; nil for nats://
+	TLS         *tls.ConnectionState // handshake result, with unverified certificates; nil for nats://
 }
 
-// Probe reaches a server as Dial does, and stops after the TLS handshake. It accepts TLS 1.2 and
-// any certificate, so that the caller can say what is wrong with them. With an error, the route
-// tells how far it got.
+// Probe connects to server as Dial does, but stops after the TLS handshake. It accepts TLS 1.2 and
+// any certificate, so that the caller can diagnose them. On error, the returned Route shows how far
+// the attempt got.
 func Probe(ctx context.Context, server string, proxy Proxy) (Route, error) {
 	scheme, address, err := parseServer(server)
 	if err != nil {
