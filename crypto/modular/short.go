@@ -5,18 +5,19 @@ import (
 	"math/bits"
 )
 
-// Modulo N², a unit with the pair (a, b) is a·(1 + c·N), where c = b/a mod N. Multiplying by the
-// short number a takes two products where a pair takes three, and the other factors multiply by
-// adding their c:
+// Modulo N², an invertible residue stored as the pair (a, b) (see pairs.go) factors as a·(1 + c·N),
+// where c = b/a mod N. Multiplying by the half-length ("short") number a takes two products instead
+// of a full pair's three, and the factors 1 + c·N are multiplied by summing their values of c:
 //
 //	∏ a·(1 + c·N) ≡ (∏ a)·(1 + N·Σc)
 //
-// Finding c takes an inversion, so this pays only for the table of a fixed base. Its short entries
-// have a in the first half, and -c·R² mod N in the second: the step that subtracts quotients then
-// adds them up, and one reduction gives Σc in Montgomery form.
+// Computing c needs an inversion, so it is worthwhile only for fixed-base tables. A short table
+// entry stores a in its first half and -c·R² mod N in its second. Because of the negation, the
+// quotient-subtraction step can accumulate the sum, and one reduction gives Σc in Montgomery form.
 
-// shorten turns entries of a comb into short entries. It reports false and leaves them alone unless
-// they are pairs and units, and N is long enough for their sum to be reduced.
+// shorten converts the table entries of comb c to short form in place, and reports whether it did.
+// The entries must be invertible and stored as pairs, and N must be long enough for Σc to be
+// reduced; otherwise they are left unchanged.
 func shorten(entries *Vector, c comb) bool {
 	root := entries.ring.root
 	if root == nil || root.m.BitLen() < c.depth+bits.Len(uint(c.blocks))+3 {
@@ -49,11 +50,11 @@ func (w *worker) mulShort(z, entry []uint64) {
 	s.reducePair(z, t, sum, 0, &w.ops)
 }
 
-// lazySums is the number of short entries that can be added to columns without carrying.
+// lazySums is the number of short entries that addShort accumulates between carry propagations.
 const lazySums = 32
 
-// addShort adds the second half of a short entry to the columns of total. The entry of block 0
-// follows a squaring, so total is doubled first.
+// addShort accumulates the second half of a short entry in total. For block 0 it first doubles
+// total, to match the squaring of the running product that precedes that block.
 func (w *worker) addShort(total, entry []uint64, block int) {
 	s, shift := &w.e.steps, uint64(0)
 	if block%lazySums == 0 {
@@ -67,13 +68,15 @@ func (w *worker) addShort(total, entry []uint64, block int) {
 	s.subtract(total, entry[len(entry)/2:], w.offset, shift)
 }
 
-// mulTotal multiplies z by 1 + N·Σc, given the total of addShort. It overwrites total and factor.
+// mulTotal multiplies z by 1 + N·Σc, where total is the sum accumulated by addShort. It overwrites
+// total and uses factor as scratch space.
 func (w *worker) mulTotal(z, total, factor []uint64) {
 	s, n := &w.e.steps, len(z)/2
 	_, _, work := s.memory(&w.ops)
 	s.carry(factor, total)
 	s.load(total, factor)
-	s.add(total, w.one[:n], w.one[n:], work) // the first half is R, so this adds the second
+	// w.one[:n] is R mod N, which the reduction divides out, so this adds w.one[n:] to the result.
+	s.add(total, w.one[:n], w.one[n:], work)
 	s.reduce(factor[n:], total, &w.ops)
 	copy(factor, w.one[:n])
 	w.mul(z, z, factor)

@@ -5,12 +5,14 @@ import (
 	"slices"
 )
 
-// Vector is an immutable sequence of residues of one [Ring]. All residues are stored in Montgomery
-// form in one block of memory. On the paths adx and portable a residue has as many bits as the
-// modulus, rounded up to a multiple of 64; if the modulus is a square, there are two more words. On
-// the path ifma the number of bits is rounded up to a multiple of 520, or of 1,040 for a square,
-// and stored as 52-bit digits in 64-bit words. That takes 640 bytes for a modulus of 4,096 bits.
-// The path avx2 stores 56-bit digits, which takes 592 bytes.
+// Vector is an immutable sequence of residues of one [Ring], stored contiguously in Montgomery
+// form. The size of a residue depends on the backend:
+//
+//   - adx and portable round the modulus length up to a multiple of 64 bits, plus up to two words
+//     if the modulus is a square.
+//   - ifma rounds it up to a multiple of 520 bits (1,040 for a square) and stores 52-bit digits in
+//     64-bit words: 640 bytes for a 4,096-bit modulus.
+//   - avx2 stores 56-bit digits: 592 bytes for a 4,096-bit modulus.
 type Vector struct {
 	ring  *Ring
 	n     int
@@ -60,8 +62,8 @@ func (v *Vector) Append(dst []byte) []byte {
 	return dst
 }
 
-// convert converts all residues from Montgomery form, one pack at a time. It calls take with
-// residue i in lane l of z.
+// convert converts the residues out of Montgomery form, one pack at a time, and calls visit for
+// each index i with the result in lane l of z.
 func (v *Vector) convert(take func(w *worker, z []uint64, l, i int)) {
 	v.ring.context.eachPack(v.n, cheapPacks, 1, func(w *worker, from, to int) {
 		z := w.take(1)
@@ -91,8 +93,8 @@ func (v *Vector) Select(index []int) *Vector {
 	return out
 }
 
-// Concat returns the concatenation of one or more vectors of the same ring. It panics if there is
-// none, or if their rings differ.
+// Concat returns the concatenation of vs. It panics if vs is empty or the vectors belong to
+// different rings.
 func Concat(vs ...*Vector) *Vector {
 	require(len(vs) > 0, "concat needs at least one vector")
 	n := 0
@@ -108,7 +110,7 @@ func Concat(vs ...*Vector) *Vector {
 	return out
 }
 
-// empty returns a vector of n residues that have not been set.
+// empty allocates a vector of n residues for the caller to fill in.
 func (r *Ring) empty(n int) *Vector {
 	return &Vector{ring: r, n: n, words: make([]uint64, n*r.context.digits)}
 }

@@ -7,15 +7,16 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// The ADX kernels work on blocks of eight digits. A block step multiplies the eight digits of a
-// block, which stay in memory, by one digit of the other factor, the stream. It adds the products
-// and one column from memory to a window of eight columns in registers. The lowest column is then
-// complete and is stored, and its register becomes the highest column of the next window.
+// The ADX kernels split one factor into blocks of eight digits, which stay in memory, and read the
+// other factor, the stream, one digit at a time. A column is one digit position of the result. A
+// block step multiplies a block by one stream digit, and adds the products and one column from
+// memory to a window of eight columns held in registers. The lowest column is then complete and is
+// stored, and its register becomes the highest column of the next window.
 //
 // A step consists of eight MULX instructions with two parallel carry chains: ADCX adds the low
 // halves and ADOX the high halves. Both chains end within the step, so that loops can use the
-// flags. If n is not a multiple of eight, the remaining digits are processed first, in rows that
-// multiply all n digits by one.
+// flags. If the digit count n is not a multiple of eight, the leftover digits are processed first,
+// each in a row that multiplies it by the whole stream.
 //
 // Register usage in a block step: R8 to R15 hold the window, SI points to the block, DI to the
 // stream and CX to the columns, DX holds the current digit, and AX and BX hold the halves of a
@@ -23,7 +24,7 @@ import (
 
 const adxBlock = 8
 
-// adxWord returns word i of consecutive 64-bit words in memory.
+// adxWord returns the memory operand for the i'th 64-bit word at base.
 func adxWord(base Register, i int) Mem { return Mem{Base: base, Disp: 8 * i} }
 
 func adxWords(base Register) func(int) Mem { return func(i int) Mem { return adxWord(base, i) } }
@@ -42,22 +43,23 @@ func adxStore(registers []Register) {
 	}
 }
 
-// adxWindow returns the registers of a window, starting with the lowest column.
+// adxWindow returns the window registers R8 to R15, rotated left by first. Element 0 holds the
+// lowest column.
 func adxWindow(first int) []Register {
 	all := []Register{R8, R9, R10, R11, R12, R13, R14, R15}
 	return append(all[first:len(all):len(all)], all[:first]...)
 }
 
-// adxKernel holds what the parts of one function share.
+// adxKernel holds the name and stack variables of the assembly function being generated.
 type adxKernel struct {
 	name string
-	// zero is the word 0 for the end of the carry chains. MOVQ $0 cannot be used because it is
-	// assembled to XORL, which clears the flags.
+	// zero holds the constant 0, which is added to collect the final carry of each chain. MOVQ $0
+	// cannot be used because it is assembled to XORL, which clears the flags.
 	zero      Mem
-	end8, end Mem // ends of the stream: after its last full block, and after its last digit
-	bytes     Mem // n digits in bytes
-	blockEnd  Mem // end of the blocks
-	start     Mem // start of the stream
+	end8, end Mem // end addresses of the stream's last full block and of the whole stream
+	bytes     Mem // operand length in bytes
+	blockEnd  Mem // end address of the block loop; sqrADX saves its column pointer here instead
+	start     Mem // start address of the stream
 }
 
 func adxBegin(name, signature string, doc ...string) *adxKernel {
@@ -75,9 +77,9 @@ func (k *adxKernel) label(name string) string { return k.name + "_" + name }
 
 func (k *adxKernel) ref(name string) LabelRef { return LabelRef(k.label(name)) }
 
-// adxProduct is the product of the digit in DX with some words. It is added to a window, and the
-// carry goes to the separate register top. That can be the register of the lowest column, which is
-// complete after the first word.
+// adxProduct describes a multiply-accumulate: the words of source are multiplied by DX and added to
+// window, and the carry word is written to top. top may reuse the register of the lowest column,
+// which is complete after the first word.
 type adxProduct struct {
 	window []Register
 	source func(int) Mem
@@ -86,9 +88,9 @@ type adxProduct struct {
 	next   Op // the digit to load to DX afterwards, if not nil
 }
 
-// add emits a product. Before it, the carry of ADCX must be clear, while that of ADOX may be set.
-// Both are clear afterwards. The order of instructions is the fastest found in measurements: loads
-// are separated from MULX, the store comes late, and the next digit is loaded early.
+// add emits the multiply-accumulate p. On entry CF (the ADCX carry) must be clear, while OF (the
+// ADOX carry) may be set; on exit both are clear. The instruction order was the fastest measured:
+// loads are separate from MULX, the store comes late, and the next digit is loaded early.
 func (k *adxKernel) add(p adxProduct) {
 	last := len(p.window) - 1
 	for i, w := range p.window[:last] {
@@ -110,8 +112,8 @@ func (k *adxKernel) add(p adxProduct) {
 	ADOXQ(k.zero, p.top)
 }
 
-// step emits a block step for word i of the stream and the columns. DX holds the digit of the
-// stream.
+// step emits a block step that multiplies the block by stream digit i, already in DX, and stores
+// column i.
 func (k *adxKernel) step(w []Register, i int, next Op) {
 	XORQ(RAX, RAX)
 	ADOXQ(adxWord(RCX, i), w[0])
@@ -151,8 +153,8 @@ func (k *adxKernel) steps(first int) {
 	JNE(k.ref("steps1"))
 }
 
-// adxAlign starts a new cache line of code, which makes the following loops up to six percent
-// faster.
+// adxAlign aligns the next instruction to a cache line, which makes the following loops up to six
+// percent faster.
 func adxAlign() { Instruction(&ir.Instruction{Opcode: "PCALIGN", Operands: []Op{Imm(64)}}) }
 
 // row multiplies the R12 words at DI by the digit in DX and adds them to the words at CX. It leaves
@@ -198,8 +200,8 @@ func (k *adxKernel) row() {
 	Label(k.label("rowEnd"))
 }
 
-// lengths expects the number of digits in R12 and the stream in DI. It sets the variables that the
-// loops use.
+// initLoopBounds sets k.start, k.end, k.end8 and k.bytes from the stream address in DI and its
+// digit count in R12.
 func (k *adxKernel) lengths() {
 	skipWords(RDI, R12, RAX)
 	MOVQ(RAX, k.end)
@@ -213,8 +215,8 @@ func (k *adxKernel) lengths() {
 	MOVQ(RDI, k.start)
 }
 
-// digits calls do for all digits from pointer to the end, several at a time and the rest one by
-// one.
+// loopDigits emits two loops over the digits from pointer to k.end: the first handles unroll digits
+// per iteration, and the second handles the remainder singly. do emits the loop body.
 func (k *adxKernel) digits(pointer Register, several int, do func(digits int)) {
 	MOVQ(k.bytes, RDX)
 	ANDQ(I8(-8*several), RDX)

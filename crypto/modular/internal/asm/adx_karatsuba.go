@@ -11,8 +11,8 @@ import (
 // subtracting a register from itself with borrow creates the mask.
 const adxGroup = 4
 
-// adxChain emits a chain of additions. It loads the carry from memory or a register and stores it
-// there again, using AX.
+// adxChain emits adxGroup additions or subtractions that share a carry chain. It restores the carry
+// flag from the mask in carry and saves it there afterwards. It overwrites AX.
 func adxChain(carry Op, add func(i int)) {
 	MOVQ(carry, RAX)
 	ADDQ(RAX, RAX)
@@ -74,7 +74,7 @@ func joinADX() {
 	loadBase("p", RDI)
 	loadLen("p", RBX)
 	loadValue("subtract", RDX)
-	SHLQ(Imm(2), RBX) // half the digits in bytes
+	SHLQ(Imm(2), RBX) // size of n/2 digits in bytes
 	LEAQ(Mem{Base: RCX, Index: RBX, Scale: 1}, RAX)
 	MOVQ(RAX, end)
 	LEAQ(Mem{Base: RAX, Index: RBX, Scale: 2}, RSI)
@@ -117,14 +117,15 @@ func joinADX() {
 		adxAdvance(adxGroup, RCX, RSI, RDI)
 	})
 
-	// Add the carries out of b to c, and the carries out of c and the sign of p to d. Each carry is
-	// the negative of a sum of masks.
+	// Add the carries out of quarter b to quarter c, then add the carries out of c and the sign
+	// extension of ±p to d. Carries are saved as masks (0 or -1), so subtracting a mask adds its
+	// carry.
 	total := func(names ...string) {
 		for _, name := range names {
 			SUBQ(carries[name], R8)
 		}
 	}
-	ADDQ(RBX, RCX) // points to c, because b is also a quarter
+	ADDQ(RBX, RCX) // advance CX from quarter b to quarter c
 	XORQ(R8, R8)
 	total("s", "low", "lowP")
 	adxPropagate("joinADX_third", RBX)

@@ -80,7 +80,7 @@ func (k *adxKernel) triangle() {
 		XORQ(RAX, RAX)
 		source := func(j int) Mem { return adxWord(RSI, row+1+j) }
 		k.add(adxProduct{window: w, source: source, top: take(row + adxBlock)})
-		for c := 2*row + 1; c <= 2*row+2 && c < adxBlock; c++ { // complete
+		for c := 2*row + 1; c <= 2*row+2 && c < adxBlock; c++ { // store the finished columns
 			MOVQ(columns[c], adxWord(RCX, c))
 			free = append(free, columns[c])
 		}
@@ -105,7 +105,7 @@ func sqrADX() {
 	k.lengths()
 	k.clearColumns()
 
-	// Compute the products of different digits once.
+	// Compute each cross product x[i]·x[j], i < j, once.
 	MOVQ(RDI, RSI)
 	adxAdvance(1, RCX)
 	MOVQ(R12, R13)
@@ -143,7 +143,7 @@ func sqrADX() {
 		adxAdvance(adxBlock, RSI)
 	})
 
-	// Double them and add the squares of the digits.
+	// Double the cross products and add the squares of the digits.
 	Label("sqrADX_diagonal")
 	MOVQ(t, RCX)
 	MOVQ(k.start, RSI)
@@ -153,8 +153,8 @@ func sqrADX() {
 	RET()
 }
 
-// diagonal doubles the columns of some digits and adds their squares. AX and BX hold the two
-// carries as masks.
+// diagonal doubles the next 2·digits columns at CX and adds the squares of the corresponding digits
+// at SI. AX and BX hold the carries of the doubling and the addition, as masks.
 func (k *adxKernel) diagonal(digits int) {
 	w := adxWindow(0)[:2*digits]
 	ADDQ(RAX, RAX)

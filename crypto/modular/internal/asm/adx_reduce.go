@@ -20,7 +20,7 @@ func reduceADX() {
 	k.lengths()
 	skipWords(RCX, R12, RAX)
 	MOVQ(RAX, k.blockEnd)
-	XORQ(R14, R14) // the carry out of the columns so far, as a mask
+	XORQ(R14, R14) // running carry, stored as a mask (0 or -1)
 	MOVQ(R14, carry)
 	MOVQ(RCX, RSI)
 
@@ -31,7 +31,7 @@ func reduceADX() {
 	MOVQ(adxWord(RCX, 0), RDX)
 	IMULQ(k0, RDX)
 	k.row()
-	MOVQ(RDX, adxWord(RSI, 0)) // the quotient digit
+	MOVQ(RDX, adxWord(RSI, 0)) // save the quotient digit
 	ADDQ(R14, R14)
 	ADCQ(R8, adxWord(RCX, 0))
 	SBBQ(R14, R14)
@@ -60,7 +60,7 @@ func reduceADX() {
 		adxAdvance(adxBlock, RSI)
 	})
 
-	// SI points to the result, which is R or more if there is a carry.
+	// SI points to the result. A carry means that it is at least R, in which case m is subtracted.
 	Label("reduceADX_subtract")
 	MOVQ(carry, RBX)
 	loadBase("z", RCX)
@@ -69,9 +69,9 @@ func reduceADX() {
 	RET()
 }
 
-// quotients adds multiples of the modulus, whose digits are at DI, that make the eight lowest
-// columns at SI zero. It replaces these columns by the quotient digits and leaves the columns above
-// them in the window.
+// quotients performs eight Montgomery reduction steps, adding multiples of the low block of the
+// modulus (at DI) to zero the eight columns at SI. It stores the quotient digits in their place and
+// leaves the upper half of the sum in the window.
 func (k *adxKernel) quotients(k0 Mem) {
 	for i, r := range adxWindow(0) {
 		MOVQ(adxWord(RSI, i), r)
@@ -86,8 +86,9 @@ func (k *adxKernel) quotients(k0 Mem) {
 	}
 }
 
-// subtract stores digits of the difference between the number at SI and the modulus, or of the
-// number itself if the mask in BX is zero. AX holds the borrow as a mask.
+// subtract emits part of a conditional subtraction. For the given number of digits, it subtracts
+// the modulus at DI, masked with BX, from the number at SI and stores the result at CX. AX holds
+// the borrow as a mask.
 func (k *adxKernel) subtract(digits int) {
 	w := adxWindow(0)[:digits]
 	for i, r := range w {

@@ -31,9 +31,9 @@ func selectADX() {
 	RET()
 }
 
-// adxSelectColumns reads the given number of words at SI from each of BX entries and stores those
-// of entry DI at CX. R8 points to the current entry. R9 counts up from -DI, so it is zero at the
-// selected entry. R10 counts the remaining entries.
+// adxSelectColumns copies the given number of words from table entry DI to the address in CX,
+// reading the same words of all BX entries, starting at SI. R8 points to the current entry. R9
+// counts up from -DI, so it is zero at the selected entry. R10 counts the remaining entries.
 func adxSelectColumns(words int, label func(string) string) {
 	load, width := MOVOU, 2
 	if words == 1 {

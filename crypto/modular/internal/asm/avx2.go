@@ -8,27 +8,28 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// The AVX2 kernels multiply limbs of 28 bits, the halves of digits. A limb is a vector register
-// with four lanes. Factors and columns are triples, as package avx2 describes, and each of the
-// three parts is a product of its own. As in the IFMA kernels, a block of limbs of one factor stays
-// in registers, the other factor is a stream, and a window of 64-bit columns moves along with it.
+// The AVX2 kernels split each digit into two 28-bit limbs. A vector register holds one limb for
+// each of four lanes. Factors and columns are stored as Karatsuba triples (low, high, sum; see
+// package avx2), whose three parts are multiplied independently. As in the IFMA kernels, a block of
+// limbs of one factor stays in registers while the other factor, the stream, is read from memory.
+// Products accumulate in a sliding window of 64-bit columns.
 //
 // A step multiplies one limb of the stream by the block. Each addition writes to the register of
 // the column below, so the window moves without copies. A step of a full block has six
 // multiplications and six additions, but only two loads and one store.
 //
-// Registers: Y0 to Y5 hold the block, Y6 to Y10 the window, Y11 the limb of the stream, Y12 and Y13
-// products, and Y14 the bits of a limb. DI points to the first column of the block, AX to the first
-// column of the window, DX to the stream and R9 to its end.
+// Registers: Y0 to Y5 hold the block, Y6 to Y10 the window, Y11 the current stream limb, Y12 and
+// Y13 products, and Y14 the 28-bit limb mask. DI points to the first column of the block, AX to the
+// first column of the window, DX to the stream and R9 to its end.
 
 const (
 	limbBits   = 28
-	limbSize   = 32 // bytes in a limb, a digit or a column
+	limbSize   = 32 // bytes per four-lane vector of limbs, digits or columns
 	tripleSize = 3 * limbSize
-	fullBlock  = 6 // limbs
+	fullBlock  = 6 // limbs in a full block
 )
 
-// part is a position in a triple.
+// part selects one component of a Karatsuba triple: the low limb, the high limb or their sum.
 type part int
 
 const (
@@ -37,14 +38,14 @@ const (
 	sums
 )
 
-// of returns this part of triple i of those that a register points to.
+// of returns the memory operand for part p of the i'th triple at base.
 func (p part) of(base Register, i int) Mem { return limb(base, 3*i+int(p)) }
 
 func ymm(i int) Register {
 	return []Register{Y0, Y1, Y2, Y3, Y4, Y5, Y6, Y7, Y8, Y9, Y10, Y11, Y12, Y13, Y14, Y15}[i]
 }
 
-// limb returns vector i of those that a register points to.
+// limb returns the memory operand for the i'th vector at base.
 func limb(base Register, i int) Mem { return Mem{Base: base, Disp: limbSize * i} }
 
 func avx2Kernels() {
@@ -62,21 +63,22 @@ func avx2Kernels() {
 	transposeAVX2("scatterAVX2", false, "scatterAVX2 sets residues of at least four digits to four lanes of the pack.")
 }
 
-// span loads the start and the end of a slice.
+// loadBounds loads the start and end addresses of the named slice parameter.
 func span(name string, start, end Register) {
 	loadBase(name, start)
 	loadLen(name, end)
 	skipWords(start, end, end)
 }
 
-// fill sets all lanes of a register to a value. It overwrites AX.
+// fill sets all lanes of a register to value. It overwrites AX and Y12.
 func fill(value uint64, to Register) {
 	MOVQ(U64(value), RAX)
 	VMOVQ(RAX, X12)
 	VPBROADCASTQ(X12, to)
 }
 
-// alignedFrame reserves bytes on the stack, and sets a register to their address.
+// alignedFrame reserves size bytes of 32-byte-aligned stack space and loads its address into the
+// given register.
 func alignedFrame(size int, to Register) {
 	AllocLocal(size + limbSize)
 	LEAQ(Mem{Base: StackPointer, Disp: limbSize - 1}, to)
@@ -95,16 +97,16 @@ func while(label string, pointer, limit Register, size int, body func()) {
 	JLS(LabelRef(label))
 }
 
-// avx2Block emits the code for a block of digits, or for one part of it.
+// avx2Block holds the parameters for generating the code that processes one block of digits.
 type avx2Block struct {
 	label  string
 	limbs  int
 	part   part
-	source Register // if not nil, the distance from a column to where its value is read
+	source Register // optional byte offset added to column addresses when loading
 }
 
-// avx2Blocks emits loops over full blocks and then over shorter ones, each of which advances the
-// pointer by size bytes for a digit.
+// avx2Blocks emits three loops that process the digits from pointer to limit in blocks of six, four
+// and one. size is the number of bytes by which pointer advances per digit.
 func avx2Blocks(name string, pointer, limit Register, size int, body func(b avx2Block)) {
 	for _, limbs := range []int{fullBlock, 4, 1} {
 		b := avx2Block{label: fmt.Sprint(name, "_block", limbs), limbs: limbs}
@@ -116,7 +118,8 @@ func avx2Blocks(name string, pointer, limit Register, size int, body func(b avx2
 	}
 }
 
-// eachPart emits code for the three parts, each after loading its window from the given column.
+// eachPart calls body for each part of a triple (low, high, sum), after loading the window with
+// that part's columns, starting at index first.
 func (b avx2Block) eachPart(first int, body func(b avx2Block)) {
 	for p := range sums + 1 {
 		for i := range b.limbs - 1 {
@@ -128,7 +131,7 @@ func (b avx2Block) eachPart(first int, body func(b avx2Block)) {
 
 func (avx2Block) column(i int) Register { return ymm(6 + i) }
 
-// factors returns the registers of the block.
+// factors returns the registers that hold the block's limbs.
 func (b avx2Block) factors() (list []Op) {
 	for i := range b.limbs {
 		list = append(list, ymm(i))
@@ -136,9 +139,9 @@ func (b avx2Block) factors() (list []Op) {
 	return list
 }
 
-// step adds the products of a limb with the factors, of which there can be fewer than in a block,
-// to the window that starts at column s of base. It moves the window, and leaves the column that
-// drops out in Y12.
+// step multiplies factors, which may be shorter than a block, by multiplier and adds the products
+// to the window starting at column s of base. It slides the window by one column and leaves the
+// outgoing column in Y12.
 func (b avx2Block) step(base Register, s int, by Register, factors []Op) {
 	for i := range b.limbs {
 		from := Op(b.part.of(base, s+i).Idx(b.source, 1))
@@ -183,7 +186,7 @@ func splitDigit(digit Mem, low, high Register) {
 	VPSRLQ(Imm(limbBits), high, high)
 }
 
-// load loads this part of a digit.
+// load loads the low limb of digit, its high limb or their sum, as selected by p.
 func (p part) load(digit Mem, to Register) {
 	switch p {
 	case lows:
@@ -197,11 +200,12 @@ func (p part) load(digit Mem, to Register) {
 	}
 }
 
-// mulAVX2 reads each column from the addend when it first reaches it, which spares clearing t. The
-// first block reads all its columns there, and every block copies those that it adds at the top.
+// mulAVX2 emits the multiplication kernel. To avoid clearing t, it reads each column from addend on
+// first use: the first block reads all its columns from there, and every block copies in the new
+// high columns by which it extends t.
 //
-// Further registers: R10 points to the top columns, and R12 is the distance from t to the addend.
-// R13 is the distance at which a block reads its columns: R12 for the first, and then 0.
+// Additional registers: R10 points to these high columns, and R12 is the byte offset from t to
+// addend. R13 is the offset for column loads: R12 in the first block, then 0.
 func mulAVX2() {
 	begin("mulAVX2", "func(t, addend, x, y []uint64)",
 		"mulAVX2 sets the columns t to addend + x·y without carrying. x has digits, and y has triples. The",
@@ -232,7 +236,8 @@ func mulAVX2() {
 	finish()
 }
 
-// sqrAVX2 multiplies every limb by itself and by the doubles of the limbs below it.
+// sqrAVX2 emits the squaring kernel, which multiplies each limb by itself and by twice each lower
+// limb.
 func sqrAVX2() {
 	begin("sqrAVX2", "func(t, x []uint64)", "sqrAVX2 adds x² to the columns of t without carrying. x has triples.")
 	loadBase("t", RDI)

@@ -8,26 +8,27 @@ import (
 
 const (
 	wideEntries = 512 // must equal avx2.LookupEntries
-	groupSize   = 16  // entries among which VPSHUFB selects
+	groupSize   = 16  // number of table entries that one VPSHUFB selects from
 	groupBytes  = groupSize * wordSize
 	digitBytes  = 2 * limbBits / 8
-	ahead       = 4096 // bytes of the table that are prefetched
+	ahead       = 4096 // how far ahead to prefetch the table, in bytes
 )
 
-// lookupAVX2 reads one byte of sixteen entries at a time. A shuffle, whose time does not depend on
-// the indices, selects it for 32 lanes, and gives zero in those whose entry is in another group.
+// lookupAVX2 emits the constant-time table lookup kernel. Each load reads the same byte from a
+// group of sixteen entries. A shuffle, whose timing is independent of the indices, then gives each
+// of 32 lanes its entry's byte, or zero if its entry is in another group.
 func lookupAVX2() {
-	TEXT("lookupAVX2", 0, "func(z, table []uint64, slots, groups *[32]byte)") // too large for NOSPLIT
+	TEXT("lookupAVX2", 0, "func(z, table []uint64, slots, groups *[32]byte)") // frame too large for NOSPLIT
 	Pragma("noescape")
 	Doc("lookupAVX2 sets eight packs to entries of a table in the order of Arrange. Lane l of pack p gets",
 		"entry 16·groups[i] + slots[i], where i is 16·(l/2) + 2p + l%2, or zero if bit 7 of slots[i] is",
 		"set. It always reads the whole table.")
 	const groups = wideEntries / groupSize
 	loadBase("z", RDI)
-	loadLen("z", RCX) // z has eight packs, so its length is the size of one in bytes
+	loadLen("z", RCX) // z holds eight packs, so len(z) equals the size of one pack in bytes
 	LEAQ(Mem{Base: RDI, Index: RCX, Scale: 1}, R8)
 	loadBase("table", RBX)
-	alignedFrame(groups*limbSize, RSI) // the shuffle for each group
+	alignedFrame(groups*limbSize, RSI) // space for one shuffle mask per group of entries
 	LEAQ(limb(RSI, groups), R9)
 	fill(0x0101010101010101, Y14)
 	fill(0x8080808080808080, Y15)
@@ -62,8 +63,8 @@ func lookupAVX2() {
 	finish()
 }
 
-// selectBytes applies the shuffles at AX to some groups at BX, and advances both. Register i collects
-// byte i of the digits.
+// selectBytes applies the shuffle masks at AX to the next four groups of entries at BX, and
+// advances both pointers. Register Yi accumulates byte i of the selected digits.
 func selectBytes() {
 	const unrolled, cacheLine = 4, 64
 	for g := range unrolled {
@@ -81,9 +82,9 @@ func selectBytes() {
 	move(unrolled*groupBytes, RBX)
 }
 
-// interleaveBytes turns the bytes in Y0 to Y7 into the digits of eight packs in Y8 to Y15. A round
-// joins neighbouring registers. Their lower lanes go to the first half of a run of registers, and
-// their upper lanes to the second.
+// interleaveBytes transposes the bytes in Y0 to Y7 into one digit for each of eight packs, in Y8 to
+// Y15. Each round interleaves adjacent registers within groups of 8, then 4, then 2. The low
+// results go to the first half of the group and the high results to the second.
 func interleaveBytes() {
 	from, to := 0, 8
 	for round, unpacks := range [][2]func(...Op){

@@ -6,11 +6,11 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// reduceAVX2 computes a block of the quotient from the columns that it clears, and then adds its
-// other products with m to the columns above.
+// reduceAVX2 emits the Montgomery reduction kernel. For each block, it computes the quotient digits
+// that zero the lowest columns, then adds the rest of their product with m to the higher columns.
 //
-// Further registers: BX points to m, CX to the triples of the block, R10 to its digits, and R12 to
-// k0. Y15 holds the carry into the next digit.
+// Additional registers: BX points to m, CX to the quotient block's triples, R10 to its digits, and
+// R12 to k0. Y15 holds the carry into the next digit.
 func reduceAVX2() {
 	begin("reduceAVX2", "func(t, m []uint64, k0 *[4]uint64)",
 		"reduceAVX2 adds the multiple q·m to t that leaves only its last len(m) words, as columns. m has",
@@ -54,8 +54,8 @@ func addProduct(x Op, y, to Register) {
 	VPADDQ(Y12, to, to)
 }
 
-// gatherColumns sets Y0 to Y2 to triple s of the columns, plus the products that it gets from the
-// earlier digits of the block. The last of these is still in Y3 to Y5.
+// gatherColumns loads column triple s into Y0 to Y2 and adds the contributions of the block's
+// earlier quotient digits. It expects the previous digit's triple in Y3 to Y5.
 func gatherColumns(s int) {
 	for p := range sums + 1 {
 		column := ymm(int(p))
@@ -70,8 +70,8 @@ func gatherColumns(s int) {
 	}
 }
 
-// quotientDigit computes digit s of the block from the columns in Y0 to Y2, and the carry that
-// follows. It stores the digit and its triple, and leaves the triple in Y3 to Y5.
+// quotientDigit computes the block's quotient digit s from the columns in Y0 to Y2. It stores the
+// digit and its triple, and leaves the triple in Y3 to Y5 and the outgoing carry in Y15.
 func quotientDigit(s int) {
 	VPSUBQ(Y0, Y2, Y2)
 	VPSUBQ(Y1, Y2, Y2)
@@ -89,9 +89,9 @@ func quotientDigit(s int) {
 	VMOVDQU(Y12, limb(R10, s))
 }
 
-// quotientLimbs sets low and high to the limbs of (first + second·2^28)·k0 mod 2^56, given two
-// columns, and the limbs of k0 in Y6 and Y7. The reduction waits for them, and two at once have
-// less latency than one after the other.
+// quotientLimbs sets low and high to the limbs of (first + second·2^28)·k0 mod 2^56. Y6 and Y7 must
+// hold the limbs of k0. Both results are on the reduction's critical path, so they are computed
+// together to reduce latency.
 func quotientLimbs(first, second, low, high Register) {
 	VPSRLQ(Imm(limbBits), first, high)
 	VPAND(Y14, first, low)
@@ -106,8 +106,8 @@ func quotientLimbs(first, second, low, high Register) {
 	VPAND(Y14, high, high)
 }
 
-// eliminate adds the product of a limb of the quotient with the lowest digit of m, which clears the
-// low bits of a column, and carries the rest into the next column.
+// eliminate zeroes the low 28 bits of column by adding the quotient limb q times the lowest digit
+// of m, then carries the remaining bits into next.
 func eliminate(q, column, next Register) {
 	addProduct(lows.of(RBX, 0), q, column)
 	addProduct(highs.of(RBX, 0), q, next)

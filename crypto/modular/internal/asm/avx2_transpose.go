@@ -6,9 +6,9 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// transposeAVX2 emits a kernel that moves words between four residues and four lanes of a pack, a
-// square of four by four at a time. The last square overlaps the one before it unless the number of
-// digits is a multiple of four.
+// transposeAVX2 emits a kernel that copies words between four residues and four lanes of a pack by
+// transposing 4×4 tiles. The last tile overlaps the previous one unless the digit count is a
+// multiple of four.
 func transposeAVX2(name string, gather bool, doc ...string) {
 	begin(name, "func(pack []uint64, lanes int, a, b, c, d []uint64)", doc...)
 	var residues, rows []Mem

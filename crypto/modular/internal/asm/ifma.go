@@ -7,10 +7,10 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// The IFMA kernels work on blocks of ten digits. Each digit is a vector register with eight lanes.
-// Ten digits of one factor stay in registers, while the digits of the other factor are loaded one
-// after another; these are called the stream. The sum consists of columns, and a window of ten
-// columns is also kept in registers.
+// The IFMA kernels work on blocks of ten digits. A vector register holds one digit for each of
+// eight lanes. One block of the first factor stays in registers, while the other factor, the
+// stream, is loaded one digit at a time. Products accumulate in columns, one per digit position,
+// and a sliding window of ten columns is also kept in registers.
 //
 // A step multiplies one digit of the stream by the ten digits. First it adds the low halves of the
 // products. The lowest column of the window is then complete, so it is stored, and its register is
@@ -24,12 +24,12 @@ import (
 // Columns are 64 bits wide. Carries are not propagated until the end.
 
 const (
-	block      = 10         // digits in registers
-	vectorSize = 64         // bytes in a digit, which has eight lanes
-	wordSize   = 8          // bytes
-	digitMask  = 1<<52 - 1  // the bits of a digit
-	blockSize  = block * 64 // bytes
-	orWithAnd  = 0xf8       // VPTERNLOGQ: destination | second & third
+	block      = 10         // digits per block, held in registers together
+	vectorSize = 64         // bytes per eight-lane vector
+	wordSize   = 8          // bytes per word
+	digitMask  = 1<<52 - 1  // selects the 52 bits of a digit
+	blockSize  = block * 64 // bytes per block
+	orWithAnd  = 0xf8       // VPTERNLOGQ truth table for dst | (src1 & src2)
 )
 
 // vector returns one of the 32 vector registers.
@@ -40,16 +40,16 @@ func vector(i int) Register {
 	}[i]
 }
 
-// These functions name the contents of the vector registers.
+// The following declarations assign roles to the vector registers.
 
-// column holds column i of the sum, counted from the start of a block. The window consists of ten
-// consecutive columns.
+// column returns the register for column i of the sum, counted from the start of a block. Ten
+// registers are reused cyclically as the window slides.
 func column(i int) Register { return vector(i % block) }
 
-// factor holds digit i of the factor that stays in registers, or of the quotient.
+// factor returns the register for digit i of the current factor block or quotient block.
 func factor(i int) Register { return vector(block + i) }
 
-// modulus holds one of the lowest digits of the modulus while the quotient is computed.
+// modulus returns the register that holds digit i of the modulus while the quotient is computed.
 func modulus(i int) Register { return vector(2*block + i) }
 
 // stream holds the current digit of the stream. It shares a register with modulus, which is not
@@ -58,17 +58,18 @@ var stream = Z20
 
 var (
 	inverse = Z30 // -1/m mod 2^52
-	mask    = Z31 // the bits of a digit
+	mask    = Z31 // digitMask in every lane
 )
 
-// These general registers are used by all kernels. The others are assigned by each kernel.
+// General-purpose registers with roles shared between the IFMA kernels. Each kernel assigns the
+// remaining registers itself.
 var (
-	columns = RAX // the columns that the current stream adds to
-	digits  = RDX // the digits of a stream
-	end     = R9  // the end of a stream
+	columns = RAX // pointer to the columns being accumulated
+	digits  = RDX // pointer to the next digits of the streamed factor
+	end     = R9  // end address of the streamed factor
 )
 
-// at returns digit i of those that a register points to.
+// at returns the memory operand for the i'th vector at base.
 func at(base Register, i int) Mem { return Mem{Base: base, Disp: vectorSize * i} }
 
 func ifmaKernels() {
@@ -103,7 +104,7 @@ func loadBase(name string, to Register) Register { return Load(Param(name).Base(
 // loadLen loads the length of a parameter that is a slice, and returns the register.
 func loadLen(name string, to Register) Register { return Load(Param(name).Len(), to) }
 
-// skipWords sets sum to the address a number of words after base. It keeps the flags.
+// skipWords sets sum to the address base + 8·words without changing the flags.
 func skipWords(base, words, sum Register) {
 	LEAQ(Mem{Base: base, Index: words, Scale: wordSize}, sum)
 }
@@ -141,8 +142,8 @@ func broadcast(value uint64, to Register) {
 	VPBROADCASTQ(RAX, to)
 }
 
-// step multiplies the first count factors by a digit and adds the products to the window, which
-// starts s columns after base. It then moves the window by one column.
+// step multiplies the first count factor registers by digit and adds the products to the window,
+// which starts s columns after base. It then slides the window by one column.
 func step(base Register, s, count int, digit Op) {
 	for i := range count {
 		VPMADD52LUQ(factor(i), digit, column(s+i))
@@ -154,9 +155,9 @@ func step(base Register, s, count int, digit Op) {
 	}
 }
 
-// pass multiplies the digits from digits to end, at least ten, by the factors and adds the
-// products to the columns from columns on. The first ten of these columns must be in registers.
-// In the end the last ten are in registers, and columns points to them.
+// pass multiplies the stream, which must have at least ten digits, by the factor registers and
+// accumulates the products at the address in the columns register. On entry the window must hold
+// the first ten columns. On exit it holds the last ten, and the columns register has their address.
 func pass(label string) {
 	repeat(label, digits, end, func() {
 		for s := range block {
@@ -169,7 +170,7 @@ func pass(label string) {
 
 func flush() { store(column, columns) }
 
-// productKernel multiplies all of y by one block of x at a time.
+// productKernel emits mulIFMA, which multiplies all of y by one block of x at a time.
 func productKernel() {
 	begin("mulIFMA", "func(t []uint64, x []uint64, y []uint64)",
 		"mulIFMA adds x·y to the 2n columns of t without carrying. x and y have n digits, where n is a",
@@ -193,8 +194,8 @@ func productKernel() {
 	finish()
 }
 
-// squareKernel first adds the products of each block of x with all higher digits, including those
-// of the block itself. It then doubles the sum and adds the squares of the digits.
+// squareKernel emits sqrIFMA, which sums the cross products x[i]·x[j], i < j, block by block, then
+// doubles the sum and adds the squares of the digits.
 func squareKernel() {
 	begin("sqrIFMA", "func(t []uint64, x []uint64)",
 		"sqrIFMA sets t to x² in 2n columns without carrying. The columns must be zero before. x has n",
@@ -205,7 +206,7 @@ func squareKernel() {
 	skipWords(x, words, end)
 	Label("sqrIFMA_row")
 	load(factor, x)
-	for i := 1; i <= block; i++ { // the lowest column contains only a square
+	for i := 1; i <= block; i++ { // skip column 0, to which this block adds no cross product
 		VMOVDQU64(at(t, i), column(i))
 	}
 	for s := 1; s < block; s++ {
@@ -226,7 +227,7 @@ func squareKernel() {
 	finish()
 }
 
-// doubling doubles the columns of a square and adds the squares of the digits.
+// finishSquare doubles the accumulated cross products and adds the squares of the digits.
 func doubling() {
 	t, x := columns, digits
 	loadBase("t", t)
@@ -252,8 +253,8 @@ func doubling() {
 	})
 }
 
-// reductionKernel adds multiples of m that make ten columns zero at a time, and finally propagates
-// the carries.
+// reductionKernel emits reduceIFMA, the Montgomery reduction. It adds multiples of m to zero ten
+// columns at a time, then propagates the carries.
 func reductionKernel() {
 	begin("reduceIFMA", "func(z []uint64, t []uint64, m []uint64, k0 *[8]uint64)",
 		"reduceIFMA sets z to t/R mod m, below 2m. z and m have n digits, where n is a positive multiple",
@@ -330,7 +331,8 @@ func carry(t Register) {
 	})
 }
 
-// quotientKernel shifts ten columns at a time. The bits of R-1-q are the complement of those of q.
+// quotientKernel emits quotientIFMA, which implements ifma.SubtractQuotient ten columns at a time.
+// It computes R-1-q as the bitwise complement of q.
 func quotientKernel() {
 	begin("quotientIFMA", "func(t []uint64, q []uint64, offset []uint64, shift *[8]uint64)",
 		"quotientIFMA sets t to t·2^shift + offset + R-1 - q without carrying. t has 2n columns, and q and",
@@ -369,8 +371,8 @@ func quotientKernel() {
 	finish()
 }
 
-// scaleKernel adds z·y and the multiple of m that makes the lowest digit zero. The digits of the
-// sum are completed one after another, so there is a single column.
+// scaleKernel emits scaleIFMA, which computes (z·y + q·m)/2^52, with q chosen to make the division
+// exact. Result digits are produced in order, so one accumulator is enough.
 func scaleKernel() {
 	begin("scaleIFMA", "func(z []uint64, y *[8]uint64, m []uint64, k0 *[8]uint64)",
 		"scaleIFMA sets z to z·y/2^52 mod m, below 2m, for digits y up to 2^51. z and m have n digits,",
@@ -391,7 +393,7 @@ func scaleKernel() {
 	VMOVDQU64(at(RDX, 0), y)
 	VMOVDQU64(at(R10, 0), inverse)
 	broadcast(digitMask, mask)
-	// next loads the next digit and that of the modulus.
+	// next loads the next digits of z and m.
 	next := func() {
 		VMOVDQU64(at(upper, 0), stream)
 		VMOVDQU64(at(m, 0), modulus(1))
@@ -407,7 +409,7 @@ func scaleKernel() {
 	VPMADD52LUQ(y, stream, carry)
 	VPXORQ(q, q, q)
 	VPMADD52LUQ(inverse, carry, q)
-	VPADDQ(mask, carry, carry) // see quotient
+	VPADDQ(mask, carry, carry) // round up to obtain the carry, as explained at func quotient
 	VPSRLQ(Imm(52), carry, carry)
 	high()
 	repeat("scaleIFMA_digit", upper, zEnd, func() {

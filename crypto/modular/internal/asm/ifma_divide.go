@@ -6,11 +6,12 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// run is the number of digits that remainderIFMA adds to a remainder.
+// runDigits is the number of digits of each dividend that one remainderIFMA call consumes.
 const run = 20
 
-// remainderKernel keeps the powers in registers. The halves of the products are added to four sums
-// each, so that eight multiplications are independent.
+// remainderKernel emits remainderIFMA, which keeps the table's powers of 2^52 in registers. The low
+// and high product halves each use four accumulators, so that eight multiplications are
+// independent.
 func remainderKernel() {
 	begin("remainderIFMA", "func(z []uint64, x []uint64, table []uint64)",
 		"remainderIFMA sets every vector of z to (z·weight + x)/2^104 modulo eight moduli, below 2^52.",
@@ -28,7 +29,7 @@ func remainderKernel() {
 	table := loadBase("table", RBX)
 	skipWords(z, words, zEnd)
 	broadcast(digitMask, mask)
-	for i := range run + 1 { // the last one is the weight
+	for i := range run + 1 { // the final iteration loads the weight register
 		VMOVDQU64(at(table, i), power(i))
 	}
 	repeat("remainderIFMA_number", z, zEnd, func() {
@@ -53,7 +54,7 @@ func remainderKernel() {
 		q := low(3)
 		VMOVDQU64(at(table, run+1), m)
 		VMOVDQU64(at(table, run+2), inverse)
-		// A digit is removed as in quotient.
+		// shift divides sum by 2^52 modulo m, using the same Montgomery step as func quotient.
 		shift := func(sum Register) {
 			VPXORQ(q, q, q)
 			VPMADD52LUQ(inverse, sum, q)
@@ -71,9 +72,9 @@ func remainderKernel() {
 	finish()
 }
 
-// divisibilityKernel multiplies each remainder by the inverse of a prime. For a multiple of the
-// prime the result is the quotient. For any other number it is larger than every quotient, and then
-// the sum with the limit has the bit 2^52.
+// divisibilityKernel emits divisibilityIFMA, which multiplies each remainder by 1/p mod 2^52 for
+// each prime p. A multiple of p yields its exact quotient. Any other number yields more than the
+// largest possible quotient, so adding the table's second value for p sets bit 52.
 func divisibilityKernel() {
 	begin("divisibilityIFMA", "func(z []uint64, table []uint64)",
 		"divisibilityIFMA clears the bit 2^52 in the words of z that were multiples of a prime of their",

@@ -6,8 +6,8 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// selectionKernel reads all entries and keeps ten digits of the result in registers. No load is
-// masked: entries are read whether or not a lane selects them.
+// selectionKernel emits selectIFMA, which builds the result in registers, ten digits at a time.
+// Loads are unmasked, so every entry is read whether or not a lane selects it.
 func selectionKernel() {
 	begin("selectIFMA", "func(z []uint64, table []uint64, index *[8]uint64)",
 		"selectIFMA sets lane l of z to lane l of entry index[l] of the table, or to zero if that index is",
@@ -46,23 +46,23 @@ func selectionKernel() {
 	finish()
 }
 
-// These are the vector registers of the selection that do not hold digits.
+// Vector registers for the indices, masks and constants used in table selection.
 var (
-	entry  = Z20 // the number of the current entry
-	wanted = Z21 // the number of the selected entry
-	chosen = Z22 // all bits are set where they are equal
+	entry  = Z20 // index of the current table entry
+	wanted = Z21 // index of the entry requested by each lane
+	chosen = Z22 // all ones in the lanes where entry equals wanted
 	one    = Z23
 	ones   = Z24
 )
 
 const (
-	lookupEntries = 128 // entries of a table whose entries are single residues
-	permuted      = 16  // entries that one instruction selects from
+	lookupEntries = 128 // number of entries in a lookupIFMA table
+	permuted      = 16  // number of table entries that one VPERMT2Q selects from
 )
 
-// lookupKernel reads all entries of one digit at a time. A permutation selects from the sixteen
-// words of two registers in each lane; its time does not depend on the index. The result counts for
-// the lanes whose entry is among these sixteen.
+// lookupKernel emits lookupIFMA, which scans all entries for each digit position, in groups of
+// sixteen. A permutation, whose timing is independent of the index, picks one word of the group for
+// each lane. A lane keeps that word only if its requested entry is in the group.
 func lookupKernel() {
 	begin("lookupIFMA", "func(z []uint64, table []uint64, index *[8]uint64)",
 		"lookupIFMA sets lane l of z to entry index[l], below 128, of a table with single residues: word",
@@ -79,7 +79,7 @@ func lookupKernel() {
 	broadcast(1<<64-1, ones)
 	VPSRLQ(Imm(4), wanted, chosen)
 	VPXORQ(entry, entry, entry)
-	among := factor // all bits are set in the lanes whose entry is in this group
+	among := factor // groupMask(g) is all ones in the lanes whose entry is in group g
 	const groups = lookupEntries / permuted
 	for g := range groups {
 		VPCMPEQQ(entry, chosen, K1)

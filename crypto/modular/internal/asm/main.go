@@ -1,5 +1,5 @@
-// Command asm generates the assembly for the kernels of crypto/modular, which are in the packages
-// next to it. Run it in this directory:
+// Command asm generates the assembly kernels of crypto/modular in the sibling packages ifma, avx2
+// and scalar. Run it in this directory:
 //
 //	go run . -kernel ifma -out ../ifma/ifma_amd64.s -stubs ../ifma/ifma_amd64.go
 //	go run . -kernel avx2 -out ../avx2/avx2_amd64.s -stubs ../avx2/avx2_amd64.go
@@ -20,7 +20,7 @@ import (
 
 func main() {
 	kernel := flag.String("kernel", "", "the `kernel` to write: ifma, avx2 or adx")
-	flag.Parse() // -out and -stubs, the output files, are flags of avo
+	flag.Parse() // avo registers the output file flags -out and -stubs
 	files := []string{flag.Lookup("out").Value.String(), flag.Lookup("stubs").Value.String()}
 	if err := generate(*kernel, files); err != nil {
 		fmt.Fprintln(os.Stderr, "asm:", err)
@@ -28,7 +28,7 @@ func main() {
 	}
 }
 
-// generate writes the files named by the flags of avo.
+// generate writes the assembly and Go stubs for kernel. files holds the values of -out and -stubs.
 func generate(kernel string, files []string) error {
 	for _, file := range files {
 		if file == "" || file == "-" {
@@ -62,8 +62,8 @@ func generate(kernel string, files []string) error {
 	return nil
 }
 
-// sign replaces the first line of a file. The line written by avo contains the command-line
-// arguments and therefore depends on the location of the file.
+// replaceHeader replaces the "Code generated" line of file. The line written by avo contains the
+// command-line arguments, so it would vary with the output path.
 func sign(file, kernel string) error {
 	text, err := os.ReadFile(file)
 	if err != nil {

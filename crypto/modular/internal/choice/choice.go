@@ -1,10 +1,10 @@
-// Package choice reads the environment variable that selects the arithmetic. It is the only package
-// below crypto that reads anything from the environment.
+// Package choice reads the environment variable that selects the arithmetic backend. It is the only
+// package under crypto that reads the environment.
 package choice
 
 import "os"
 
-// Variable is the name of the environment variable that selects a path; see modular.Path.
+// Variable is the name of the environment variable that selects a backend; see modular.Path.
 const Variable = "RISKPROP_MODULAR"
 
 // Value returns the value of the variable, or an empty string if it is not set.

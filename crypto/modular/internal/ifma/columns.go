@@ -1,8 +1,8 @@
 package ifma
 
-// These functions are the steps of a product. Columns are 64 bits wide and lazy: their sums are not
-// carried. t has 2n columns, and all other arguments are packs of n digits. The lengths are not
-// checked, and t must not overlap the other arguments.
+// These functions are the individual steps of a Montgomery multiplication. t holds 2n columns:
+// 64-bit accumulators, one per digit position, whose carries are deferred. The other slices are
+// packs of n digits. Lengths are not checked, and t must not overlap the other arguments.
 
 // Product sets t to x·y.
 func Product(t, x, y []uint64) {
@@ -10,7 +10,7 @@ func Product(t, x, y []uint64) {
 	multiplyAdd(t, x, y)
 }
 
-// AddProduct adds x·y to t. A sum of two products does not overflow.
+// AddProduct adds x·y to t. The columns of t can hold two products without overflowing.
 func AddProduct(t, x, y []uint64) { multiplyAdd(t, x, y) }
 
 // Square sets t to x².
@@ -28,7 +28,7 @@ func SubtractQuotient(t, q, offset []uint64, shift uint64) {
 	subtractQuotient(t, q, offset, &vector{shift, shift, shift, shift, shift, shift, shift, shift})
 }
 
-// Carry propagates the carries of t, so that its columns become digits.
+// Carry propagates the carries of t in place, leaving a 52-bit digit in each column.
 func Carry(t []uint64) {
 	var carry vector
 	for i := 0; i < len(t); i += Lanes {

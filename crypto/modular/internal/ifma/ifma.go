@@ -8,8 +8,8 @@
 // R = 2^(52n) is more than four times any modulus. Therefore operands only need to be below 2m, and
 // products are again below 2m without a final subtraction.
 //
-// Products are computed as 64-bit columns, to which the halves of digit products are added without
-// carrying. A column receives at most 4n halves below 2^52, so it stays below 2^61.4 even for the
+// The low and high halves of digit products accumulate in 64-bit columns without carrying. In Mul
+// and Sqr, a column receives at most 4n terms below 2^52, so it stays below 2^61.4 even for the
 // largest n. Carries are propagated once at the end.
 //
 // Neither branches nor addresses depend on the values of digits or on an index passed to [Select]
@@ -34,8 +34,8 @@ const (
 // block is the number of digits that the kernels process together.
 const block = 10
 
-// Digits returns the number of digits of residues for moduli of up to the given bit length. It is a
-// positive multiple of 10.
+// Digits returns the number of digits per residue for moduli of up to the given bit length. The
+// result is a positive multiple of 10.
 func Digits(bits int) int {
 	const blockBits = block * DigitBits
 	return block * ((bits + 2 + blockBits - 1) / blockBits)
@@ -80,9 +80,10 @@ func Select(z, table []uint64, index *[Lanes]uint64) {
 // LookupEntries is the number of entries in a table for Lookup.
 const LookupEntries = 128
 
-// Lookup sets lane l of z to entry index[l], below LookupEntries, of a table whose entries are
-// single residues: word LookupEntries·d+i is digit d of entry i. It always reads the whole table.
-// It panics if z is not a pack as described for Mul, or if the table has another number of digits.
+// Lookup sets lane l of z to table entry index[l], which must be less than LookupEntries. Each
+// entry is a single residue: word LookupEntries·d+i is digit d of entry i. Lookup always reads the
+// whole table. It panics if z is not a pack as described for Mul, or if z and the entries differ in
+// digit count.
 func Lookup(z, table []uint64, index *[Lanes]uint64) {
 	if !packed(len(z)) || len(table) != len(z)/Lanes*LookupEntries {
 		panic(fmt.Sprintf("ifma: a table of %d words for a pack of %d: want %d entries, and a pack %s",
@@ -100,14 +101,15 @@ func Scale(z []uint64, y *[Lanes]uint64, m []uint64, k0 *[Lanes]uint64) {
 	scale(z, y, m, k0)
 }
 
-// wanted describes the valid lengths of packs in error messages.
+// validPackLens describes the valid pack lengths in panic messages.
 const wanted = "of 80, 160, ... 1280 words"
 
 func packed(words int) bool {
 	return words > 0 && words <= MaxDigits*Lanes && words%(block*Lanes) == 0
 }
 
-// checked checks the lengths of the operands and returns the working memory needed for them.
+// checkLengths panics if the operand lengths z, x, y and m are invalid or the scratch buffer t is
+// too short. It returns t trimmed to the required size.
 func checked(t []uint64, z, x, y, m int) []uint64 {
 	if !packed(z) || x != z || y != z || m != z {
 		panic(fmt.Sprintf("ifma: operands of %d, %d and %d words with a modulus of %d: want the same number, %s",

@@ -2,7 +2,8 @@ package ifma
 
 import "math/bits"
 
-// The reference computes the same columns as the assembly, but in another order.
+// These pure Go reference implementations compute the same column sums as the assembly, in a
+// different order.
 
 const digitMask = 1<<DigitBits - 1
 
@@ -12,8 +13,8 @@ type vector = [Lanes]uint64
 // at returns digit or column d of a pack.
 func at(pack []uint64, d int) *vector { return (*vector)(pack[d*Lanes:]) }
 
-// addProduct adds the low halves of the products of two digits, which are the lowest 52 bits, to
-// the column low, and the high halves to the column high.
+// addProduct multiplies x by y in each lane, and adds the low 52 bits of the product to low and the
+// high 52 bits to high.
 func addProduct(low, high, x, y *vector) {
 	left, right := *x, *y
 	for l := range Lanes {
@@ -59,7 +60,8 @@ func reduceReference(z, t, m []uint64, k0 *[Lanes]uint64) {
 		var q, unused vector
 		addProduct(&q, &unused, lowest, k0)
 		for l := range Lanes {
-			// Adding q·m makes the low bits zero. They carry unless they were zero before.
+			// Adding q·m zeroes the low 52 bits, which produces a carry unless they were already
+			// zero.
 			next[l] += (lowest[l] + digitMask) >> DigitBits
 		}
 		addProduct(&unused, next, &q, at(m, 0))

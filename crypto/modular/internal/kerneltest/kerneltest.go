@@ -1,4 +1,4 @@
-// Package kerneltest contains what the tests of all kernels have in common.
+// Package kerneltest provides helpers shared by the tests of the arithmetic kernels.
 package kerneltest
 
 import (
@@ -22,8 +22,8 @@ func Guard(words []uint64) Guarded {
 	return g
 }
 
-// Dirty returns guarded working memory of the given number of words. All bits are set, because its
-// initial content should not matter.
+// Dirty returns a guarded scratch buffer of the given length. All its bits are set, to expose
+// kernels that rely on zeroed memory.
 func Dirty(words int) Guarded { return Guard(slices.Repeat([]uint64{^uint64(0)}, words)) }
 
 // Intact reports whether the guard words are unchanged.
@@ -46,8 +46,8 @@ type Kernel struct {
 	Scratch int
 }
 
-// Aliases checks that results are correct if they overwrite an operand. The expected product of x
-// and y is product, and that of x with itself is square.
+// Aliases checks that k computes correct results when its arguments alias each other. product and
+// square are the expected results for x·y and x².
 func (k Kernel) Aliases(t testing.TB, what string, x, y, product, square []uint64) {
 	t.Helper()
 	for _, c := range []struct {
