@@ -13,23 +13,23 @@ import (
 
 // File is a file to be written.
 type File struct {
-	Path string // relative to the folder that is written to
+	Path string // relative to the destination folder
 	Data []byte
 	Mode fs.FileMode // exact permissions, for Create and CreateAll
 
-	Text func(io.Writer) error // for Output: writes the content, in place of Data, if that is large
+	Text func(io.Writer) error // if set, Output calls it to stream large content instead of writing Data
 }
 
-// Modes of files.
+// File permissions.
 const (
-	Secret fs.FileMode = 0o600 // for its owner alone
+	Secret fs.FileMode = 0o600 // accessible only to the owner
 	Public fs.FileMode = 0o644
 )
 
-// Create writes a file that must not exist yet, with exactly this mode. The file is complete and on the
-// disk before it gets its name. An error about a file that exists wraps fs.ErrExist.
+// Create writes a new file with exactly the given mode. The data is synced to disk before the file
+// appears at path. If path already exists, the error wraps fs.ErrExist.
 func Create(path string, data []byte, mode fs.FileMode) error {
-	_, _ = sweepBeside(path) // leftovers are in nobody's way
+	_, _ = sweepBeside(path) // best effort: stale temporary files do not block the write
 	if err := CheckNew(path); err != nil {
 		return err
 	}
@@ -59,15 +59,15 @@ func Create(path string, data []byte, mode fs.FileMode) error {
 	return nil
 }
 
-// MakeFolder makes a folder and those above it, for the user alone, and syncs each new one in its
-// parent. The folder may exist.
+// MakeFolder creates the folder path and any missing parents with private permissions (see
+// [GroupReadable]), syncing the parent of each new folder. The folder may already exist.
 func MakeFolder(path string) error {
 	s := &staged{Output: Output{Private: true}}
 	return s.makeFolder(filepath.Clean(path))
 }
 
-// CreateAll writes files that must not exist yet into a folder, or none of them. It makes the folder, for
-// its owner alone, if that is missing.
+// CreateAll creates dir with [MakeFolder] and writes files into it with [Create]. If a write fails,
+// it removes the files already written, and dir if it was new.
 func CreateAll(dir string, files []File) error {
 	_, missing := os.Lstat(dir)
 	made := errors.Is(missing, fs.ErrNotExist)
@@ -96,8 +96,8 @@ func CreateAll(dir string, files []File) error {
 	return errors.Join(errs...)
 }
 
-// CheckNew returns an error that wraps fs.ErrExist if there is a file of that name, before anything
-// is done for a new one.
+// CheckNew returns an error that wraps fs.ErrExist if path already exists, so that callers can fail
+// early.
 func CheckNew(path string) error {
 	if _, err := os.Lstat(path); err == nil {
 		return errExists(path)

@@ -1,5 +1,5 @@
-// Package disk writes files atomically and durably, and hides what operating systems do differently
-// with files.
+// Package disk writes files atomically and durably, and hides the differences in file handling
+// between operating systems.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].

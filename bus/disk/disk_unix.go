@@ -8,11 +8,11 @@ import (
 	"syscall"
 )
 
-// NoFollow is a flag of os.OpenFile: a symbolic link is not followed, if the system has such a flag.
+// NoFollow is the os.OpenFile flag that prevents following a symbolic link.
 const NoFollow = syscall.O_NOFOLLOW
 
-// Lock takes an exclusive lock on a file, and reports whether nobody else has it. The lock ends
-// with [UnlockAndClose], or when no process has the descriptor open any more.
+// Lock tries to lock file exclusively without blocking, and reports whether it succeeded. The lock
+// is released by [UnlockAndClose], or once every process has closed the descriptor.
 func Lock(file *os.File) (bool, error) {
 	err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
@@ -29,7 +29,7 @@ func UnlockAndClose(file *os.File) error {
 	return file.Close()
 }
 
-// Names returns how many names a file has.
+// Names returns the number of hard links to file.
 func Names(file *os.File) (int, error) {
 	info, err := file.Stat()
 	if err != nil {
@@ -38,7 +38,7 @@ func Names(file *os.File) (int, error) {
 	return int(info.Sys().(*syscall.Stat_t).Nlink), nil
 }
 
-// SyncFolder makes the names in a folder durable.
+// SyncFolder flushes the directory entries of the folder at path to disk.
 func SyncFolder(path string) error {
 	folder, err := os.Open(path)
 	if err != nil {

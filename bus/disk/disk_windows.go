@@ -7,14 +7,15 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// NoFollow is a flag of os.OpenFile: a symbolic link is not followed, if the system has such a flag.
+// NoFollow has no effect on Windows. On Unix, it stops os.OpenFile from following a symbolic link.
 const NoFollow = 0
 
-// Lock takes an exclusive lock on a file, and reports whether nobody else has it. The lock ends
-// with [UnlockAndClose], or when no process has the descriptor open any more.
+// Lock tries to lock file exclusively without blocking, and reports whether it succeeded. The lock
+// is released by [UnlockAndClose], or once every process has closed the handle.
 func Lock(file *os.File) (bool, error) {
 	const flags = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
-	far := &windows.Overlapped{OffsetHigh: 1 << 30} // beyond the end, since others cannot read what is locked
+	// Lock a byte far past the end of the file, because other processes cannot read a locked range.
+	far := &windows.Overlapped{OffsetHigh: 1 << 30}
 	err := windows.LockFileEx(windows.Handle(file.Fd()), flags, 0, 1, 0, far)
 	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
 		return false, nil
@@ -25,17 +26,17 @@ func Lock(file *os.File) (bool, error) {
 // UnlockAndClose closes a file, which releases its lock: no child process inherits the handle.
 func UnlockAndClose(file *os.File) error { return file.Close() }
 
-// Names returns how many names a file has.
+// Names returns the number of hard links to file.
 func Names(file *os.File) (int, error) {
 	var info windows.ByHandleFileInformation
 	err := windows.GetFileInformationByHandle(windows.Handle(file.Fd()), &info)
 	return int(info.NumberOfLinks), err
 }
 
-// SyncFolder does nothing: Windows has no such call.
+// SyncFolder does nothing, because Windows has no call to sync a folder.
 func SyncFolder(string) error { return nil }
 
-// Free returns how many bytes this user can still write to the disk that has a file or folder.
+// Free returns the number of bytes available to the current user on the disk containing path.
 func Free(path string) (int64, error) {
 	name, err := windows.UTF16PtrFromString(path)
 	if err != nil {

@@ -4,5 +4,6 @@ package disk
 
 import "errors"
 
-// Free returns an error: on this system it is not known how much can be written.
+// Free returns errors.ErrUnsupported, because querying free disk space is not implemented on this
+// platform.
 func Free(string) (int64, error) { return 0, errors.ErrUnsupported }

@@ -4,7 +4,7 @@ package disk
 
 import "golang.org/x/sys/unix"
 
-// Free returns how many bytes this user can still write to the disk that has a file or folder.
+// Free returns the number of bytes available to the current user on the disk containing path.
 func Free(path string) (int64, error) {
 	var disk unix.Statfs_t
 	err := unix.Statfs(path, &disk)

@@ -9,15 +9,17 @@ import (
 const (
 	groupMarker = ".riskprop-group-readable"
 
-	// With this mode, new entries inherit the folder's group, and only its owner can add the marker.
+	// groupFolder is the required mode of a group-readable folder. New entries inherit the folder's
+	// group, and only its owner can create the marker file.
 	groupFolder = fs.ModeDir | fs.ModeSetgid | 0o750
 )
 
-// GroupReadable reports whether the owner of a folder has opened it to its group: it has mode 2750,
-// and either contains a file .riskprop-group-readable or lies in a folder that is GroupReadable.
+// GroupReadable reports whether the owner of dir has opted in to group access: dir has mode 2750,
+// and either contains a file named .riskprop-group-readable or has a GroupReadable parent.
 //
-// In such a folder, the group can read what [Output], [Stage] and [MakeFolder] otherwise make for
-// the user alone, if the umask allows it. [Create], which writes the secrets, is not affected.
+// In such a folder, the otherwise private files and folders created by [Output], [Stage] and
+// [MakeFolder] are readable by the group, subject to the umask. [Create], which is used for
+// secrets, is not affected.
 func GroupReadable(dir string) bool {
 	dir, err := filepath.Abs(dir)
 	if err == nil {

@@ -11,29 +11,30 @@ import (
 	"slices"
 )
 
-// Output is a folder for results. They replace what is there, unless New is set. No file is ever
-// half-written, but a crash while they get their names can leave some old ones beside the new.
+// Output writes result files to a folder, replacing existing files unless New is set. Each file is
+// replaced atomically, but a crash can leave a mix of old and new files.
 type Output struct {
 	Dir     string
-	New     bool // no file is there yet: none is overwritten
-	Private bool // new files and folders are for the user alone, but see GroupReadable
-	// Shared is set if several copies of the writer may run at once. Otherwise a file that another
-	// live writer is at is refused. Shared files are always private.
+	New     bool // fail rather than overwrite an existing file
+	Private bool // restrict new files and folders to their owner; see GroupReadable for the exception
+	// Shared allows concurrent writers of the same file, and makes the files private. Without it, a
+	// write fails if another write to that file is in progress.
 	Shared bool
-	// KeepMode gives a file the permissions of the one that it replaces.
+	// KeepMode preserves the permissions of a file that is replaced.
 	KeepMode bool
 }
 
-// Path returns where a file goes, given by its path in the folder.
+// Path joins o.Dir and the given path elements.
 func (o Output) Path(path ...string) string {
 	return filepath.Join(append([]string{o.Dir}, path...)...)
 }
 
-// Check returns the error with which Write would fail, before there are any results. It writes
-// small temporary files, and removes them again with the folders made for them. So it notices a
-// full disk, but not one with too little room for the results.
+// Check tests in advance whether Write could write to paths. It writes small temporary files, then
+// removes them and any folders it created. It therefore detects a full disk, but does not guarantee
+// that the real files will fit.
 func (o Output) Check(paths ...string) error {
-	// A file system needs no free block for a tiny file, and perhaps none for zeros.
+	// Write a full block of random data: a file system may store a tiny or all-zero file without
+	// allocating a block.
 	block := make([]byte, 4096)
 	rand.Read(block) // never fails
 	s := &staged{Output: o}
@@ -42,12 +43,12 @@ func (o Output) Check(paths ...string) error {
 			return errors.Join(err, s.discard())
 		}
 	}
-	s.Shared = true // a writer of other files may have begun to use the new folders
+	s.Shared = true // another writer may already be using the new folders
 	return s.discard()
 }
 
-// Write writes the files. Every file is complete and on the disk before the first gets its name. After
-// an error no file and no folder is left that was not there before.
+// Write writes and syncs all files under temporary names, then renames them into place. On error it
+// removes any files and folders it added, but does not restore files already replaced.
 func (o Output) Write(files ...File) error {
 	s := &staged{Output: o}
 	for _, f := range files {
@@ -61,31 +62,31 @@ func (o Output) Write(files ...File) error {
 	return nil
 }
 
-// RemoveStale removes the temporary files for a path that killed writers have left behind.
-// Check and Write do so too.
+// RemoveStale removes the temporary files that killed processes left next to path. Check and Write
+// do this automatically.
 func (o Output) RemoveStale(path string) error {
 	_, err := sweepBeside(o.Path(path))
 	return err
 }
 
-// staged are files that have been written under temporary names.
+// staged is a batch of files written under temporary names, to be committed or discarded.
 type staged struct {
 	Output
 	pending []rename
-	made    []string // files and folders that were not there before, in the order in which they were made
+	made    []string // newly created files and folders, in creation order
 }
 
-// rename is what remains to be done for a file.
+// rename is a pending move of a temporary file to its final path.
 type rename struct {
 	from temporary
 	to   string
 }
 
-// add writes a file under a temporary name in its final folder, which it makes if it is missing.
+// add writes f under a temporary name in its destination folder, creating the folder if necessary.
 func (s *staged) add(f File) error {
 	path := s.Path(f.Path)
 	w, err := s.create(path)
-	const retries = 10 // another writer's Check removes the empty folders that it has made
+	const retries = 10 // a concurrent Check may remove the folder while it is still empty
 	for i := 0; i < retries && errors.Is(err, fs.ErrNotExist); i++ {
 		w, err = s.create(path)
 	}
@@ -107,12 +108,12 @@ func (s *staged) add(f File) error {
 	return nil
 }
 
-// create makes the folder of a path, and opens its temporary file.
+// create opens a temporary file for path, creating the parent folder if necessary.
 func (s *staged) create(path string) (*os.File, error) {
 	if err := s.makeFolder(filepath.Dir(path)); err != nil {
 		return nil, err
 	}
-	_, _ = sweepBeside(path) // first, since leftovers may have filled the disk
+	_, _ = sweepBeside(path) // clean up first, since stale temporary files may have filled the disk
 	if info, err := os.Lstat(path); err == nil && info.IsDir() {
 		return nil, fmt.Errorf("cannot write %s: it is a folder", path)
 	} else if err == nil && s.New {
@@ -125,7 +126,7 @@ func (s *staged) create(path string) (*os.File, error) {
 	return w, nil
 }
 
-// temporary makes the file that a result is written to first.
+// openTemporary creates a temporary file and queues it to be renamed to path.
 func (s *staged) temporary(path string) (*os.File, error) {
 	t, err := reserve(path)
 	if err != nil {
@@ -145,7 +146,7 @@ func (s *staged) temporary(path string) (*os.File, error) {
 	return os.OpenFile(t.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 }
 
-// makeFolder makes a folder and those above it, and remembers which.
+// makeFolder creates path and any missing parents, and records the new folders in s.made.
 func (s *staged) makeFolder(path string) error {
 	info, err := os.Stat(path)
 	switch {
@@ -161,7 +162,7 @@ func (s *staged) makeFolder(path string) error {
 			return fmt.Errorf("cannot create the folder: %w", err)
 		}
 		err := SyncFolder(filepath.Dir(path))
-		if err != nil && !errors.Is(err, fs.ErrPermission) { // a drop folder cannot be opened
+		if err != nil && !errors.Is(err, fs.ErrPermission) { // a write-only parent cannot be opened for syncing
 			return fmt.Errorf("sync %s to disk: %w", path, err)
 		}
 		return nil
@@ -169,8 +170,8 @@ func (s *staged) makeFolder(path string) error {
 	return fmt.Errorf("cannot write into %s: %w", path, err)
 }
 
-// mkdir makes one folder, unless another writer was first. If that writer has removed the folder
-// again, the error is fs.ErrNotExist.
+// mkdir creates a single folder unless it already exists. If another writer concurrently creates
+// and then removes it, the error wraps fs.ErrNotExist.
 func (s *staged) mkdir(path string) error {
 	err := os.Mkdir(path, s.mode(path, 0o777))
 	if err == nil {
@@ -195,7 +196,7 @@ func (s *staged) mode(path string, mode fs.FileMode) fs.FileMode {
 	return mode
 }
 
-// commit gives all files their names.
+// commit renames the pending files to their final paths.
 func (s *staged) commit() error {
 	move := os.Rename
 	if s.New {
@@ -221,7 +222,7 @@ func (s *staged) commit() error {
 	return nil
 }
 
-// discard removes everything that was made.
+// discard removes the pending temporary files and all newly created files and folders.
 func (s *staged) discard() error {
 	var errs []error
 	for _, r := range s.pending {

@@ -9,12 +9,13 @@ import (
 	"time"
 )
 
-// RenameNew renames a file unless the new name exists; then the error wraps fs.ErrExist. On a file
-// system with neither hard links nor an exclusive rename, the check is atomic only with respect to
-// other callers of RenameNew.
+// RenameNew renames a file without overwriting. If the destination exists, the error wraps
+// fs.ErrExist. On a file system with neither hard links nor an exclusive rename, the check is
+// atomic only with respect to other callers of RenameNew.
 func RenameNew(from, to string) error { return renameNew(from, to, os.Link, renameExclusive) }
 
-// renameNew falls back on any other error, since file systems disagree on how to say "unsupported".
+// renameNew tries a hard link, then an exclusive rename, then renameLocked. It falls back on any
+// error except fs.ErrExist, because file systems report unsupported operations inconsistently.
 func renameNew(from, to string, link, exclusive func(from, to string) error) error {
 	switch err := link(from, to); {
 	case err == nil:
@@ -28,14 +29,15 @@ func renameNew(from, to string, link, exclusive func(from, to string) error) err
 	return renameLocked(from, to)
 }
 
-// renameLocked checks and renames under a lock. The lock is a folder, because these file systems
-// rarely share file locks between machines.
+// renameLocked holds a lock while it checks that the destination does not exist and renames the
+// file. The lock is a folder, because file systems that need this fallback rarely share file locks
+// between machines.
 func renameLocked(from, to string) error {
 	lock := filepath.Join(filepath.Dir(to), "."+filepath.Base(to)+".lock")
 	if err := makeLockFolder(lock); err != nil {
 		return err
 	}
-	defer os.Remove(lock) // or the next writer does
+	defer os.Remove(lock) // if this fails, the next writer removes the stale lock
 	if _, err := os.Lstat(to); err == nil {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: fs.ErrExist}
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -44,8 +46,8 @@ func renameLocked(from, to string) error {
 	return os.Rename(from, to)
 }
 
-// makeLockFolder waits for a lock folder. A live writer holds it for two system calls, so one that
-// stays for ten seconds is taken over.
+// makeLockFolder acquires a lock by creating the folder lock. A writer holds it for only two system
+// calls, so after waiting ten seconds makeLockFolder assumes it is stale and takes it over.
 func makeLockFolder(lock string) error {
 	for range 1000 {
 		if err := os.Mkdir(lock, 0o700); !errors.Is(err, fs.ErrExist) {
@@ -53,9 +55,10 @@ func makeLockFolder(lock string) error {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	_ = os.Remove(lock) // Mkdir reports what is left
+	_ = os.Remove(lock) // if the folder remains, the Mkdir below fails
 	if err := os.Mkdir(lock, 0o700); err != nil {
-		return fmt.Errorf("cannot take over the lock: %v", err) // fs.ErrExist would mean the new name
+		// Do not wrap err: callers take fs.ErrExist to mean that the destination exists.
+		return fmt.Errorf("cannot take over the lock: %v", err)
 	}
 	return nil
 }

@@ -13,35 +13,37 @@ import (
 	"time"
 )
 
-// temporary is a unique name for a file or folder, .NAME.riskprop-RANDOM.tmp. While the name is in
-// use, its writer locks an empty file beside it that ends in .lock. That is a file of its own,
-// because NFS locks no folder, and Windows renames no open file.
+// temporary is a reserved path for a temporary file or folder, of the form
+// .NAME.riskprop-RANDOM.tmp. While using it, the writer locks an empty sibling file ending in
+// .lock. The lock file is separate because NFS cannot lock folders and Windows cannot rename open
+// files.
 type temporary struct {
 	path string
 	lock *os.File
 }
 
 var (
-	// temporaryName matches a temporary and its lock file, and captures NAME.
+	// temporaryName matches .NAME.riskprop-RANDOM.tmp and its lock file, and captures NAME.
 	temporaryName = regexp.MustCompile(`^\.(.*)\.riskprop-[A-Z2-7]{10}\.(?:tmp|lock)$`)
 
-	// Releases up to 0.3.0 took no locks, and wrote .NAME.tmp or .NAME.NUMBER.tmp. Other programs
-	// use such names too, so NAME must be known.
+	// Releases up to 0.3.0 named temporary files .NAME.tmp or .NAME.NUMBER.tmp and did not lock
+	// them. Other programs use such names too, so these files are removed only if NAME is a known
+	// riskprop file.
 	legacySuffix = regexp.MustCompile(`^(\.\d+)?\.tmp$`)
 	legacyFile   = regexp.MustCompile(`^\.((scores|scores-unranked|cases|unmatched|reasons)\.csv|cases\.graphml|` +
 		`report\.html|(run|monthly|totals)\.json|.+\.watermark|(accepted-)?invitation\.txt)(\.\d+)?\.tmp$`)
 )
 
-// staleAfter is the age at which a writer counts as dead if its lock cannot be tested. It allows
-// for slow writers, and for the clock of a network share.
+// staleAfter is the age at which a lock file is considered abandoned if its lock cannot be tested.
+// It allows for slow writers and for clock skew on network shares.
 const staleAfter = 24 * time.Hour
 
-// tryLock is replaced by tests of file systems without locks.
+// tryLock is a variable so that tests can simulate a file system without locks.
 var tryLock = Lock
 
 func lockPath(path string) string { return strings.TrimSuffix(path, filepath.Ext(path)) + ".lock" }
 
-// reserve returns a temporary name beside path. The caller makes the file or folder.
+// reserve picks and locks a temporary name next to path. The caller creates the file or folder.
 func reserve(path string) (temporary, error) {
 	for range 100 {
 		name := fmt.Sprintf(".%s.riskprop-%s.tmp", filepath.Base(path), rand.Text()[:10])
@@ -56,25 +58,26 @@ func reserve(path string) (temporary, error) {
 		if err == nil && (locked || unsupported != nil) {
 			return t, nil
 		}
-		t.release() // a sweep has come between making the file and locking it
+		t.release() // a concurrent sweep took the lock file before we could lock it
 	}
 	return temporary{}, errors.New("cannot lock a new file on this file system")
 }
 
-// release removes whatever still has the temporary name. If that fails, a later sweep does it.
+// release removes the temporary file or folder, if any, and its lock file. Failures are left for a
+// later sweep to clean up.
 func (t temporary) release() {
 	_ = os.RemoveAll(t.path)
 	_ = t.lock.Close()
 	_ = os.Remove(t.lock.Name())
 }
 
-// Stage makes an empty, hidden folder in parent, for the user alone, and parent if that is missing.
-// Call remove when the folder is no longer needed. If the process dies first, [Sweep] removes it.
+// Stage creates an empty, hidden, private folder in parent, creating parent if necessary. Call
+// remove when the folder is no longer needed. If the process dies first, [Sweep] removes it.
 func Stage(parent string) (dir string, remove func(), err error) {
 	if err := MakeFolder(parent); err != nil {
 		return "", nil, err
 	}
-	_ = Sweep(parent) // leftovers are in nobody's way
+	_ = Sweep(parent) // best effort: stale temporary files do not block staging
 	t, err := reserve(filepath.Join(parent, "stage"))
 	if err != nil {
 		return "", nil, fmt.Errorf("cannot write into %s: %w", parent, err)
@@ -86,14 +89,15 @@ func Stage(parent string) (dir string, remove func(), err error) {
 	return t.path, t.release, nil
 }
 
-// Sweep removes the temporary files and staging folders that dead writers have left directly in
-// dir, which may be missing. Where files cannot be locked, it removes those older than a day.
+// Sweep removes the temporary files and staging folders that dead processes left directly in dir. A
+// missing dir is not an error. Where locking is unavailable, it removes those older than a day.
 func Sweep(dir string) error {
 	_, err := sweep(dir, func(e fs.DirEntry) bool { return !e.IsDir() && legacyFile.MatchString(e.Name()) })
 	return err
 }
 
-// sweepBeside sweeps the folder of path, and counts the live writers of path.
+// sweepBeside removes stale temporary files from the folder containing path, and returns the number
+// of active writers of path.
 func sweepBeside(path string) (writers int, err error) {
 	name := filepath.Base(path)
 	live, err := sweep(filepath.Dir(path), func(e fs.DirEntry) bool {
@@ -103,11 +107,11 @@ func sweepBeside(path string) (writers int, err error) {
 	return len(slices.DeleteFunc(live, func(other string) bool { return other != name })), err
 }
 
-// sweep removes the temporaries of dead writers, and the entries that isLegacy selects. It returns
-// the NAME of each temporary that is locked.
+// sweep removes abandoned temporary files and folders from dir, as well as entries matching
+// isLegacy. It returns the destination name of each temporary file or folder that is still locked.
 func sweep(dir string, isLegacy func(fs.DirEntry) bool) (live []string, err error) {
 	entries, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) { // a drop folder cannot be listed
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) { // a write-only folder cannot be listed
 		return nil, nil
 	}
 	errs := []error{err}
@@ -126,7 +130,8 @@ func sweep(dir string, isLegacy func(fs.DirEntry) bool) (live []string, err erro
 	return live, errors.Join(errs...)
 }
 
-// removeIfDead removes a lock file and its temporary if their writer is dead.
+// removeIfDead removes a lock file and its temporary file or folder if their writer has died. It
+// reports whether the lock is known to be held.
 func removeIfDead(lock string) (locked bool, err error) {
 	path := strings.TrimSuffix(lock, ".lock") + ".tmp"
 	file, err := os.OpenFile(lock, os.O_RDWR|NoFollow, 0)
@@ -138,14 +143,15 @@ func removeIfDead(lock string) (locked bool, err error) {
 		defer file.Close()
 		dead, err = tryLock(file)
 	}
-	if err != nil { // there are no locks, or the writer is another user
+	if err != nil { // locking is unsupported, or the lock file belongs to another user
 		info, err := os.Lstat(lock)
 		dead = err == nil && time.Since(info.ModTime()) > staleAfter
 	}
 	if !dead {
 		return err == nil, nil
 	}
-	// The file goes while it is locked, so that reserve notices. Windows removes no open file.
+	// Remove the lock file while holding the lock, so that a concurrent reserve detects the race.
+	// Windows cannot remove an open file, so on failure close it and retry.
 	if err := os.Remove(lock); err != nil {
 		_ = file.Close()
 		_ = os.Remove(lock)

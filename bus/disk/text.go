@@ -9,16 +9,17 @@ import (
 )
 
 const (
-	textPiece = 16 << 20 // bytes: far more than any row or value
+	textPiece = 16 << 20 // bytes scanned at a time; far larger than any row or value
 
-	// The most bytes of JSON. Only those files are large that repeat the bank's labels.
+	// Maximum JSON file sizes in bytes, for OpenText and ReadText respectively. Only files that
+	// include the bank's labels grow large.
 	maxStreamed = 2 << 30
 	maxLoaded   = 512 << 20
 )
 
-// OpenText opens a CSV, JSON or HTML file that riskprop has written. Such files grow with a bank, so
-// their size proves little. A large one is first scanned in constant memory, and refused unless each
-// piece of it can be such text. It is exported for riskprop's own commands.
+// OpenText opens a CSV, JSON or HTML file written by riskprop. Such files grow with the bank, so
+// size alone is a poor sign of corruption. A large file is first scanned in constant memory, and
+// rejected if a chunk does not look like the expected text.
 func OpenText(path string) (*os.File, error) {
 	if err := checkText(path, maxStreamed); err != nil {
 		return nil, err
@@ -26,7 +27,8 @@ func OpenText(path string) (*os.File, error) {
 	return os.Open(path)
 }
 
-// ReadText reads a file that [OpenText] accepts. It is exported for riskprop's own commands.
+// ReadText reads a whole file after validating it like [OpenText], but with a lower size limit for
+// JSON.
 func ReadText(path string) ([]byte, error) {
 	if err := checkText(path, maxLoaded); err != nil {
 		return nil, err
@@ -37,7 +39,7 @@ func ReadText(path string) ([]byte, error) {
 func checkText(path string, maxJSON int64) error {
 	info, err := os.Stat(path)
 	if err != nil || info.Size() < textPiece {
-		return nil // opening reports the error
+		return nil // if Stat failed, the caller gets the error when it opens the file
 	}
 	file, err := os.Open(path)
 	if err != nil {

@@ -10,19 +10,19 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// commonShare is the room for a member in the common stream, as a multiple of its quota of heads.
-// The header that the server adds can triple the size of the smallest message.
+// commonShare is the capacity per member in the common stream, as a multiple of the member's heads
+// quota. The header that the server adds can triple the size of the smallest message.
 const commonShare = 4
 
-// account holds the limits and the usage of the log's account. The zero value has no limits.
+// account holds the limits and usage of the log's NATS account. The zero value has no limits.
 type account struct {
 	jetstream.Tier
-	tiered bool // a byte of a stream counts once, and not for each replica
-	noDisk bool // its max_file is 0, which allows no file storage at all
-	noR1   bool // it has tiers, but none for one replica
+	tiered bool // tiered limits apply, so storage is counted once rather than per replica
+	noDisk bool // max_file is 0, which disables file storage
+	noR1   bool // the account has tiers, but no single-replica (R1) tier
 }
 
-// reservation returns what the size of a stream takes of the account's storage.
+// reservation returns the bytes of account storage reserved by a stream with configuration c.
 func (a account) reservation(c jetstream.StreamConfig) int64 {
 	if a.tiered {
 		return max(0, c.MaxBytes)
@@ -30,8 +30,8 @@ func (a account) reservation(c jetstream.StreamConfig) int64 {
 	return max(0, c.MaxBytes) * int64(max(1, c.Replicas))
 }
 
-// addReplicas corrects ReservedStore, given all streams of the account. The server reports each
-// stream once, but enforces the limit for each replica.
+// addReplicas adds the replicas of all the account's streams to ReservedStore. The server counts
+// each stream once when reporting usage, but counts every replica when enforcing the limit.
 func (a *account) addReplicas(all []*jetstream.StreamInfo) {
 	for _, s := range all {
 		if s.Config.Storage == jetstream.FileStorage {
@@ -40,15 +40,15 @@ func (a *account) addReplicas(all []*jetstream.StreamInfo) {
 	}
 }
 
-// readAccount makes one attempt to read the account.
+// readAccount fetches the account's limits and usage into o.account, without retrying.
 func (o *operator) readAccount(ctx context.Context) error {
 	var info jetstream.AccountInfo
-	info.Limits.MaxStore = -1 // unlimited, unless the answer has a limit
+	info.Limits.MaxStore = -1 // unlimited, unless the response sets a limit
 	m, err := o.nc.RequestWithContext(ctx, o.api("INFO"), nil)
 	if err == nil {
 		err = readAnswer(m.Data, &info)
 	}
-	if limit := accountLimits[codeNoJetStream]; apiError(err).ErrorCode == codeNoJetStream { // waiting does not help
+	if limit := accountLimits[codeNoJetStream]; apiError(err).ErrorCode == codeNoJetStream { // retrying would not help
 		return problem("the log's NATS account "+limit.cause, limit.remedy, ErrLimit)
 	}
 	if err != nil {
@@ -64,7 +64,7 @@ func (o *operator) readAccount(ctx context.Context) error {
 	return nil
 }
 
-// loadAccount reads the account, unless the operator is not permitted to.
+// loadAccount calls readAccount with retries, and ignores a permission error.
 func (o *operator) loadAccount(ctx context.Context) error {
 	if err := o.persist(ctx, o.readAccount, o.api("INFO")); err != nil && !errors.Is(err, ErrDenied) {
 		return fmt.Errorf("read the account's limits: %w", err)
@@ -72,9 +72,9 @@ func (o *operator) loadAccount(ctx context.Context) error {
 	return nil
 }
 
-// commonSize returns the size limit of a common stream with so many sources and bytes. It has none
-// unless the account requires one. Second copies have no bound, so the limit grows in steps that
-// keep a quarter of a step free.
+// commonSize returns the common stream's size limit, given its number of sources and bytes used, or
+// -1 if the account does not require a limit. Duplicate heads can accumulate without bound, so the
+// limit grows in steps, keeping at least a quarter of a step free.
 func (o *operator) commonSize(sources int, used int64) int64 {
 	if !o.account.Limits.MaxBytesRequired {
 		return -1
@@ -116,7 +116,8 @@ func (o *operator) grow(ctx context.Context) error {
 	return err
 }
 
-// admitBackup is admit for a log whose common stream must hold a snapshot.
+// checkRestoreLimits checks that the server and the account limits allow a restore. If streams must
+// have size limits, it also estimates the common stream's restored size in o.restored.
 func (o *operator) admitBackup(ctx context.Context, common Saved) error {
 	if err := CheckSnapshots(o.nc); err != nil {
 		return err
@@ -128,14 +129,15 @@ func (o *operator) admitBackup(ctx context.Context, common Saved) error {
 	if err != nil {
 		return err
 	}
-	defer file.Close() // it is only read
+	defer file.Close() // read-only, so a close error loses no data
 	size, err := io.Copy(io.Discard, s2.NewReader(file))
-	o.restored = size + size/4 // the store needs more for each message than a snapshot
+	o.restored = size + size/4 // messages take more space in the server's store than in a snapshot
 	return err
 }
 
-// admit fails if the account cannot take what Prepare would add. The server would refuse only half
-// way, and it reports the account's storage limit as a lack of disk space.
+// checkLimits returns an error if Prepare would exceed the account's limits. Without this check,
+// Prepare would fail partway through, and the server would misreport the account's storage limit as
+// a lack of disk space.
 func (o *operator) admit(ctx context.Context) error {
 	if err := o.loadAccount(ctx); err != nil {
 		return err
@@ -172,7 +174,7 @@ func (o *operator) admit(ctx context.Context) error {
 		} else {
 			streams++
 			if want.Name == o.want.Name && want.MaxBytes < 0 {
-				want.MaxBytes = 1 // as the server counts it
+				want.MaxBytes = 1 // the server counts a new unlimited stream as one byte
 			}
 		}
 		added += o.account.reservation(want) - o.account.reservation(before)
@@ -205,8 +207,8 @@ func exceeded[N int | int64](code jetstream.ErrorCode, format string, limit, nee
 	return p
 }
 
-// checkStorage fails if the account cannot reserve some more bytes. For a new log, the remedy names
-// a quota that fits.
+// checkStorage returns an error if reserving added more bytes would exceed the account's storage
+// limit. For a new log, the error suggests a quota that fits, if possible.
 func (o *operator) checkStorage(added int64, isNew bool) error {
 	const mb = 1_000_000
 	limit, reserved := o.account.Limits.MaxStore, int64(o.account.ReservedStore)
@@ -226,14 +228,14 @@ func (o *operator) checkStorage(added int64, isNew bool) error {
 	switch hundredths := quota / (10 * mb); {
 	case hundredths > 0:
 		p.Remedy += fmt.Sprintf(", or choose a smaller quota (riskprop log create --quota %g)", float64(hundredths)/100)
-	case o.heads("").MaxBytes > headsQuota: // the heads would shrink too
+	case o.heads("").MaxBytes > headsQuota: // a smaller parts quota would also reduce the heads quota
 		p.Remedy += smallerQuota
 	}
 	return p
 }
 
-// CheckAccount compares the limits of the operator's account with what the log needs, whether or
-// not it exists. If one is too low, the error wraps a [*Problem] and [ErrLimit].
+// CheckAccount checks that the limits of the operator's account are sufficient for the log, which
+// need not exist yet. If a limit is too low, the error wraps a [*Problem] and [ErrLimit].
 func CheckAccount(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -244,7 +246,7 @@ func CheckAccount(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	}
 	limits, used := o.account.Limits, int64(o.account.Store)
 	switch most, reserved := limits.MaxStore, int64(o.account.ReservedStore); {
-	case most > 0 && reserved > most: // the limit was lowered, and no stream can even shrink
+	case most > 0 && reserved > most: // the limit was lowered; even shrinking a stream now fails
 		return exceeded(codeAccountFull, "%d bytes of storage, but has reserved %d", most, reserved)
 	case most > 0 && used > min(most-MaxPartMessage, most/5*4):
 		p := exceeded(codeAccountFull, "%d bytes of storage, and has used %d", most, used)

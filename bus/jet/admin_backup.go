@@ -20,31 +20,32 @@ import (
 // maxStall is how long to wait for the next chunk or acknowledgement.
 const maxStall = 30 * time.Second
 
-// restoring is the prefix of the one subject that a common stream has until the log is restored.
+// restoringPrefix starts the placeholder subject that marks a common stream as being restored.
 const restoring = "RESTORING."
 
-// Errors of Restore.
+// Errors related to restoring a log.
 var (
-	// ErrRestoring means that a log was not restored to the end.
+	// ErrRestoring means that a restore of the log has started but not finished.
 	ErrRestoring = errors.New("a restore of the log is in progress or was interrupted: if it is no longer running, " +
 		"run riskprop log restore again")
-	// ErrInUse means that there is a log of that name with records, which Restore does not overwrite.
+	// ErrInUse means that the log already exists and contains records, so Restore will not
+	// overwrite it.
 	ErrInUse = errors.New("the log exists and has records")
 )
 
-// Saved is a stream that was saved.
+// Saved is a stream in a backup.
 type Saved struct {
 	Name string
-	Open func() (io.ReadCloser, error) // opens its snapshot
+	Open func() (io.ReadCloser, error) // opens the stream's snapshot
 
-	Owner map[string]string // for the common stream: Stored.Owner when it was saved, if known
+	Owner map[string]string // Stored.Owner at the time of the backup, if known; common stream only
 }
 
 // SavedStreams returns the names of a log's streams in the order in which they must be saved: the
-// common stream, then the heads and the parts of each member, also of those that have left. A
-// member writes in the opposite order. So whatever happens meanwhile, the heads that the common
-// stream has are those of the members' streams, and the parts that heads list are there. Copies of
-// heads are left out, since the common stream can take heads from the members' streams again.
+// common stream, then the heads and parts streams of each current or former member. Records are
+// written in the opposite order, so the backup is consistent despite concurrent writes: every head
+// in the common stream is also in its member's stream, and the parts it lists are present. Copies
+// of heads streams are omitted, since the common stream can source the originals again.
 //
 // The error wraps [ErrIncomplete] if the log has lost a stream.
 func SavedStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, error) {
@@ -78,8 +79,9 @@ func SavedStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, error
 	return names, nil
 }
 
-// MemberStreams is [SavedStreams] for a log whose common stream is lost or unreadable. That still
-// comes first, but the caller saves it with [WriteCommon], without any heads.
+// MemberStreams is like [SavedStreams], but for a log whose common stream is lost or unreadable.
+// The common stream is still listed first; the caller writes an empty snapshot for it with
+// [WriteCommon].
 func MemberStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -88,7 +90,7 @@ func MemberStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, erro
 	var all []string
 	err = o.persist(ctx, func(ctx context.Context) error {
 		all = nil
-		list := o.js.StreamNames(ctx) // unlike the list of their states, this needs no leaders
+		list := o.js.StreamNames(ctx) // unlike listing stream states, this works without stream leaders
 		for name := range list.Name() {
 			all = append(all, name)
 		}
@@ -105,7 +107,7 @@ func MemberStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, erro
 		needed = append(needed, HeadsStream(cfg.Name, member))
 	}
 	names := []string{cfg.Name}
-	for _, stream := range append(needed, all...) { // former members, too
+	for _, stream := range append(needed, all...) { // include the streams of former members
 		for _, name := range related(cfg.Name, stream) {
 			if slices.Contains(names, name) {
 				continue
@@ -119,8 +121,8 @@ func MemberStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, erro
 	return names, nil
 }
 
-// CheckSaved returns an error that wraps bus.ErrInvalid unless some streams can be those of one log,
-// in the order of [SavedStreams].
+// CheckSaved returns an error that wraps bus.ErrInvalid unless names is a valid list of streams for
+// log, in the order of [SavedStreams].
 func CheckSaved(log string, names []string) error {
 	if len(names)%2 != 1 || names[0] != log {
 		return fmt.Errorf("%w: invalid stream list of length %d: expected %s, then two streams per member",
@@ -138,14 +140,16 @@ func CheckSaved(log string, names []string) error {
 	return nil
 }
 
-// isParked reports whether a stream is the common one of a log that is being restored.
+// isRestoring reports whether c describes the common stream of a log whose restore has not
+// finished.
 func isParked(c jetstream.StreamConfig) bool {
 	return slices.Equal(c.Subjects, []string{restoring + c.Name})
 }
 
-// Save writes a snapshot of a stream, as the server makes it, and returns what it has and the
-// stream's full quota. The snapshot has what the stream had at the beginning. Meanwhile Save reads
-// the snapshot, and calls each as [ReadSnapshot] does.
+// Save writes the server's snapshot of stream to w, and returns a summary of its contents and the
+// stream's quota before any [Shrink]. The snapshot reflects the stream at the start of the
+// transfer. Save parses it as it arrives, passing the records to the callback each as
+// [ReadSnapshot] does.
 func Save(
 	ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writer, each func(bus.Record) error,
 ) (contents Contents, quota int64, err error) {
@@ -174,7 +178,7 @@ func Save(
 	} else if err == nil {
 		err = wrong
 	}
-	// chunks were lost, which says nothing of the stream
+	// A reconnect can drop chunks, so a damaged snapshot does not imply a damaged stream.
 	if errors.Is(err, ErrSnapshot) && o.reconnects() != connection {
 		err = errors.New("the connection was interrupted: try again")
 	}
@@ -184,7 +188,7 @@ func Save(
 	return contents, quota, nil
 }
 
-// requestSnapshot makes one attempt to make the server send a snapshot.
+// requestSnapshot asks the server to send a snapshot of stream, without retrying.
 func (o *operator) requestSnapshot(ctx context.Context, stream string, window int) (
 	chunks *nats.Subscription, quota int64, size uint64, err error,
 ) {
@@ -210,7 +214,7 @@ func (o *operator) requestSnapshot(ctx context.Context, stream string, window in
 	return chunks, cmp.Or(formerQuota(answer.Config.Metadata), answer.Config.MaxBytes), answer.State.Bytes, nil
 }
 
-// receiveSnapshot writes the chunks of a snapshot.
+// receiveSnapshot copies snapshot chunks to w and acknowledges them, until the snapshot ends.
 func receiveSnapshot(ctx context.Context, chunks *nats.Subscription, w io.Writer) error {
 	for {
 		chunk, err := receiveChunk(ctx, chunks)
@@ -235,10 +239,10 @@ func receiveSnapshot(ctx context.Context, chunks *nats.Subscription, w io.Writer
 	}
 }
 
-// statusComplete is that of the message after the last chunk.
+// statusComplete is the status code of the empty message that ends a successful snapshot.
 const statusComplete = "204"
 
-// receiveChunk waits for the next message while a snapshot is sent.
+// receiveChunk waits up to maxStall for the next chunk or acknowledgement of a snapshot transfer.
 func receiveChunk(ctx context.Context, sub *nats.Subscription) (*nats.Msg, error) {
 	wait, cancel := context.WithTimeout(ctx, maxStall)
 	defer cancel()
@@ -252,7 +256,7 @@ func receiveChunk(ctx context.Context, sub *nats.Subscription) (*nats.Msg, error
 	return m, translate(err)
 }
 
-// call sends a request to the JetStream API, and reads its answer.
+// call sends request to the JetStream API and decodes the response into answer.
 func (l *Log) call(ctx context.Context, call string, request, answer any) error {
 	text, err := json.Marshal(request)
 	if err != nil {
@@ -265,7 +269,8 @@ func (l *Log) call(ctx context.Context, call string, request, answer any) error 
 	return readAnswer(m.Data, answer)
 }
 
-// readAnswer reads an answer of the JetStream API, which can be an error.
+// readAnswer decodes a JetStream API response into answer, or returns the error that the response
+// contains.
 func readAnswer(data []byte, answer any) error {
 	var failed struct {
 		Error *jetstream.APIError `json:"error"`

@@ -16,25 +16,25 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// headsQuota is the smallest quota of a stream of heads, in bytes. A larger quota for all other
-// records goes with a larger one for heads: a head lists a part of 512 KiB in less than 64 bytes.
+// A heads stream's quota is the parts quota divided by headsShare, but at least headsQuota bytes.
+// The ratio suffices because a head needs less than 64 bytes to list a 512 KiB part.
 const (
 	headsQuota = 64 << 20
 	headsShare = 1 << 13
 )
 
-// A trial's log has only one session, in which a member writes less than 100 kB of heads with up
-// to eleven banks. The key size bounds the number of rounds.
+// A trial's log needs a smaller heads quota. It holds one session, whose number of rounds is
+// bounded by the key size. With up to eleven banks, each writes less than 100 kB of heads.
 const (
 	trialHeadsQuota = 1 << 20
 	trialHeadsShare = 16
 )
 
-// duplicateWindow is the shortest that the server allows: the subjects make a record write-once.
+// duplicateWindow is the shortest deduplication window that the server allows. Deduplication is
+// unnecessary because each record's subject can be written only once.
 const duplicateWindow = 100 * time.Millisecond
 
-// Difference is a field of a stream's or a consumer's configuration that does not have the value
-// that a log needs.
+// Difference describes a stream or consumer setting that differs from the value a log requires.
 type Difference struct {
 	Field      string // name in jetstream.StreamConfig or jetstream.ConsumerConfig
 	Want, Have string // values in JSON
@@ -56,8 +56,8 @@ func (e *ConfigError) Error() string {
 	return "wrong settings for a log: " + strings.Join(parts, "; ")
 }
 
-// heads returns the configuration of the stream that holds a member's heads. It keeps a single
-// message for each subject, and never removes or changes one.
+// headsConfig returns the configuration of member's heads stream. The stream keeps a single message
+// per subject, and never removes or changes one.
 func (o *operator) heads(member string) jetstream.StreamConfig {
 	var quota int64
 	if cmp.Or(o.want.Quota, o.want.NewQuota) > 0 {
@@ -72,7 +72,7 @@ func (o *operator) heads(member string) jetstream.StreamConfig {
 	return c
 }
 
-// headsSize returns the quota for a member's heads that goes with the quota for its parts.
+// headsSize returns the quota of a heads stream in bytes, derived from the parts quota.
 func (o *operator) headsSize() int64 {
 	parts := cmp.Or(o.want.Quota, o.want.NewQuota)
 	least := int64(headsQuota)
@@ -82,7 +82,7 @@ func (o *operator) headsSize() int64 {
 	return max(least, parts/headsShare)
 }
 
-// parts returns the configuration of the stream that holds all other records of a member.
+// partsConfig returns the configuration of the stream that holds member's records other than heads.
 func (o *operator) parts(member string) jetstream.StreamConfig {
 	c := o.stream(PartsStream(o.want.Name, member), cmp.Or(o.want.Quota, o.want.NewQuota))
 	c.Subjects = []string{PartsPrefix + o.want.Name + ".risk.*.*.*.*." + member + ".*"}
@@ -93,17 +93,18 @@ func (o *operator) parts(member string) jetstream.StreamConfig {
 	return c
 }
 
-// copied returns the configuration of a stream with a copy of a member's heads, see [Retake]. With
-// certain headers, the member can make it take all heads again whenever a server starts. So it has
-// twice the quota of the heads: room for some second copies and for the headers that are added.
+// copyConfig returns the configuration of a stream that copies member's heads; see [Retake]. By
+// setting certain headers, the member can cause all its heads to be copied again whenever a server
+// starts. The stream therefore gets twice the heads quota, to fit some duplicates and the headers
+// that the server adds.
 func (o *operator) copied(member, mark string, quota int64) jetstream.StreamConfig {
 	c := o.taking(CopyStream(o.want.Name, member, mark), HeadsStream(o.want.Name, member))
 	c.MaxBytes = max(-1, 2*quota)
-	c.Metadata = nil // a repair does not claim the log
+	c.Metadata = nil // a repair does not record an owner for the log
 	return c
 }
 
-// common returns the configuration of the common stream.
+// commonConfig returns the configuration of the common stream.
 func (o *operator) common() jetstream.StreamConfig {
 	var sources []string
 	for _, member := range o.want.Members {
@@ -114,8 +115,8 @@ func (o *operator) common() jetstream.StreamConfig {
 	return c
 }
 
-// taking returns the configuration of a stream that takes over the messages of others. It must not
-// refuse a second message under a subject: then it would never take over anything from there again.
+// sourcingConfig returns the configuration of a stream that copies messages from other streams. It
+// must accept repeated subjects, because a rejected message would stall its source permanently.
 func (o *operator) taking(name string, from ...string) jetstream.StreamConfig {
 	c := o.stream(name, 0)
 	for _, source := range from {
@@ -124,7 +125,7 @@ func (o *operator) taking(name string, from ...string) jetstream.StreamConfig {
 	return c
 }
 
-// stream returns what the configurations of all streams have in common.
+// baseConfig returns the settings shared by all of a log's streams.
 func (o *operator) stream(name string, quota int64) jetstream.StreamConfig {
 	return jetstream.StreamConfig{
 		Name:              name,
@@ -144,7 +145,7 @@ func (o *operator) stream(name string, quota int64) jetstream.StreamConfig {
 	}
 }
 
-// consumer returns the configuration of a reader's consumer.
+// consumerConfig returns the configuration of reader's consumer.
 func (o *operator) consumer(reader string) jetstream.ConsumerConfig {
 	return jetstream.ConsumerConfig{
 		Durable:        reader,
@@ -159,9 +160,9 @@ func (o *operator) consumer(reader string) jetstream.ConsumerConfig {
 	}
 }
 
-// adapted returns a wanted configuration with what an existing stream keeps: what an operator may
-// choose, its quota if no other one is wanted, further replicas, the sources of members that are
-// not listed any more, and copies as sources.
+// mergeExisting returns want, adjusted to preserve settings of the existing stream: the
+// ignoredFields, the quota unless a new one is requested, any extra replicas, and all current
+// sources, including former members' streams and copies of heads streams.
 func (o *operator) adapted(want jetstream.StreamConfig, info *jetstream.StreamInfo) jetstream.StreamConfig {
 	have := info.Config
 	if o.want.Quota == 0 {
@@ -192,8 +193,8 @@ func (o *operator) adapted(want jetstream.StreamConfig, info *jetstream.StreamIn
 	return want
 }
 
-// placement returns where a new stream goes: where a provider has put the common stream of its log,
-// or, in a new log, the previous log.
+// placement returns the cluster placement for a new stream. It is inherited from the log's common
+// stream, where a NATS provider may have set it, or from the previous log if this log is new.
 func (o *operator) placement(ctx context.Context) (*jetstream.Placement, error) {
 	if !o.cluster {
 		return nil, nil
@@ -208,17 +209,18 @@ func (o *operator) placement(ctx context.Context) (*jetstream.Placement, error) 
 	return common.CachedInfo().Config.Placement, nil
 }
 
-// same reports whether a stream is that of a member's heads, or a copy of it.
+// isHeadsOrCopy reports whether stream is the given heads stream or a copy of it.
 func (o *operator) same(stream, heads string) bool {
 	member := strings.TrimPrefix(heads, HeadsStream(o.want.Name, ""))
 	mark, copied := strings.CutPrefix(stream, CopyStream(o.want.Name, member, ""))
 	return stream == heads || (copied && len(mark) == markLength)
 }
 
-// free are the fields of a configuration that an operator may choose.
+// ignoredFields lists the configuration fields that an operator may set freely.
 var free = []string{"Description", "Placement", "Metadata", "Compression"}
 
-// differences compares all fields that affect how a stream or a consumer behaves.
+// differences returns the fields in which two stream or consumer configurations differ, except for
+// ignoredFields.
 func differences[C any](want, have C) []Difference {
 	var out []Difference
 	w, h := reflect.ValueOf(want), reflect.ValueOf(have)

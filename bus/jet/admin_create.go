@@ -9,10 +9,11 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// codeSubjectsOverlap is the server's code for a stream whose subjects another stream takes.
+// codeSubjectsOverlap is the server's error code for subjects that overlap with another stream's.
 const codeSubjectsOverlap jetstream.ErrorCode = 10065
 
-// errNotPlaced means that the cluster has found no servers for a stream by operator.placeBy.
+// errNotPlaced means that the cluster did not find enough servers for a stream before the
+// operator.placeBy deadline.
 var errNotPlaced = errors.New("too few servers for the replicas")
 
 // createStream makes one attempt to create a stream.
@@ -23,7 +24,7 @@ func (o *operator) createStream(ctx context.Context, want jetstream.StreamConfig
 	_, err = o.js.CreateStream(ctx, want)
 	overdue := !o.placeBy.IsZero() && time.Now().After(o.placeBy)
 	switch api := apiError(err); {
-	case errors.Is(err, jetstream.ErrStreamNameAlreadyInUse): // a cluster's servers learn of a new stream one by one
+	case errors.Is(err, jetstream.ErrStreamNameAlreadyInUse): // not every server may know of a new stream yet
 		return fmt.Errorf("%w: %w", errAgain, err)
 	case o.cannotOpen(err): // a retry would create an empty stream
 		return problem("the server cannot open the stream's files, and has deleted any existing ones",

@@ -10,9 +10,10 @@ import (
 	"riskprop/bus"
 )
 
-// Delete deletes a log with everything in it, also one of an earlier version, and returns how many
-// bytes each replica had. Only the operator can do that. The error wraps bus.ErrNone if there is no
-// such log, and also [ErrIncomplete] if it has lost a stream; then nothing is deleted.
+// Delete deletes a log and all its records, even if an earlier release created it, and returns its
+// size in bytes per replica. Only the operator can call Delete. The error wraps bus.ErrNone if the
+// log does not exist. If the log has lost a stream, nothing is deleted and the error wraps both
+// bus.ErrNone and [ErrIncomplete].
 func Delete(ctx context.Context, nc *Conn, name string) (size int64, err error) {
 	o, err := newOperator(ctx, nc, LogConfig{Name: name})
 	if err != nil {
@@ -25,8 +26,8 @@ func Delete(ctx context.Context, nc *Conn, name string) (size int64, err error) 
 	if len(streams) == 0 {
 		return 0, fmt.Errorf("%w: there is no log %s", bus.ErrNone, name)
 	}
-	// A stream that is not listed would stay on disk. The common stream goes first, so without it
-	// this call resumes an interrupted one.
+	// Refuse an incomplete log, because its unlisted streams would stay on disk. The common stream
+	// is deleted first, so if it is missing, assume that an interrupted Delete is being resumed.
 	if common := find(streams, name); common != nil && !isParked(common.Config) {
 		if err := checkComplete(name, streams); err != nil {
 			return 0, err
@@ -35,7 +36,7 @@ func Delete(ctx context.Context, nc *Conn, name string) (size int64, err error) 
 	return o.deleteStreams(ctx, streams)
 }
 
-// deleteStreams deletes streams in this order, and returns how many bytes each replica had.
+// deleteStreams deletes streams in order, and returns their total size in bytes per replica.
 func (o *operator) deleteStreams(ctx context.Context, streams []*jetstream.StreamInfo) (size int64, err error) {
 	for _, s := range streams {
 		if err := o.deleteStream(ctx, s.Config.Name); err != nil {
@@ -46,7 +47,8 @@ func (o *operator) deleteStreams(ctx context.Context, streams []*jetstream.Strea
 	return size, nil
 }
 
-// deleteStream deletes a stream, if it exists. An attempt that timed out may have deleted it.
+// deleteStream deletes the named stream. A missing stream is not an error, since an attempt that
+// timed out may have deleted it.
 func (o *operator) deleteStream(ctx context.Context, name string) error {
 	err := o.persist(ctx, func(ctx context.Context) error { return o.js.DeleteStream(ctx, name) },
 		o.api("STREAM.DELETE."+name))

@@ -8,13 +8,15 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// recordTokens is part of the subjects of every stream that takes records.
+// recordTokens appears in the subject pattern of every stream to which records are published.
 const recordTokens = "risk.*.*.*."
 
-// isForeign reports whether a stream is another application's. A name such as RISK does not prove
-// that a stream belongs to a log, so this goes by where it gets its messages from.
+// isForeign reports whether a stream belongs to another application. A name such as RISK does not
+// prove that the stream is part of a log, so isForeign examines its subjects and sources.
 func isForeign(c jetstream.StreamConfig) bool {
-	if slices.Equal(c.Subjects, []string{c.Name}) { // the server's default, also once all sources are removed
+	// The server uses the name as the default subject, including after a stream's last source is
+	// removed.
+	if slices.Equal(c.Subjects, []string{c.Name}) {
 		return c.Duplicates != duplicateWindow || !c.DenyDelete || !c.DenyPurge
 	}
 	if len(c.Subjects) > 0 {
@@ -33,8 +35,8 @@ func errForeign(stream string) error {
 		"give the log another name (riskprop invite --log, or log in every party's configuration)")
 }
 
-// checkNames fails if another application has one of some streams. It ignores other failures, which
-// the caller meets again when it works on that stream.
+// checkNames returns an error if any of streams belongs to another application. It ignores lookup
+// failures, which the caller will encounter when it uses the stream.
 func (o *operator) checkNames(ctx context.Context, streams ...string) error {
 	for _, name := range streams {
 		var foreign bool
@@ -50,7 +52,7 @@ func (o *operator) checkNames(ctx context.Context, streams ...string) error {
 	return nil
 }
 
-// streamNames returns the names of the streams that Prepare makes.
+// streamNames returns the names of the streams that Prepare creates.
 func (c LogConfig) streamNames() []string {
 	names := []string{c.Name}
 	for _, member := range c.Members {

@@ -17,8 +17,8 @@ import (
 // ErrIncomplete means that the servers have lost, or cannot load, part of a log.
 var ErrIncomplete = errors.New("the log is incomplete")
 
-// listTimeout is how long a page of the list of streams may take. A cluster waits four seconds for
-// the streams that do not answer, whichever application they belong to.
+// listTimeout is the timeout for fetching one page of the stream list. A cluster waits four seconds
+// for unresponsive streams, including those of other applications.
 const listTimeout = 4*time.Second + tryTimeout
 
 // streams lists the streams of the log, and fails if the servers report one as unavailable. The
@@ -28,7 +28,8 @@ func (o *operator) streams(ctx context.Context) ([]*jetstream.StreamInfo, error)
 	return o.own(all), err
 }
 
-// accountStreams is streams without the filter: it also lists other logs and other applications.
+// accountStreams lists all streams in the account, including those of other logs and applications.
+// It fails if one of this log's streams is unavailable.
 func (o *operator) accountStreams(ctx context.Context) ([]*jetstream.StreamInfo, error) {
 	return o.listStreams(ctx, func(name string) error {
 		if belongs(name, o.want.Name) {
@@ -38,15 +39,15 @@ func (o *operator) accountStreams(ctx context.Context) ([]*jetstream.StreamInfo,
 	})
 }
 
-// own returns those of some streams that belong to the log.
+// ownStreams returns the streams in all that belong to the log.
 func (o *operator) own(all []*jetstream.StreamInfo) []*jetstream.StreamInfo {
 	return slices.DeleteFunc(slices.Clone(all), func(s *jetstream.StreamInfo) bool {
 		return !belongs(s.Config.Name, o.want.Name) || isForeign(s.Config)
 	})
 }
 
-// listStreams lists the streams of the account. It calls unavailable for each stream that does not
-// answer, and asks for the page again if that returns a transient error.
+// listStreams lists the account's streams. It calls unavailable for each unresponsive stream, and
+// requests the page again if the callback returns a transient error.
 func (l *Log) listStreams(ctx context.Context, unavailable func(name string) error) ([]*jetstream.StreamInfo, error) {
 	var all []*jetstream.StreamInfo
 	for offset := 0; ; {
@@ -74,11 +75,11 @@ func (l *Log) listStreams(ctx context.Context, unavailable func(name string) err
 	}
 }
 
-// streamPage is an answer to STREAM.LIST.
+// streamPage is one page of the response to STREAM.LIST.
 type streamPage struct {
 	Total, Limit int
 	Streams      []*jetstream.StreamInfo
-	Missing      []string // includes offline streams
+	Missing      []string // names of unresponsive or offline streams
 }
 
 func errUnavailable(stream string) error {
@@ -95,9 +96,10 @@ func find(all []*jetstream.StreamInfo, name string) *jetstream.StreamInfo {
 	return nil
 }
 
-// checkComplete fails if the listed streams imply one that is not listed: a server silently skips
-// a stream whose metadata it cannot read. The error wraps ErrIncomplete and bus.ErrNone. The empty
-// streams of an interrupted Prepare imply nothing.
+// checkComplete returns an error wrapping ErrIncomplete and bus.ErrNone if a listed stream depends
+// on an unlisted one. This happens because a server silently skips streams with unreadable
+// metadata. Empty member streams, such as those left by an interrupted Prepare, have no
+// dependencies.
 func checkComplete(log string, all []*jetstream.StreamInfo) error {
 	var lost []string
 	need := func(stream string) {
@@ -121,7 +123,8 @@ func checkComplete(log string, all []*jetstream.StreamInfo) error {
 	return nil
 }
 
-// related returns the streams that must exist if a member's stream is in use.
+// related returns the names of the common, heads and parts streams that must exist if the given
+// member stream is in use. It returns nil for other streams.
 func related(log, stream string) []string {
 	for prefix, suffix := range map[string]int{
 		HeadsStream(log, ""): 0,
@@ -136,7 +139,8 @@ func related(log, stream string) []string {
 	return nil
 }
 
-// deleteCopy deletes a copy of a member's heads, unless the original lacks its last head.
+// deleteCopy deletes the named copy of member's heads stream. It refuses if the copy's last head is
+// missing from the original.
 func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
 	heads := o.heads(member)
 	err := o.each(ctx, name, func(ctx context.Context) error {
@@ -156,8 +160,8 @@ func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
 	return o.deleteStream(ctx, name)
 }
 
-// WrittenSince reports whether the sender of a head on this log has later written a head to another
-// log, by the servers' clocks. Only the operator can call it.
+// WrittenSince reports whether the member that wrote head to this log later wrote a head to the log
+// named other, according to the servers' clocks. Only the operator can call it.
 func WrittenSince(ctx context.Context, nc *Conn, cfg LogConfig, head, other string) (bool, error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

@@ -9,18 +9,18 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// Stored is what the servers have of a log.
+// Stored describes a log as it exists on the servers.
 type Stored struct {
-	Bytes   int64             // on each replica
-	Streams []StreamState     // without copies of heads
-	Members []string          // those that have a stream or have lost theirs, sorted
-	Owner   map[string]string // the metadata that record the owner; nil if there are none
+	Bytes   int64             // total size per replica
+	Streams []StreamState     // excludes copies of heads streams
+	Members []string          // sorted member names, including members whose streams are lost
+	Owner   map[string]string // stream metadata identifying the owner; nil if none is recorded
 
-	// Err is not nil if Streams lacks some. It wraps ErrRestoring or ErrIncomplete, unless a stream
-	// is only unavailable, or another application's.
+	// Err is non-nil if Streams is incomplete. It wraps ErrRestoring or ErrIncomplete, unless a
+	// stream is merely unavailable or belongs to another application.
 	Err error
 
-	placement *jetstream.Placement // of the common stream, or else of any other
+	placement *jetstream.Placement // the common stream's placement if set, otherwise another stream's
 }
 
 // Logs returns the logs that have any stream on the servers, by name. Another application's stream
@@ -65,7 +65,8 @@ func logOf(stream string) string {
 	return stream
 }
 
-// ownerOf returns the member whose heads or parts a stream holds, or "".
+// memberOfStream returns the member whose heads or parts are stored in stream, or "" if there is
+// none.
 func ownerOf(log, stream string) string {
 	for _, prefix := range []string{HeadsStream(log, ""), PartsStream(log, "")} {
 		if member, ok := strings.CutPrefix(stream, prefix); ok {
@@ -102,7 +103,7 @@ func storedOf(log string, streams []*jetstream.StreamInfo) Stored {
 	return stored
 }
 
-// Stream returns the state of a stream, or the zero value.
+// Stream returns the state of the named stream, or the zero value if it is not found.
 func (s Stored) Stream(name string) StreamState {
 	for _, state := range s.Streams {
 		if state.Name == name {

@@ -13,8 +13,8 @@ import (
 	"riskprop/bus"
 )
 
-// Keys of the stream metadata that record the owner of a log. Each value is a list of ids,
-// separated by spaces, that only grows.
+// Stream metadata keys that record the owner of a log. Each value is a space-separated list of ids.
+// Ids are added but never removed.
 const (
 	ownerInvitationsKey = "riskprop.owner.invitations"
 	ownerKeysKey        = "riskprop.owner.keys"
@@ -60,7 +60,7 @@ func (w *Owner) mark(metadata map[string]string) map[string]string {
 	return marked
 }
 
-// onlyMark returns the entries of metadata that record the owner.
+// ownerMetadata returns the entries of metadata that record the owner.
 func onlyMark(metadata map[string]string) map[string]string {
 	mark := maps.Clone(metadata)
 	maps.DeleteFunc(mark, func(key, _ string) bool { return key != ownerInvitationsKey && key != ownerKeysKey })
@@ -71,16 +71,16 @@ func isMarked(metadata map[string]string) bool { return metadata[ownerKeysKey] !
 
 // ownerRules decides whether a log belongs to an owner. It makes no requests to the servers.
 type ownerRules struct {
-	owner  *Owner // nil accepts any log
+	owner  *Owner // if nil, any log is accepted
 	log    string
 	shared bool // the log is in a shared account
 }
 
 func (l *Log) rules() ownerRules { return ownerRules{l.cfg.Owner, l.cfg.Stream, l.inSharedAccount()} }
 
-// checkMark returns an error if a stream's metadata record another owner than r.owner. An
-// invitation keeps its id through all editions. A consortium file has no such id and no history, so
-// then the parties' keys decide.
+// checkMark returns an error if metadata records an owner other than r.owner. It first compares
+// invitation ids, which are stable across editions. A consortium file has neither an id nor a
+// history, so checkMark falls back to comparing the parties' keys.
 func (r ownerRules) checkMark(metadata map[string]string) error {
 	owner := r.owner
 	if owner == nil || !isMarked(metadata) {
@@ -102,9 +102,10 @@ func (r ownerRules) checkMark(metadata map[string]string) error {
 	return r.errOtherOwner("it was created for parties with other keys")
 }
 
-// isSameConsortium reports whether a group of total parties, of which the owner knows known, is the
-// owner at another time. Consortia in a shared account can have a bank or the operator in common, so
-// that takes a majority. Generated accounts admit one consortium at a time, so one party suffices.
+// isSameConsortium reports whether two groups with known out of total parties in common are the
+// same consortium at different times. A shared account requires a majority, because different
+// consortia there can share a bank or the operator. Generated accounts serve one consortium at a
+// time, so one party suffices.
 func (r ownerRules) isSameConsortium(known, total int) bool {
 	if r.shared {
 		return 2*known > total
@@ -138,8 +139,8 @@ func (w *Owner) renameAdvice() string {
 }
 
 // CheckOwner returns an error that wraps [ErrOtherOwner] or [ErrTwoOwners] unless the log belongs
-// to Config.Owner alone. A log without a recorded owner is judged by its contents. CheckOwner
-// returns nil if the log does not exist, or if Config.Owner is nil.
+// solely to Config.Owner. If no owner is recorded, it is inferred from the log's contents.
+// CheckOwner returns nil if the log does not exist or Config.Owner is nil.
 func (l *Log) CheckOwner(ctx context.Context) error {
 	if l.cfg.Owner == nil {
 		return nil
@@ -156,8 +157,9 @@ func (l *Log) CheckOwner(ctx context.Context) error {
 	return l.checkContents(ctx, streams)
 }
 
-// describingStreams returns the configuration of the common stream. If that is lost, unavailable or
-// being restored, it returns those of all streams of the log that answer.
+// ownershipConfigs returns the stream configurations that CheckOwner examines. It normally returns
+// just the common stream's. If that stream is lost, unavailable or being restored, it returns those
+// of all the log's reachable streams.
 func (l *Log) describingStreams(ctx context.Context) (streams []jetstream.StreamConfig, err error) {
 	var common jetstream.StreamInfo
 	call := "STREAM.INFO." + l.cfg.Stream
@@ -187,8 +189,8 @@ func (l *Log) describingStreams(ctx context.Context) (streams []jetstream.Stream
 	return streams, err
 }
 
-// checkUsable checks the owner, until that has succeeded once. It first waits for the log to
-// exist, because a write would be retried until anyone creates a log of that name.
+// checkUsable verifies the log's owner and caches a successful result. It first waits for the log
+// to exist; otherwise a retried write could land in a log that another consortium creates later.
 func (l *Log) checkUsable(ctx context.Context) error {
 	if l.cfg.Owner == nil || l.usable.Load() {
 		return nil
@@ -208,8 +210,8 @@ func (l *Log) checkUsable(ctx context.Context) error {
 	return nil
 }
 
-// commonInfo makes one attempt to describe the common stream. A missing stream is a transient
-// error, as it is for a party's other requests.
+// commonInfo fetches the common stream's info, without retrying. Like a party's other requests, it
+// reports a missing stream as a transient error.
 func (l *Log) commonInfo(ctx context.Context) (*jetstream.StreamInfo, error) {
 	s, err := l.js.Stream(ctx, l.cfg.Stream)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
@@ -221,8 +223,9 @@ func (l *Log) commonInfo(ctx context.Context) (*jetstream.StreamInfo, error) {
 	return s.CachedInfo(), nil
 }
 
-// Claim records cfg.Owner on the streams of an existing log, unless [Log.CheckOwner] fails. Every
-// stream gets the mark, so that it survives the loss of any one. Only the operator can call Claim.
+// Claim records cfg.Owner as the owner of an existing log, unless [Log.CheckOwner] fails. The owner
+// is stored on every stream, so that it survives the loss of any one. Only the operator can call
+// Claim.
 func Claim(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

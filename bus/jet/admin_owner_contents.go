@@ -14,20 +14,21 @@ import (
 	"riskprop/bus"
 )
 
-// ownerEvidence is what a log from an earlier release, which recorded no owner, shows of its users.
+// ownerEvidence holds the data used to infer who owns a log from an earlier release, which did not
+// record owners.
 type ownerEvidence struct {
 	members  []string
 	sessions map[string][]bus.Record // the heads of round 0, by session
 	first    []bus.Record            // the first head of each member
 }
 
-// checkEvidence infers the owner from the best evidence there is: the signatures of the sessions, or
-// else the members' names and the signatures of their first heads.
+// checkEvidence checks that e identifies r.owner as the log's owner. It prefers the signatures on
+// session heads, and falls back to the members' names and the signatures on their first heads.
 func (r ownerRules) checkEvidence(e ownerEvidence) error {
 	var own bool
 	var foreign string // describes what another consortium has signed
 	for _, id := range slices.Sorted(maps.Keys(e.sessions)) {
-		if len(e.sessions[id]) < 2 { // a note, or something that a single member has made up
+		if len(e.sessions[id]) < 2 { // a standalone note, or a session fabricated by one member
 			continue
 		}
 		isOwn, isForeign := r.classify(e.sessions[id])
@@ -58,15 +59,16 @@ func (r ownerRules) checkEvidence(e ownerEvidence) error {
 	return r.errOtherOwner("unknown keys have signed " + foreign)
 }
 
-// classify reports whether the owner has begun a session with some of heads, and whether another
-// consortium has. Both can be true, since consortia with different banks can use one session id.
+// classify reports whether a session's round 0 heads show use by the owner, and whether they show
+// use by another consortium. Both can be true, since consortia with different banks can use the
+// same session id.
 func (r ownerRules) classify(heads []bus.Record) (own, foreign bool) {
 	signed := r.countSigned(heads)
 	if !r.shared {
 		return signed > 0, signed == 0
 	}
-	// One known key may be that of a bank in both consortia. One unknown key may be a replaced one,
-	// unless an invitation lists all former keys.
+	// A single known key may belong to a bank in both consortia. A single unknown key may be a
+	// member's former key, unless the owner has an invitation, which lists all former keys.
 	unknown := len(heads) - signed
 	return signed > 1, unknown > 1 || (unknown == 1 && signed > 1 && r.owner.isInvited())
 }
@@ -80,7 +82,7 @@ func (r ownerRules) countSigned(heads []bus.Record) (n int) {
 	return n
 }
 
-// checkContents is checkEvidence for the streams on the servers.
+// checkContents reads ownership evidence from the servers and passes it to checkEvidence.
 func (l *Log) checkContents(ctx context.Context, streams []jetstream.StreamConfig) error {
 	e := ownerEvidence{members: membersOf(l.cfg.Stream, streams), sessions: make(map[string][]bus.Record)}
 	sessions, err := l.listSessions(ctx, e.members)
@@ -103,7 +105,8 @@ func (l *Log) checkContents(ctx context.Context, streams []jetstream.StreamConfi
 	return l.rules().checkEvidence(e)
 }
 
-// checkSavedOwner is CheckOwner for a backup, which matters only in a shared account.
+// checkSavedOwner is like CheckOwner, but examines a backup. The check applies only in a shared
+// account.
 func (r ownerRules) checkSavedOwner(streams []Saved) error {
 	if r.owner == nil || !r.shared {
 		return nil
@@ -141,7 +144,7 @@ func (r ownerRules) checkSavedOwner(streams []Saved) error {
 	return r.checkEvidence(e)
 }
 
-// membersOf returns the members that streams and their sources are named after, sorted.
+// membersOf returns the sorted member names that appear in the names of streams and their sources.
 func membersOf(log string, streams []jetstream.StreamConfig) (members []string) {
 	add := func(stream string) {
 		if names := related(log, stream); names != nil {
@@ -158,11 +161,11 @@ func membersOf(log string, streams []jetstream.StreamConfig) (members []string) 
 	return slices.Compact(members)
 }
 
-// headQueries selects one head from the stream of each of some members.
+// headQueries maps a member's name to a query for one head in that member's stream.
 type headQueries map[string]messageQuery
 
-// listSessions returns the first heads of members, by session. It reads the members' own streams,
-// so it also works if the common stream is lost.
+// listSessions returns queries for the members' round 0 heads, keyed by session id. It reads the
+// members' own streams, so it works even if the common stream is lost.
 func (l *Log) listSessions(ctx context.Context, members []string) (map[string]headQueries, error) {
 	sessions := make(map[string]headQueries)
 	prefix := HeadsPrefix + l.cfg.Stream + ".risk."
@@ -185,7 +188,7 @@ func (l *Log) listSessions(ctx context.Context, members []string) (map[string]he
 	return sessions, nil
 }
 
-// readHeads returns those of the selected heads that exist.
+// readHeads fetches the heads selected by queries, skipping any that do not exist.
 func (l *Log) readHeads(ctx context.Context, queries headQueries) (heads []bus.Record, err error) {
 	for member, query := range queries {
 		head, err := l.messageOf(ctx, HeadsStream(l.cfg.Stream, member), query)

@@ -7,21 +7,24 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// Snapshots travel in chunks, of which a window is unacknowledged. The server gives up if a chunk
-// takes 5 s. Pings queue behind the window, so it must drain within a few seconds, too.
+// Snapshots are sent in chunks, with a window limiting how many are unacknowledged. The server
+// aborts if a chunk takes 5 s. Pings queue behind the chunks, so a full window must also drain
+// within a few seconds.
 const (
 	chunkSize    = 32 << 10
-	narrowWindow = 16  // chunks: 4 s at 1 Mbit/s
-	wideWindow   = 128 // chunks: 840 Mbit/s at a round trip of 40 ms
+	narrowWindow = 16  // in chunks; drains in 4 s at 1 Mbit/s
+	wideWindow   = 128 // in chunks; sustains 840 Mbit/s at a 40 ms round-trip time
 
-	// fastLine is the time for the narrow window at which the wide one takes 4 s.
+	// fastFillTime is the threshold for a fast link: one that delivers narrowWindow chunks in this
+	// time delivers wideWindow chunks in 4 s.
 	fastLine = 500 * time.Millisecond
-	// nearby is the round trip below which the narrow window is no bottleneck.
+	// shortRoundTrip is the round-trip time below which narrowWindow does not limit throughput.
 	nearby = 5 * time.Millisecond
 )
 
-// startSnapshot requests a snapshot with a window that suits the line. The window cannot change
-// afterwards, so on a fast line with a long round trip the first request only serves as a probe.
+// startSnapshot requests a snapshot with a window suited to the link. The window is fixed per
+// request, so it starts with narrowWindow, and restarts a large snapshot with wideWindow if the
+// link is fast but has high latency.
 func (o *operator) startSnapshot(
 	ctx context.Context, stream string,
 ) (chunks *nats.Subscription, quota int64, err error) {
@@ -32,16 +35,17 @@ func (o *operator) startSnapshot(
 		}, o.api("STREAM.SNAPSHOT."+stream))
 		return size, err
 	}
-	roundTrip, _ := o.nc.RTT() // zero without a connection
+	roundTrip, _ := o.nc.RTT() // zero if disconnected
 	size, err := request(narrowWindow)
 	if err == nil && size > 4*narrowWindow*chunkSize && roundTrip > nearby && fillsQuickly(chunks) {
-		_ = chunks.Unsubscribe() // on a closed connection the request fails, too
+		_ = chunks.Unsubscribe() // if the connection is closed, the next request reports it
 		_, err = request(wideWindow)
 	}
 	return chunks, quota, err
 }
 
-// fillsQuickly reports whether the narrow window arrives within fastLine. It consumes nothing.
+// fillsQuickly reports whether narrowWindow chunks arrive within fastFillTime. It leaves them
+// queued.
 func fillsQuickly(chunks *nats.Subscription) bool {
 	for begun := time.Now(); time.Since(begun) < fastLine; time.Sleep(minWait) {
 		if n, _, _ := chunks.Pending(); n >= narrowWindow {
@@ -51,11 +55,11 @@ func fillsQuickly(chunks *nats.Subscription) bool {
 	return false
 }
 
-// uploadPace has the times of recent acknowledgements.
+// uploadPace holds the times of recent acknowledgements, which determine the upload window.
 type uploadPace []time.Time
 
-// acknowledged records an acknowledgement and returns the new window: what the line has carried in
-// the last second, within the limits.
+// acknowledged records an acknowledgement and returns the new window: the number of chunks
+// acknowledged in the last second, clamped between narrowWindow and wideWindow.
 func (p *uploadPace) acknowledged(now time.Time) int {
 	*p = append(*p, now)
 	for len(*p) > wideWindow || now.Sub((*p)[0]) > time.Second {

@@ -7,18 +7,19 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// codeUpdateFailed is the server's code for an update of a stream that it cannot store.
+// codeUpdateFailed is the server's error code for a stream update that it cannot store.
 const codeUpdateFailed jetstream.ErrorCode = 10069
 
-// cannotOpen reports whether a single server has failed to open the files of the stream or consumer
-// that it was to create. There is no code for that.
+// cannotOpen reports whether err means that a standalone server failed to open the files of a
+// stream or consumer it was creating. It matches the error text, as there is no specific error
+// code.
 func (o *operator) cannotOpen(err error) bool {
 	return !o.cluster && strings.Contains(apiError(err).Description, "error creating store")
 }
 
-// rewriteStreams makes a single server write the metadata of the log's streams again. It keeps
-// damaged metadata when it creates a stream over existing files, and would skip the stream at its
-// next start. A cluster has the metadata in its Raft log.
+// rewriteStreams makes a standalone server rewrite the metadata of the log's streams. The server
+// keeps damaged metadata when it creates a stream over existing files, and would skip the stream at
+// its next start. Clusters keep the metadata in their Raft log and need no rewrite.
 func (o *operator) rewriteStreams(ctx context.Context) error {
 	if o.cluster {
 		return nil
@@ -31,8 +32,8 @@ func (o *operator) rewriteStreams(ctx context.Context) error {
 	return nil
 }
 
-// rewriteStream updates a stream with the settings that it has. It leaves a missing stream, and
-// settings that the server refuses, to prepareStream.
+// rewriteStream updates a stream with its current settings. A missing stream or rejected settings
+// are left for prepareStream to handle.
 func (o *operator) rewriteStream(ctx context.Context, name string) error {
 	s, err := o.js.Stream(ctx, name)
 	if err == nil && !isForeign(s.CachedInfo().Config) {
@@ -47,14 +48,16 @@ func (o *operator) rewriteStream(ctx context.Context, name string) error {
 	return err
 }
 
-// prepareConsumer creates or corrects a reader's consumer. On a single server it also replaces
-// damaged files, which hold no records.
+// prepareConsumer creates or updates reader's consumer. On a standalone server it also replaces
+// damaged consumer files, which is safe because they hold no records.
 func (o *operator) prepareConsumer(ctx context.Context, reader string) error {
 	_, err := o.js.CreateOrUpdatePushConsumer(ctx, o.want.Name, o.consumer(reader))
 	if o.cannotOpen(err) {
 		err = o.removeConsumerFiles(ctx, reader)
 	}
-	if o.cluster && apiError(err).ErrorCode == codeStorageFull { // a cluster's consumer reserves no storage
+	// Consumers reserve no storage, so in a cluster this error refers to the limit on replicated
+	// (HA) assets.
+	if o.cluster && apiError(err).ErrorCode == codeStorageFull {
 		return errHAAssets(err)
 	}
 	if err == nil && !o.cluster { // only an update replaces damaged metadata
@@ -63,8 +66,9 @@ func (o *operator) prepareConsumer(ctx context.Context, reader string) error {
 	return err
 }
 
-// removeConsumerFiles removes the files of a consumer that the server cannot load. A direct
-// consumer of the same name opens no files, but deleting it removes them.
+// removeConsumerFiles removes the files of a consumer that the server cannot load, by creating and
+// deleting a direct consumer of the same name. The creation opens no files, but the deletion
+// removes them.
 func (o *operator) removeConsumerFiles(ctx context.Context, reader string) error {
 	request := map[string]any{"stream_name": o.want.Name, "config": map[string]any{
 		"name": reader, "direct": true, "deliver_subject": "unused", "ack_policy": "none",

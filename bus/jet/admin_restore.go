@@ -14,14 +14,14 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// Restore makes a log from streams that were saved, with the settings that [Prepare] gives a new one.
-// The caller has checked their snapshots with [ReadSnapshot]. If the log exists and has records,
-// Restore changes nothing, and its error wraps [ErrInUse]. The probes of riskprop doctor and of
-// dry runs do not count as records. Restore also refuses another consortium's backup, with
-// [ErrOtherOwner].
+// Restore recreates a log from saved streams, with the settings that [Prepare] gives a new log. The
+// caller must have validated the snapshots with [ReadSnapshot]. If the log exists and has records,
+// Restore changes nothing and returns an error wrapping [ErrInUse]. Probes written by riskprop
+// doctor and dry runs do not count as records. In a shared account, Restore also rejects another
+// consortium's backup with [ErrOtherOwner].
 //
-// Until all is there, the common stream takes no heads, and nobody can read it. If Restore is
-// interrupted, the next call finds that out, and begins again.
+// Until all streams are restored, the common stream receives no heads and the parties cannot read
+// it. If Restore is interrupted, the next call detects this and starts over.
 func Restore(
 	ctx context.Context, nc *Conn, cfg LogConfig, streams []Saved, progress func(stream string, bytes int64),
 ) error {
@@ -71,7 +71,7 @@ func Restore(
 	return Prepare(ctx, nc, cfg)
 }
 
-// CheckUnused returns the error that wraps [ErrInUse] if [Restore] would.
+// CheckUnused returns an error wrapping [ErrInUse] if [Restore] would refuse to overwrite the log.
 func CheckUnused(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -84,7 +84,8 @@ func CheckUnused(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	return o.checkUnused(ctx, all)
 }
 
-// checkUnused returns an error if the streams of a log have records, and it was not being restored.
+// checkUnused returns an error if the log's streams hold records other than probes, unless they
+// belong to an unfinished restore.
 func (o *operator) checkUnused(ctx context.Context, all []*jetstream.StreamInfo) error {
 	if slices.ContainsFunc(all, func(s *jetstream.StreamInfo) bool { return isParked(s.Config) }) {
 		return nil
@@ -97,13 +98,14 @@ func (o *operator) checkUnused(ctx context.Context, all []*jetstream.StreamInfo)
 	return nil
 }
 
-// probeSubject matches the head that riskprop doctor or a dry run writes, in a session of its own,
-// and the part that doctor adds.
+// probeSubject matches the subjects of test records: the head that riskprop doctor or a dry run
+// writes in a separate session, and the part that doctor adds.
 var probeSubject = regexp.MustCompile(`\.risk\.note-[0-9a-f]{12}\.keygen\.0\.(all\.[^.]+\.head|probe\.[^.]+\.0)$`)
 
-// onlyProbes reports whether a stream is known to have never had anything but probes.
+// onlyProbes reports whether every message ever written to s is a probe. It returns false if it
+// cannot tell.
 func (o *operator) onlyProbes(ctx context.Context, s *jetstream.StreamInfo) bool {
-	const maxProbes = 5000 // bounds the size of the answer
+	const maxProbes = 5000 // bounds the size of the server's response
 	var info jetstream.StreamInfo
 	if s.State.LastSeq > maxProbes || o.each(ctx, s.Config.Name, func(ctx context.Context) error {
 		return o.call(ctx, "STREAM.INFO."+s.Config.Name, map[string]string{"subjects_filter": ">"}, &info)
@@ -119,7 +121,7 @@ func (o *operator) onlyProbes(ctx context.Context, s *jetstream.StreamInfo) bool
 	return probes == max(info.State.LastSeq, s.State.LastSeq)
 }
 
-// clear deletes the log if it has no records, or was not restored to the end.
+// clear deletes the log if it is unused or only partly restored, and returns an error otherwise.
 func (o *operator) clear(ctx context.Context) error {
 	all, err := o.streams(ctx)
 	if err != nil {
@@ -128,7 +130,8 @@ func (o *operator) clear(ctx context.Context) error {
 	if err := o.checkUnused(ctx, all); err != nil {
 		return err
 	}
-	// the common stream comes last: it says that the others may go
+	// Delete the common stream, which has the shortest name, last. If deletion is interrupted, its
+	// restore marker shows that the remaining streams may be deleted.
 	slices.SortFunc(all, func(a, b *jetstream.StreamInfo) int {
 		return len(b.Config.Name) - len(a.Config.Name)
 	})
@@ -136,8 +139,9 @@ func (o *operator) clear(ctx context.Context) error {
 	return err
 }
 
-// restore makes a stream from a snapshot. After an account's last stream is deleted, the server
-// removes its directories in the background, which can race with creating them again.
+// restore recreates a stream from its snapshot, retrying if the server cannot create the storage
+// directory. After an account's last stream is deleted, the server removes the account's
+// directories in the background, which can race with recreating them.
 func (o *operator) restore(ctx context.Context, s Saved, progress func(int64)) error {
 	const maxAttempts = 4
 	for attempt, pauses := 1, new(backoff); ; attempt++ {
@@ -149,7 +153,8 @@ func (o *operator) restore(ctx context.Context, s Saved, progress func(int64)) e
 	}
 }
 
-// restoreOnce makes one attempt. The common stream is parked.
+// restoreOnce makes one attempt to restore s. The common stream is created without sources and
+// marked as being restored.
 func (o *operator) restoreOnce(ctx context.Context, s Saved, progress func(int64)) error {
 	config := o.common()
 	if member, ok := strings.CutPrefix(s.Name, HeadsStream(o.want.Name, "")); ok {
@@ -168,7 +173,8 @@ func (o *operator) restoreOnce(ctx context.Context, s Saved, progress func(int64
 		return o.call(wait, "STREAM.RESTORE."+s.Name, map[string]any{"config": config, "state": struct{}{}}, &answer)
 	}
 	err := request()
-	// After any other error the stream can have been made, so there is no second attempt.
+	// Retry only while the cluster is starting. After any other error, the stream may already have
+	// been created.
 	for pauses := new(backoff); clusterStarting(err) && pauses.pause(wait); {
 		err = request()
 	}
@@ -179,19 +185,19 @@ func (o *operator) restoreOnce(ctx context.Context, s Saved, progress func(int64
 	if err != nil {
 		return err
 	}
-	defer file.Close() // it is only read
+	defer file.Close() // read-only, so a close error loses no data
 	return o.sendSnapshot(ctx, answer.Chunks, file, progress)
 }
 
-// clusterStarting reports whether a request was refused, without effect, as servers do that have
-// just started: they have no leader yet, or it has not heard from all of them.
+// clusterStarting reports whether err is typical of a starting cluster, which has no leader yet or
+// whose leader has not heard from all servers. A request rejected this way had no effect.
 func clusterStarting(err error) bool {
 	api := apiError(err)
 	return errors.Is(err, nats.ErrNoResponders) || (api.ErrorCode == codeNoPeers && !noRoom(api))
 }
 
-// sendFirstChunk repeats a chunk while nobody receives it. In a cluster, the reply that names the
-// subject can arrive before this server has learned of the subscription.
+// sendFirstChunk sends chunk, retrying while subject has no responders. In a cluster, the reply
+// that names the subject can arrive before the connected server has learned of the subscription.
 func (o *operator) sendFirstChunk(ctx context.Context, subject string, chunk []byte) error {
 	wait, cancel := context.WithTimeout(ctx, maxStall)
 	defer cancel()
@@ -209,8 +215,8 @@ func (o *operator) sendFirstChunk(ctx context.Context, subject string, chunk []b
 	}
 }
 
-// sendSnapshot sends a snapshot in chunks, and after them an empty message. The server answers to
-// each.
+// sendSnapshot uploads a snapshot in chunks, followed by an empty message. The server acknowledges
+// each message.
 func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader, progress func(int64)) error {
 	ctx, done := o.guard.watch(ctx, subject)
 	defer done()

@@ -12,13 +12,13 @@ import (
 	"riskprop/bus"
 )
 
-// WriteCommon writes a snapshot of a log's common stream that has these heads, in this order and
-// with their times. It is the only way to choose the order: a running stream takes heads as they
-// come.
+// WriteCommon writes a snapshot of log's common stream containing heads, preserving their order and
+// timestamps. Restoring such a snapshot is the only way to control the order, since a live stream
+// stores heads as they arrive.
 func WriteCommon(w io.Writer, log string, heads []bus.Record) error {
 	out := s2.NewWriter(w)
 	entries := archive.NewWriter(out)
-	write := func(e archive.Header, data []byte) { // out.Close returns the first error
+	write := func(e archive.Header, data []byte) { // write errors are reported by out.Close
 		e.PayloadSize = int64(len(data))
 		_ = entries.WriteHeader(&e)
 		_, _ = entries.Write(data)

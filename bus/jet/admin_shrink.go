@@ -7,23 +7,25 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// formerQuotaKey is the key in a shrunk stream's metadata under which it keeps its former quota.
+// formerQuotaKey is the stream metadata key under which Shrink saves the original quota.
 const formerQuotaKey = "riskprop.quota"
 
-// lateRoom is what a member can still write to a shrunk stream, in bytes: some thousand events.
+// shrinkHeadroom is the number of bytes left free in a member's shrunk stream, enough for a few
+// thousand events.
 const lateRoom = 2 << 20
 
-// formerQuota returns the quota that a stream had before Shrink, or 0.
+// formerQuota returns the quota that a stream had before Shrink, or 0 if it is not shrunk.
 func formerQuota(metadata map[string]string) int64 {
 	quota, _ := strconv.ParseInt(metadata[formerQuotaKey], 10, 64)
 	return max(0, quota)
 }
 
-// Shrink lowers the quotas of a log's streams to little more than they hold, since the servers
-// reserve each quota in full. It skips streams that are shrunk or have no quota. [Prepare] with a
-// Quota undoes it. Only the operator can call Shrink.
+// Shrink lowers the quotas of a log's streams to slightly above their current size, since the
+// servers reserve each quota in full. It skips streams that are already shrunk or have no quota.
+// Calling [Prepare] with a non-zero Quota undoes it. Only the operator can call Shrink.
 //
-// A concurrent write is safe: under DiscardNew, a server removes nothing to meet a lower limit.
+// Concurrent writes are safe: under DiscardNew, a server does not delete messages to meet a lower
+// limit.
 func Shrink(ctx context.Context, nc *Conn, cfg LogConfig, streams []StreamState) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -49,7 +51,7 @@ func (o *operator) shrink(ctx context.Context, info *jetstream.StreamInfo) error
 	if isForeign(config) || !stateOf("", info).Reserves() {
 		return nil
 	}
-	if info.Cluster != nil && info.Cluster.Leader == "" { // only the leader's size is current
+	if info.Cluster != nil && info.Cluster.Leader == "" { // only the leader reports an up-to-date size
 		return errAgain
 	}
 	if config.Metadata == nil {
@@ -57,7 +59,8 @@ func (o *operator) shrink(ctx context.Context, info *jetstream.StreamInfo) error
 	}
 	config.Metadata[formerQuotaKey] = strconv.FormatInt(config.MaxBytes, 10)
 	room := int64(lateRoom)
-	if sources := int64(len(config.Sources)); sources > 0 { // after a restore, it can take all heads again
+	// After a restore, the stream may copy all heads from its sources again.
+	if sources := int64(len(config.Sources)); sources > 0 {
 		room = room*commonShare*sources + int64(info.State.Bytes)
 	}
 	config.MaxBytes = min(config.MaxBytes, int64(info.State.Bytes)+room)
