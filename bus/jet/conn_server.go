@@ -12,17 +12,18 @@ import (
 // ErrVersion means that a server is too old for this package, or for one of its operations.
 var ErrVersion = errors.New("this needs a newer nats-server")
 
-// headerRoom bounds the headers of an Append, which count towards max_payload.
+// maxAppendHeaders is an upper bound on the header bytes that Append sends. Headers count towards
+// max_payload.
 const headerRoom = 64
 
-// InCluster reports whether the connected server belongs to a cluster. A single server with a leaf
-// connection announces its own name as that of a cluster.
+// InCluster reports whether the connected server belongs to a cluster. A standalone server with a
+// leaf node connection reports its own name as the cluster name, and is not considered a cluster.
 func InCluster(nc *Conn) bool {
 	cluster := nc.ConnectedClusterName()
 	return cluster != "" && cluster != nc.ConnectedServerName()
 }
 
-// needVersion returns a problem if version is older than 2.minor.patch, or malformed.
+// requireVersion returns a Problem if version is malformed or older than 2.minor.patch.
 func needVersion(version string, minor, patch int, purpose string) *Problem {
 	have := make([]int, 3)
 	_, err := fmt.Sscanf(version, "%d.%d.%d", &have[0], &have[1], &have[2])
@@ -34,10 +35,11 @@ func needVersion(version string, minor, patch int, purpose string) *Problem {
 	return problem(cause, askAdmin+"upgrade to 2.15 or newer, or run the built-in one with riskprop server", ErrVersion)
 }
 
-// oldServer returns a problem if a server has no stream metadata or, for a member with its own
-// account, cannot reset consumers or drops its reply to a reset that comes from another account. In
-// a cluster the last is a warning: the reply arrives through any other server than the consumer's
-// leader, and Tail tries the servers in turn.
+// versionProblem returns a Problem if the server version is too old. Every log needs stream
+// metadata (2.10). A member with its own account also needs consumer resets (2.14), and a server
+// that does not drop the reply to a cross-account reset (2.14.4). In a cluster, dropped replies are
+// only a warning: they affect just the server that leads the consumer, and Tail tries each server
+// in turn.
 func oldServer(version string, member, cluster bool) *Problem {
 	if !member {
 		return needVersion(version, 10, 0, "a log needs")
@@ -61,8 +63,8 @@ func CheckSnapshots(nc *Conn) error {
 	return nil
 }
 
-// CheckServer returns the problems that the connected server poses for members that write records
-// of up to size bytes.
+// CheckServer checks the connected server's version and payload limit for members that write
+// records of up to size bytes, and returns any problems.
 func CheckServer(nc *Conn, size int) []*Problem { return serverProblems(nc, size, inSharedAccount(nc)) }
 
 func serverProblems(nc *Conn, size int, sharedAccount bool) (problems []*Problem) {
@@ -82,21 +84,21 @@ func serverProblems(nc *Conn, size int, sharedAccount bool) (problems []*Problem
 	return problems
 }
 
-// CheckServer is [CheckServer] for the handle's connection.
+// CheckServer is like the function [CheckServer], but checks the handle's connection.
 func (l *Log) CheckServer(size int) []*Problem {
 	return serverProblems(l.nc, size, l.inSharedAccount())
 }
 
-// TimeUpload sends size bytes to a member's stream, or as many as max_payload allows, and returns
-// their number and the time until the reply. Nothing is stored: they are the body of a read
-// request.
+// TimeUpload measures an upload of size bytes, capped at max_payload, to member's stream. It
+// returns the number of bytes sent and the time until the reply. The bytes are sent as the body of
+// a read request, so nothing is stored.
 func (l *Log) TimeUpload(ctx context.Context, member string, size int) (sent int, took time.Duration, err error) {
 	at, err := l.placeOf("risk.probe.probe.0.all." + member + ".head")
 	if err != nil {
 		return 0, 0, err
 	}
 	body := make([]byte, max(0, min(int64(size), l.nc.MaxPayload())))
-	rand.Read(body) // incompressible, like a part
+	rand.Read(body) // random data is incompressible, like a real part
 	begun := time.Now()
 	_, err = l.nc.RequestWithContext(ctx, l.directGet(at), body)
 	return len(body), time.Since(begun), translate(err)

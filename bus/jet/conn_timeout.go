@@ -12,26 +12,28 @@ import (
 )
 
 const (
-	// tryTimeout is how long the servers may take to answer a request, not counting its time on
-	// the link. It grows up to maxTryTimeout for a transfer that keeps timing out.
+	// tryTimeout is how long the servers may take to answer a request, excluding network transit
+	// time. The timeout grows up to maxTryTimeout for a transfer that keeps timing out.
 	tryTimeout    = 3 * time.Second
 	maxTryTimeout = 15 * time.Second
-	// maxTransit bounds a request with its time on the link. Without any deadline, nats.go would
-	// apply its own of 5 s.
+	// maxTransit limits the total duration of a request, including network transit. Without a
+	// deadline, nats.go would apply its default of 5 s.
 	maxTransit = 10 * time.Minute
-	// maxIdle is how long a connection may carry no data. It spans two pings.
+	// maxIdle is how long a connection may be idle before it is closed. It covers two ping
+	// intervals.
 	maxIdle = pingsUnanswered*pingInterval + 2*time.Second
 )
 
-// withTimeout returns a context for a request, whose timeout excludes the time on the link.
+// withTimeout returns a request context whose timeout excludes network transit time. On expiry, the
+// context's cause is context.DeadlineExceeded.
 //
-// A request that is repeated while it is still in transit only queues behind itself. So the clock
-// stops twice: until the request has reached the server, and until everything that the server has
-// sent by the end has arrived. The cause of the context is then context.DeadlineExceeded.
+// Retrying a request that is still in transit would only queue the retry behind the original. The
+// clock therefore pauses twice: first until the request has reached the server, and again before
+// expiry, until everything the server has already sent has arrived.
 func (l *Log) withTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, maxTransit)
 	ctx, expire := context.WithCancelCause(ctx)
-	prompt := min(timeout, 500*time.Millisecond) // most answers come earlier, and need no ping
+	prompt := min(timeout, 500*time.Millisecond) // most replies arrive sooner, which saves the ping
 	timer := time.AfterFunc(prompt, func() {
 		l.barrier(ctx)
 		if sleep(ctx, timeout-prompt) {
@@ -46,8 +48,8 @@ func (l *Log) withTimeout(ctx context.Context, timeout time.Duration) (context.C
 	}
 }
 
-// barrier returns when all data in transit have arrived, in both directions, or the connection is
-// lost. A connection is FIFO, so that takes one ping.
+// barrier blocks until all data in transit in both directions has arrived, or the connection is
+// lost. A connection is FIFO, so one ping round trip is enough.
 func (l *Log) barrier(ctx context.Context) {
 	if !l.nc.IsConnected() {
 		return
@@ -59,10 +61,10 @@ func (l *Log) barrier(ctx context.Context) {
 		}
 		cancel()
 	}()
-	l.nc.FlushWithContext(ctx) // after an error nothing is in transit either
+	l.nc.FlushWithContext(ctx) // the error is ignored: a failed connection has nothing in transit
 }
 
-// sleep reports whether d has passed before ctx ended.
+// sleep waits for d and returns true, or returns false as soon as ctx is done.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -72,8 +74,9 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// closeWhenIdle makes a connection stale when no data flow, and not when pongs are late: on a slow
-// link they queue behind records. It must follow nats.SetCustomDialer.
+// closeWhenIdle is a nats.Option that detects a stale connection by inactivity instead of late
+// pongs, because on a slow link pongs queue behind records. It must be applied after
+// nats.SetCustomDialer.
 func closeWhenIdle(o *nats.Options) error {
 	o.CustomDialer, o.MaxPingsOut = idleDialer{o.CustomDialer}, math.MaxInt32
 	return nil
@@ -89,7 +92,7 @@ func (d idleDialer) Dial(network, address string) (net.Conn, error) {
 	return newIdleConn(conn), nil
 }
 
-// idleConn closes itself after maxIdle without progress.
+// idleConn is a net.Conn that closes itself if reads and writes make no progress for maxIdle.
 type idleConn struct {
 	net.Conn
 	timer *time.Timer
@@ -116,9 +119,10 @@ func (c *idleConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write counts only full chunks as progress: the socket of a dead link accepts pings for long.
+// Write resets the idle timer only for large writes, because the socket of a dead link keeps
+// accepting small ones, such as pings, for a long time.
 func (c *idleConn) Write(p []byte) (written int, err error) {
-	const full = 16 << 10 // a TLS record
+	const full = 16 << 10 // maximum payload of a TLS record
 	for chunk := range slices.Chunk(p, 4*full) {
 		n, err := c.Conn.Write(chunk)
 		written += n

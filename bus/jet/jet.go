@@ -3,18 +3,19 @@
 //
 // # Streams
 //
-// Every member has two streams of its own in a log named S: S-HEADS-member for its heads, and
-// S-PARTS-member for all other records. Each has a quota, so a member that fills its own stops
-// nobody else. The common stream S takes over the heads of all members from their streams, and
-// gives all readers the same order. See [HeadsStream], [PartsStream] and [Prepare]. A cluster has
-// three replicas of each stream.
+// In a log named S, every member has two streams: S-HEADS-member for its heads (the signed records
+// that end its turn in a round), and S-PARTS-member for all other records. Each has a quota, so a
+// member that fills its streams does not block the others. The common stream S copies the heads
+// from all members' streams and gives every reader the same order. See [HeadsStream], [PartsStream]
+// and [Prepare]. A cluster keeps three replicas of each stream.
 //
 // # Writing
 //
-// A record is a message under a subject of its own. Append publishes it on the condition that the
-// subject is empty, which makes it write-once without any time window. If the subject is not empty,
-// Append reads the stored record and compares it. If the server does not answer in time, or a
-// cluster is electing a leader, Append publishes again, for as long as [Config].RetryFor allows.
+// Each record is a message with a unique subject. Append publishes it on the condition that the
+// subject holds no message, which makes records write-once without relying on a deduplication
+// window. If the subject is taken, Append compares the stored record with the new one. If the
+// server does not reply in time, or a cluster is electing a leader, Append retries for up to
+// [Config].RetryFor.
 //
 // While the connection is down, no attempt is made, so retries do not collect in the reconnect
 // buffer of a borrowed connection. An attempt that races with the disconnect can still be buffered,
@@ -23,43 +24,44 @@
 //
 // # Reading
 //
-// The operator makes one JetStream consumer on the common stream for every member and for the
-// auditor. It delivers to all processes of that party which listen, and needs no acknowledgements.
-// Tail listens, and asks the consumer to begin again after the last head that it has handled: at
-// the start, after an interruption, and when it sees a gap. Others ignore what they get twice. So
-// the server keeps nothing that matters for a reader, and any number of processes of a party can
-// read at the same time. A handle caches the heads, so that a later Tail downloads only new ones.
+// The operator creates one JetStream consumer on the common stream for each member and for the
+// auditor. The consumer delivers to all subscribed processes of that party and needs no
+// acknowledgements. Tail subscribes, and resets the consumer to the last head it has handled: at
+// startup, after an interruption, and when it detects a gap. The party's other processes ignore the
+// resulting duplicates. Readers therefore do not depend on server-side state, and any number of a
+// party's processes can read concurrently. A handle caches heads, so a later Tail downloads only
+// new ones.
 //
-// The operator's Tail has no consumer. It requests the heads by number, many at once, and then asks
-// every second for new ones. On nats-server 2.10 to 2.12, the other parties read that way too,
-// which they can only in a shared account.
+// The operator has no consumer. Its Tail requests heads in batches by sequence number, and then
+// polls every second for new ones. On nats-server 2.10 to 2.12 the other parties also poll, which
+// requires a shared account.
 //
 // After an interruption, Tail first checks that the log still has the last head that it handled,
 // byte for byte, and otherwise returns bus.ErrRollback.
 //
-// The common stream gets a head a moment after Append has returned. When a server fails, that can
-// take some seconds, and the stream can get some heads twice. Tail ignores second copies. [Watch]
-// finds out whether heads are missing for long, and mends that.
+// A head reaches the common stream shortly after Append returns. When a server fails, this can take
+// several seconds, and some heads may be copied twice. Tail ignores the duplicates. [Watch] detects
+// heads that stay missing and repairs the stream.
 //
-// All other records are read by their subject. In a cluster, a replica that lags behind may answer
-// Get with bus.ErrNone for a record that is there. Call Get again in that case. If a reader keeps
-// asking, Get makes sure every few seconds that its server is not cut off from the others.
+// All other records are read by subject. In a cluster, a lagging replica may cause Get to return
+// bus.ErrNone for a record that exists, so callers should retry. While a reader keeps retrying, Get
+// checks every few seconds that its server is not cut off from the cluster.
 //
 // # Slow links
 //
-// Timeouts exclude the time that a request and its answer spend on the link. Concurrent transfers
-// of parts share a window that adapts to the link, see [Log.Window].
+// Timeouts exclude the time that a request and its reply spend in transit. The number of parts
+// (message chunks) transferred concurrently adapts to the link speed; see [Log.Window].
 //
 // # Ignored messages
 //
-// If a message has an impossible size, this module did not write it. Such a message is ignored: Tail
-// skips and counts it, Get returns bus.ErrNone, and Append returns bus.ErrTaken, since the subject
-// cannot be used any more.
+// A message with an invalid size cannot have been written by this module and is ignored: Tail skips
+// and counts it, Get returns bus.ErrNone, and Append returns bus.ErrTaken, since the subject can no
+// longer be used.
 //
 // # Backups
 //
-// [Save] and [Restore] use the snapshots that the server makes of a stream. [SavedStreams] says in
-// which order the streams must be saved while members write.
+// [Save] and [Restore] use the server's stream snapshots. [SavedStreams] gives the order in which
+// the streams must be saved while members are writing.
 //
 // # Permissions
 //
@@ -99,15 +101,15 @@ const Forever = 100 * 365 * 24 * time.Hour
 // ErrDenied means that the server does not permit an operation.
 var ErrDenied = errors.New("the server does not permit this")
 
-// maxInFlight is the maximum number of concurrent Appends of one handle. Others wait.
+// maxInFlight is the maximum number of concurrent Appends per handle. Further calls block.
 const maxInFlight = maxWindow
 
 // Config configures a handle on a log.
 type Config struct {
-	Stream    string // name of the log, which is that of its common stream; one token
-	Party     string // name of the party, one token
-	Auditor   bool   // the party writes nothing, and has no streams of its own
-	Operator  bool   // the party has no consumer either, and reads in the account of the streams
+	Stream    string // name of the log and of its common stream; a single subject token
+	Party     string // name of the party; a single subject token
+	Auditor   bool   // the party is read-only and has no streams of its own
+	Operator  bool   // the party has no streams or consumer, and reads from the log's own account
 	APIPrefix string // prefix of the JetStream API; DefaultAPIPrefix if empty
 	Owner     *Owner // if not nil, Append refuses another consortium's log; needs DefaultAPIPrefix
 
@@ -116,12 +118,12 @@ type Config struct {
 	// assumes a shared account.
 	Borrowed bool
 
-	// RetryFor is how long Append and Get retry before they give up, and how long Tail waits for
-	// its first answer. Time in transit does not count. The default is 30 seconds. See Forever.
+	// RetryFor is how long Append and Get retry before giving up, and how long Tail waits for its
+	// first reply, excluding network transit time. The default is 30 seconds. See also Forever.
 	RetryFor time.Duration
-	// ReplicaLag is how long the last record that Tail handled may be missing after an
-	// interruption, because a replica lags behind, before Tail reports a rollback. The default is
-	// 10 seconds.
+	// ReplicaLag is how long Tail waits for a lagging replica after an interruption. If the last
+	// record it handled is still missing after that, Tail reports a rollback. The default is 10
+	// seconds.
 	ReplicaLag time.Duration
 }
 
@@ -147,11 +149,11 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Stats holds the counters of a handle since New.
+// Stats holds a handle's cumulative counters.
 type Stats struct {
 	Noise   uint64 // messages that Tail skipped because this module cannot have written them
-	Rebuilt uint64 // interruptions after which a Tail continued from the last record that it handled
-	Retries uint64 // attempts of Append and Get beyond the first
+	Rebuilt uint64 // times that Tail tried to resume after an interruption
+	Retries uint64 // retried requests, such as those of Append and Get
 }
 
 // Log is one party's handle on a log. It is safe for concurrent use.
@@ -160,27 +162,29 @@ type Log struct {
 	js       jetstream.JetStream
 	cfg      Config
 	guard    *guard
-	inFlight chan struct{} // holds a token for every running Append
+	inFlight chan struct{} // semaphore that limits concurrent Appends
 	reads    *partWindow
 	writes   *partWindow
 	absences absences
 	cache    headCache
 	damage   atomic.Pointer[damage] // nil unless Tail is stuck at a gap
-	idleOn   atomic.Uint64          // 1 + the connection on which Tail waits at the end, or 0
+	idleOn   atomic.Uint64          // reconnect count + 1 while Tail waits at the end of the log; otherwise 0
 	ignored  atomic.Uint64
 	rebuilt  atomic.Uint64
 	retries  atomic.Uint64
 	outages  Outages
 	underway underway
 	usable   atomic.Bool               // checkUsable has succeeded
-	single   atomic.Bool               // see Log.Unreplicated
+	single   atomic.Bool               // the log is in a cluster but has only one replica
 	heard    atomic.Pointer[time.Time] // when Tail last received something; nil if it has not
-	behind   atomic.Pointer[time.Time] // since when the common stream lacks a head of this handle; nil if it does not
+	// behind is the time since which one of this party's heads has been missing from the common
+	// stream, or nil if none is overdue.
+	behind atomic.Pointer[time.Time]
 
-	metOldServer atomic.Bool // see polls
+	metOldServer atomic.Bool // a server older than 2.14 was seen; see usesPolling
 
-	origin   *Log        // the handle from New, if this is a sibling
-	answered atomic.Bool // Answers has found this log or a sibling
+	origin   *Log        // for a handle created by Sibling, the original handle from New; otherwise nil
+	answered atomic.Bool // this log or a sibling has replied to a probe; see Answers
 }
 
 var _ bus.Log = (*Log)(nil)
@@ -228,16 +232,17 @@ func newLog(nc *nats.Conn, js jetstream.JetStream, cfg Config, g *guard) *Log {
 	}
 }
 
-// Stats returns the counters.
+// Stats returns the current values of the handle's counters.
 func (l *Log) Stats() Stats {
 	return Stats{Noise: l.ignored.Load(), Rebuilt: l.rebuilt.Load(), Retries: l.retries.Load()}
 }
 
-// Unreplicated reports whether a single server of a cluster has the log, as Tail has found it last.
-// The operator corrects that with Prepare. It is false for a trial, which may have one replica.
+// Unreplicated reports whether the log was stored on only one server of a cluster when Tail last
+// checked. The operator can fix this with Prepare. It returns false for a trial (demo) log, which
+// is allowed a single replica.
 func (l *Log) Unreplicated() bool { return l.single.Load() && !l.isTrial() }
 
-// api returns the subject of a call of the JetStream API.
+// api returns the subject for the given JetStream API call.
 func (l *Log) api(call string) string {
 	return l.cfg.APIPrefix + "." + call
 }

@@ -7,20 +7,21 @@ import (
 	"riskprop/bus"
 )
 
-// Subjects matches the subjects of all records that a log takes. A subject has seven tokens. The
-// first is "risk", the fifth is the recipient, the sixth the member that has written the record.
+// Subjects matches every record subject that a log accepts. A subject has seven tokens: the first
+// is "risk", the fifth is the recipient, and the sixth is the member that wrote the record.
 const Subjects = "risk.*.*.*.*.*.*"
 
-// The subject of a message is a prefix, the name of the log, and the subject of the record.
+// A NATS message's subject consists of one of these prefixes, the log name and the record's
+// subject.
 const (
 	HeadsPrefix = "heads."
 	PartsPrefix = "parts."
 )
 
-// Maximum sizes of messages in bytes. The server counts data and headers.
+// Maximum message sizes in bytes, including headers.
 const (
-	// MaxHeadMessage is below 64 KiB, the server's limit for headers. So the headers that are added
-	// when the common stream takes over a head always fit.
+	// MaxHeadMessage is below the server's 64 KiB header limit, which leaves space for the headers
+	// that are added when a head is copied to the common stream.
 	MaxHeadMessage = 60_000
 	MaxPartMessage = bus.MaxRecord + 4<<10
 )
@@ -28,24 +29,23 @@ const (
 // HeadsStream returns the name of the stream that holds a member's heads.
 func HeadsStream(log, member string) string { return log + "-HEADS-" + member }
 
-// CopyStream returns the name of a stream with a copy of a member's heads, see [Retake]. mark is
-// different for each copy.
+// CopyStream returns the name of a stream that holds a copy of member's heads; see [Retake]. mark
+// is a suffix unique to each copy.
 func CopyStream(log, member, mark string) string { return log + "-COPY-" + member + "-" + mark }
 
 const markLength = 8
 
-// PartsStream returns the name of the stream that holds all other records of a member.
+// PartsStream returns the name of the stream that holds member's records other than heads.
 func PartsStream(log, member string) string { return log + "-PARTS-" + member }
 
 // Deliveries returns the subject on which the common stream's heads are delivered to a reader.
 func Deliveries(log, reader string) string { return "READ." + log + "." + reader }
 
-// place is the location of a record: a stream, the subject of a message in it, and that of the
-// record.
+// place locates a record by its stream name, NATS message subject and record subject.
 type place struct{ stream, subject, record string }
 
-// placeOf returns the place of the record under subject, which must have passed bus.CheckSubject.
-// The error wraps bus.ErrInvalid.
+// placeOf returns the location of the record with the given subject, which must have passed
+// bus.CheckSubject. Any error wraps bus.ErrInvalid.
 func (l *Log) placeOf(subject string) (place, error) {
 	if !bus.Match(Subjects, subject) {
 		return place{}, fmt.Errorf("%w: %s does not match %s", bus.ErrInvalid, subject, Subjects)

@@ -13,17 +13,18 @@ import (
 	"riskprop/bus"
 )
 
-// quotaExceeded is in the text of a refusal with codeStoreFailed. There is no code for it alone.
+// quotaExceeded is the text that identifies a codeStoreFailed error as an exceeded quota, which has
+// no error code of its own.
 const quotaExceeded = "maximum bytes exceeded"
 
-// Error codes of the server for a publish under a subject that is not empty.
+// Error codes that the server returns for a publish to a subject that already holds a message.
 const (
 	codeStoreFailed       jetstream.ErrorCode = 10077 // refused by the stream; also sent when the disk is full
 	codeWrongSequence     jetstream.ErrorCode = 10071
 	codeWrongSequenceRace jetstream.ErrorCode = 10164 // another publish is in progress
 )
 
-// ErrFull means that a member has written as much as the operator lets it.
+// ErrFull means that a member has used up the storage quota set by the operator.
 var ErrFull = errors.New(
 	"this member has used up its quota on the log: ask the operator to raise it (riskprop log create --quota)")
 
@@ -57,11 +58,11 @@ func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 	return nil
 }
 
-// publish makes one attempt to publish data. If the subject is not empty, it compares the stored
-// record.
+// publish makes one attempt to publish data. If the subject is already taken, it compares data with
+// the stored record.
 func (l *Log) publish(ctx context.Context, at place, data []byte) error {
 	msg := &nats.Msg{Subject: at.subject, Data: data}
-	// The library's own retries would not check that the connection is still up.
+	// Disable nats.go's retries, which do not check that the connection is still up.
 	ack, err := l.js.PublishMsg(ctx, msg, jetstream.WithExpectLastSequencePerSubject(0), jetstream.WithRetryAttempts(0))
 	switch apiError(err).ErrorCode {
 	case codeStoreFailed, codeWrongSequence, codeWrongSequenceRace:
@@ -76,9 +77,9 @@ func (l *Log) publish(ctx context.Context, at place, data []byte) error {
 	return nil
 }
 
-// compare resolves a publish that was refused. It returns nil if the subject holds data,
-// bus.ErrTaken if it holds anything else, and errAgain if the replica that answers has no record
-// yet.
+// compare reads the stored record after a rejected publish. It returns nil if the record equals
+// data, and bus.ErrTaken if it differs. If the responding replica has no record, it returns ErrFull
+// for an exceeded quota and errAgain otherwise.
 func (l *Log) compare(ctx context.Context, at place, data []byte, refusal error) error {
 	stored, err := l.read(ctx, at)
 	switch {

@@ -8,8 +8,9 @@ import (
 	"riskprop/bus"
 )
 
-// maxCached is the size of the head cache in bytes. A year of monthly runs with 30 million
-// accounts has about 300 MB of heads. Every Tail downloads the heads that do not fit.
+// maxCached is the capacity of the head cache in bytes. A year of monthly runs with 30 million
+// accounts produces about 300 MB of heads. Heads that do not fit are downloaded again by every
+// Tail.
 const maxCached = 512 << 20
 
 // headCache holds a prefix of the common stream. A consumer cannot filter by session, so without
@@ -20,7 +21,7 @@ type headCache struct {
 	size    int
 }
 
-// add keeps a record if it extends the prefix.
+// add caches r if it is the next record in sequence and the cache is not full.
 func (c *headCache) add(r bus.Record) {
 	const overhead = 128
 	c.mu.Lock()
@@ -49,8 +50,8 @@ func (r *reader) skipCached() {
 	r.last = uint64(len(r.cached))
 }
 
-// replayCached delivers the cached records, provided that stored, which the log has at the
-// position of the last one, is that record.
+// replayCached delivers the cached records if the last one equals stored, the log's record at the
+// same sequence number. Otherwise it discards the cache.
 func (r *reader) replayCached(stored bus.Record) error {
 	last := r.cached[len(r.cached)-1]
 	if stored.Subject != last.Subject || !stored.Time.Equal(last.Time) || !bytes.Equal(stored.Data, last.Data) {
@@ -68,8 +69,8 @@ func (r *reader) replayCached(stored bus.Record) error {
 	return nil
 }
 
-// discardCached restarts the reader because the log differs from the cache. That is no rollback
-// for this reader, which has not delivered anything.
+// discardCached clears a cache that no longer matches the log, and restarts the reader from the
+// beginning. No rollback is reported, because the reader has not delivered anything yet.
 func (r *reader) discardCached() {
 	r.log.cache.clear()
 	r.cached = nil
@@ -77,8 +78,8 @@ func (r *reader) discardCached() {
 	r.synced = false
 }
 
-// cacheInTransit keeps the heads that are on their way to a reader that has stopped early. Flow
-// control bounds them, and any later answer would queue behind them anyway.
+// cacheInTransit caches the heads still in transit when a reader stops early. Waiting for them is
+// cheap: flow control limits their volume, and any later reply would queue behind them anyway.
 func (r *reader) cacheInTransit(ctx context.Context) {
 	for more := r.synced && r.last+1 < r.end; more; {
 		r.log.barrier(ctx)

@@ -10,28 +10,29 @@ import (
 // ErrDamaged means that a server cannot deliver a message that it has stored.
 var ErrDamaged = errors.New("the log is damaged")
 
-// A delivery can be lost on its way, or preempted by another process of the party. So a message
-// counts as damaged only after it was missed this often and this long.
+// A delivery can be lost in transit or preempted by another process of the same party, so a missing
+// message is reported as damaged only after maxMisses misses over at least maxMissing.
 const (
 	maxMisses  = 3
 	maxMissing = 5 * time.Second
 )
 
-// gap is a message that the reader has asked for in vain.
+// gap tracks the reader's failed attempts to receive a missing message.
 type gap struct {
 	since  time.Time
 	misses int
 }
 
-// damage is the outage caused by a message of the common stream.
+// damage is an outage caused by the undeliverable message seq of the common stream.
 type damage struct {
 	Outage
 	seq uint64
 }
 
-// missed notes that the server has gone past the message that the reader needs, and asks for it
-// again. skipped says that the server provably never sent it. Readers must not step over a gap:
-// they would disagree on the order of the log. missed returns an error after Config.RetryFor.
+// recordMiss records that the message the reader needs was not delivered, and schedules a consumer
+// reset to request it again. skipped means that the server provably never sent it. Readers must not
+// skip a gap, or they would disagree on the order of the log. recordMiss returns an error once the
+// damage has lasted for Config.RetryFor.
 func (r *reader) missed(skipped bool) error {
 	r.synced = false
 	r.gap.misses++
@@ -59,7 +60,7 @@ func (r *reader) missed(skipped bool) error {
 	return nil
 }
 
-// intact notes that there is no gap up to a sequence number.
+// markIntact clears the reader's gap and any damage recorded at or before seq.
 func (r *reader) intact(seq uint64) {
 	r.gap = gap{}
 	if d := r.log.damage.Load(); d != nil && d.seq <= seq {

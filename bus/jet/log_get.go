@@ -10,7 +10,7 @@ import (
 	"riskprop/bus"
 )
 
-// Statuses with which the server answers a direct get instead of sending a message.
+// When a direct get returns no message, the server gives the reason in a status header.
 const (
 	statusHeader   = "Status"
 	statusNotFound = "404"
@@ -49,11 +49,11 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 	return data, nil
 }
 
-// read makes one attempt to get the data at a place. If there is no record, the error wraps
-// bus.ErrNone, and if there is an ignored message, also errIgnored.
+// read makes one attempt to fetch a record's data. The error wraps bus.ErrNone if there is no
+// record, and also errIgnored if the stored message has an invalid size.
 //
-// The server sends the headers that were stored with a message along. So the writer of a message
-// can make it look like an answer without one, and hide it. It could as well not have written it.
+// The server's reply includes the message's stored headers, so a writer can hide its own message by
+// making it look like a status reply. This gains the writer nothing over not writing the message.
 func (l *Log) read(ctx context.Context, at place) ([]byte, error) {
 	m, err := l.lastMessage(ctx, at)
 	if err != nil {
@@ -65,7 +65,8 @@ func (l *Log) read(ctx context.Context, at place) ([]byte, error) {
 	return m.Data, nil
 }
 
-// lastMessage makes one direct get for a place, whose subject may have wildcards.
+// lastMessage fetches the last message that matches at.subject, which may contain wildcards, with a
+// single direct get.
 func (l *Log) lastMessage(ctx context.Context, at place) (*nats.Msg, error) {
 	m, err := l.nc.RequestWithContext(ctx, l.directGet(at), nil)
 	if err != nil {

@@ -15,24 +15,24 @@ import (
 // violationPoll is how often a waiting operation checks a borrowed connection's last error.
 const violationPoll = 100 * time.Millisecond
 
-// guard ends operations that the server does not permit. The server reports a permission violation
-// separately from the operation, which would otherwise wait until it times out.
+// guard cancels operations that the server denies. The server reports permission violations
+// asynchronously, so a denied operation would otherwise block until it timed out.
 type guard struct {
-	inbox string // the text with which the server refuses one of our inboxes
+	inbox string // error text that identifies a denied subscription to one of our reply inboxes
 
 	nc       *nats.Conn
 	borrowed bool // poll nc.LastError, because the error handler belongs to the caller
 
 	mu     sync.Mutex
 	ops    map[*guarded]struct{}
-	last   error  // the violation that was handled last
-	deaf   error  // why our inboxes were refused, or nil
-	deafAt uint64 // the number of the connection on which they were
+	last   error  // most recently handled permission violation
+	deaf   error  // error from a denied inbox subscription, or nil
+	deafAt uint64 // reconnect count when inboxErr was set
 }
 
-// guarded is one running operation.
+// guardedOp is a running operation that a guard can cancel.
 type guarded struct {
-	subjects []string // as the report quotes them
+	subjects []string // subjects in use, quoted as in the server's error messages
 	cancel   context.CancelCauseFunc
 }
 
@@ -58,9 +58,9 @@ func newGuard(nc *nats.Conn, borrowed bool) *guard {
 	return g
 }
 
-// violation ends the operations that err concerns, if it is a new permission violation. The
-// server's report quotes the forbidden subject. If it is one of our inboxes, no operation can
-// receive an answer, so violation ends all of them.
+// handleViolation cancels the operations affected by err, if err is a new permission violation. The
+// error text quotes the denied subject. If that is one of our inboxes, no reply can be received, so
+// all operations are cancelled.
 func (g *guard) violation(err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -69,7 +69,7 @@ func (g *guard) violation(err error) {
 	}
 	g.last = err
 	report := err.Error()
-	if strings.Contains(report, g.inbox) { // the client library subscribes only once for each connection
+	if strings.Contains(report, g.inbox) { // lasts until a reconnect, since nats.go subscribes once per connection
 		setting := "inbox_prefix"
 		if g.borrowed {
 			setting = "nats.CustomInboxPrefix"
@@ -86,9 +86,9 @@ func (g *guard) violation(err error) {
 	}
 }
 
-// watch returns a context that also ends if the server does not permit one of subjects. The
-// violation is then the context's cause. The caller must call the returned function when the
-// operation is over.
+// watch returns a child of ctx that is cancelled, with the violation as its cause, if the server
+// denies access to any of subjects. The caller must call the returned function when the operation
+// is done.
 func (g *guard) watch(ctx context.Context, subjects ...string) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	op := &guarded{cancel: cancel}
@@ -96,7 +96,7 @@ func (g *guard) watch(ctx context.Context, subjects ...string) (context.Context,
 		op.subjects = append(op.subjects, `"`+s+`"`)
 	}
 	if g.borrowed {
-		g.violation(g.nc.LastError()) // before op is registered, since an earlier violation is not op's
+		g.violation(g.nc.LastError()) // handle any earlier violation first, so that it does not cancel op
 		go func() {
 			for sleep(ctx, violationPoll) {
 				g.violation(g.nc.LastError())

@@ -10,11 +10,11 @@ import (
 	"riskprop/bus"
 )
 
-// LastHead returns a member's last head in a session, or in any session for "*". It reads the
-// member's own stream, so the head may not have reached Tail yet. The member can forge the subject:
-// verify the signature. The error wraps bus.ErrNone if there is no head.
+// LastHead returns member's last head in session, or in any session if session is "*". It reads the
+// member's own stream, so the head may not have reached Tail yet. The member can forge the subject,
+// so the caller must verify the signature. The error wraps bus.ErrNone if there is no head.
 //
-// LastHead gives up early, because a stream that does not exist may stay silent.
+// LastHead retries at most once, because a request to a nonexistent stream may never get a reply.
 func (l *Log) LastHead(ctx context.Context, member, session string) (subject string, data []byte, err error) {
 	filter := "risk." + session + ".*.*.all." + member + ".head"
 	if err := bus.CheckFilter(filter); err != nil {

@@ -10,17 +10,19 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// Servers before 2.14 cannot reset a consumer. There, a party in the log's account requests heads
-// from the leader of the common stream, as the operator does, and uses its consumer's deliveries
-// only as a signal that there are new ones. A temporary consumer for each Tail would count against
-// the account's limits, and could be placed on a replica that is behind or cut off.
+// Servers before 2.14 cannot reset a consumer. On these servers, a party in the log's account polls
+// the leader of the common stream for heads, as the operator does, and uses its consumer's
+// deliveries only as a wake-up signal. Tail avoids temporary consumers, which would count against
+// the account's limits and could be placed on a lagging or partitioned replica.
 
-// leaderLease is how recently a leader must have heard from a majority for its answer to be current.
-// Followers answer a heartbeat every second, and start an election only after four without one.
+// leaderLease is how recently a leader must have heard from a majority for its reply to be
+// considered current. Followers answer a heartbeat every second, and start an election only after
+// four seconds without one.
 const leaderLease = 3 * time.Second
 
-// polls reports whether the handle reads without resetting its consumer. Once it has met an old
-// server it keeps doing so, because polling also works on the others of a half-upgraded cluster.
+// usesPolling reports whether the handle reads by polling instead of resetting its consumer. It
+// stays true once an old server has been seen, because polling also works on the newer servers of a
+// partly upgraded cluster.
 func (l *Log) polls() bool {
 	version := l.nc.ConnectedServerVersion() // empty while reconnecting
 	if l.cfg.APIPrefix == DefaultAPIPrefix && version != "" && needVersion(version, 14, 0, "") != nil {
@@ -29,8 +31,9 @@ func (l *Log) polls() bool {
 	return l.metOldServer.Load()
 }
 
-// currentInfo returns the state of the common stream, as reported by a leader that has a quorum. A
-// leader that is cut off keeps answering for ten seconds or more, after another may be elected.
+// currentInfo returns the state of the common stream, as reported by a leader that has a quorum.
+// The check is needed because a partitioned leader keeps replying for ten seconds or more, by which
+// time it may have been replaced.
 func (l *Log) currentInfo(ctx context.Context) (info *jetstream.StreamInfo, err error) {
 	err = l.persist(ctx, func(ctx context.Context) error {
 		info, err = l.commonInfo(ctx)
@@ -50,16 +53,16 @@ func hasQuorum(info *jetstream.StreamInfo) bool {
 	if info.Cluster == nil || info.Cluster.Leader == "" {
 		return false
 	}
-	reached := 1 // the leader
+	reached := 1 // count the leader itself
 	for _, follower := range info.Cluster.Replicas {
-		if 0 < follower.Active && follower.Active < leaderLease { // 0: never heard from
+		if 0 < follower.Active && follower.Active < leaderLease { // Active is 0 if the follower has never responded
 			reached++
 		}
 	}
 	return 2*reached > info.Config.Replicas
 }
 
-// pollAsParty is run for a member or the auditor on an old server.
+// pollAsParty is the read loop for a member or the auditor on a server older than 2.14.
 func (r *reader) pollAsParty(ctx context.Context) (err error) {
 	l := r.log
 	r.unsubscribe()
@@ -85,7 +88,7 @@ func (r *reader) pollAsParty(ctx context.Context) (err error) {
 	}
 }
 
-// pollOnce handles the new messages or, if there are none, waits for up to a heartbeat.
+// pollOnce handles any new messages. If there are none, it waits for up to one heartbeat interval.
 func (r *reader) pollOnce(ctx context.Context) error {
 	l := r.log
 	if err := r.findEnd(ctx); err != nil {
@@ -100,7 +103,8 @@ func (r *reader) pollOnce(ctx context.Context) error {
 		return nil
 	}
 	l.idleOn.Store(0)
-	r.due = r.due || !r.verified // after an interruption, what caughtUp has seen may be stale
+	// Call caughtUp again after an interruption, since its last call may have seen stale data.
+	r.due = r.due || !r.verified
 	if err := l.persist(ctx, r.findOwn); err != nil {
 		return err
 	}
@@ -108,14 +112,15 @@ func (r *reader) pollOnce(ctx context.Context) error {
 		return err
 	}
 	r.verified = true
-	if r.last < r.end { // another leader has answered
+	if r.last < r.end { // a different leader replied and has fewer messages
 		r.trouble.pause(ctx)
 	}
 	return r.reportEnd()
 }
 
-// findEnd sets r.end. If the connection was lost, the answer is late or the stream is a new one, the
-// reader must verify its last message again, and is not current meanwhile.
+// findEnd sets r.end to the common stream's last sequence number. After a reconnect, a late reply
+// or a re-creation of the stream, the reader must verify its last message again, and Log.Current is
+// false until it has.
 func (r *reader) findEnd(ctx context.Context) error {
 	l := r.log
 	silence := time.AfterFunc(maxSilence, func() { l.idleOn.Store(0) })
@@ -139,17 +144,17 @@ func (r *reader) findEnd(ctx context.Context) error {
 	return nil
 }
 
-// awaitDelivery waits for up to a heartbeat until the consumer delivers a new message.
+// awaitDelivery waits up to one heartbeat interval for the consumer to deliver a new message.
 func (r *reader) awaitDelivery(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, heartbeat)
 	defer cancel()
 	for {
 		m, err := r.sub.NextMsgWithContext(ctx)
-		if err != nil { // the next request reports a lost connection
+		if err != nil { // if the connection was lost, the next request reports it
 			return
 		}
 		meta, err := m.Metadata()
-		if err != nil { // a heartbeat, or flow control
+		if err != nil { // heartbeat or flow control message
 			r.answer(m)
 		} else if meta.Sequence.Stream > r.last {
 			r.log.idleOn.Store(0)

@@ -15,12 +15,13 @@ import (
 	"riskprop/bus"
 )
 
-// pollBatch is the number of messages that the operator requests at once. The largest heads then
-// put 20 MB in flight, which is less than a consumer does.
+// pollBatch is the number of messages that a polling reader requests at once. With heads of maximum
+// size, this puts 20 MB in flight, less than a consumer would.
 const pollBatch = 256
 
-// poll is run for the operator, which has no consumer, and whose account may have none to spare.
-// It requests messages by number from the leader of the common stream, which has no direct gets.
+// poll is the read loop for the operator, which has no consumer and whose account may be at its
+// consumer limit. The common stream does not allow direct gets, so poll requests messages from its
+// leader by sequence number.
 func (r *reader) poll(ctx context.Context) error {
 	r.due = true
 	for {
@@ -39,7 +40,7 @@ func (r *reader) poll(ctx context.Context) error {
 	}
 }
 
-// fetchNew handles the messages up to the present end of the log.
+// fetchNew fetches and handles all new messages up to the current end of the log.
 func (r *reader) fetchNew(ctx context.Context) error {
 	connection := r.log.reconnects()
 	newest, err := r.log.message(ctx, messageQuery{LastOf: HeadsPrefix + ">"})
@@ -52,7 +53,7 @@ func (r *reader) fetchNew(ctx context.Context) error {
 	for end := max(newest.Seq, r.after); r.last < end; {
 		records, err := r.log.messages(ctx, r.last+1, min(end-r.last, pollBatch))
 		switch {
-		case r.log.reconnects() != connection: // the records may come from another log
+		case r.log.reconnects() != connection: // the log may have been replaced during the reconnect
 			return r.fetchNew(ctx)
 		case errors.Is(err, bus.ErrNone) && newest.Seq < r.after:
 			return fmt.Errorf("%w: record %d is missing", bus.ErrRollback, r.after)
@@ -94,7 +95,8 @@ func (r *reader) verifyLast(ctx context.Context, newest bus.Record) (err error) 
 	return nil
 }
 
-// messages returns successive messages of the common stream, in one round trip.
+// messages fetches count consecutive messages of the common stream concurrently, starting at
+// sequence number first.
 func (l *Log) messages(ctx context.Context, first, count uint64) ([]bus.Record, error) {
 	records := make([]bus.Record, count)
 	failures := make([]error, count)
@@ -106,7 +108,8 @@ func (l *Log) messages(ctx context.Context, first, count uint64) ([]bus.Record, 
 	return records, cmp.Or(failures...)
 }
 
-// messageAt returns a message that should be there. A new leader gets Config.ReplicaLag to have it.
+// messageAt returns message seq of the common stream. If it is missing, messageAt retries for
+// Config.ReplicaLag so that a new leader can catch up.
 func (l *Log) messageAt(ctx context.Context, seq uint64) (bus.Record, error) {
 	var pauses backoff
 	for begun := time.Now(); ; {
@@ -120,13 +123,13 @@ func (l *Log) messageAt(ctx context.Context, seq uint64) (bus.Record, error) {
 	}
 }
 
-// messageQuery selects a message by one of its fields.
+// messageQuery selects a message by sequence number, or the last message that matches a subject.
 type messageQuery struct {
 	Seq    uint64 `json:"seq,omitempty"`
 	LastOf string `json:"last_by_subj,omitempty"`
 }
 
-// message returns a message of the common stream, or bus.ErrNone.
+// message returns the message of the common stream that matches query, or bus.ErrNone.
 func (l *Log) message(ctx context.Context, query messageQuery) (bus.Record, error) {
 	record, err := l.messageOf(ctx, l.cfg.Stream, query)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
@@ -135,10 +138,10 @@ func (l *Log) message(ctx context.Context, query messageQuery) (bus.Record, erro
 	return record, err
 }
 
-// messageOf requests a head from the leader of a stream, or returns bus.ErrNone. It ignores the
-// headers, which are the member's.
+// messageOf requests the head that matches query from the leader of stream, and returns bus.ErrNone
+// if there is none. It ignores the message headers, which the writing member controls.
 func (l *Log) messageOf(ctx context.Context, stream string, query messageQuery) (bus.Record, error) {
-	var answer struct{ Message bus.Record } // the server's keys are the names of these fields
+	var answer struct{ Message bus.Record } // the server's JSON keys match these field names
 	call := "STREAM.MSG.GET." + stream
 	err := l.persist(ctx, func(ctx context.Context) error { return l.call(ctx, call, query, &answer) }, l.api(call))
 	if apiError(err).ErrorCode == jetstream.JSErrCodeMessageNotFound {

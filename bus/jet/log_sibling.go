@@ -12,11 +12,12 @@ import (
 	"riskprop/bus"
 )
 
-// A replica keeps answering direct gets through an election, but after a restart it begins only
-// once its stream has a leader. nats-server calls an election after 4 to 9 seconds.
+// Timeouts for leader elections, which nats-server starts after 4 to 9 seconds. A running replica
+// keeps serving direct gets during an election, but a restarted one serves none until its stream
+// has a leader.
 const (
 	electionTime   = 12 * time.Second
-	electionSpread = 3 * time.Second // how much later than another log one may get its first leader
+	electionSpread = 3 * time.Second // allowed delay between two logs electing their first leaders
 )
 
 // Sibling returns the party's handle on another log, over the same connection.
@@ -27,19 +28,21 @@ func (l *Log) Sibling(name string) *Log {
 	return other
 }
 
-// Answers reports whether a log exists, by asking the streams of some members. Most servers answer
-// "no responders" at once for a missing stream, and some stay silent. A cluster that is starting
-// does the same, and only a party in the log's account can ask it for the cause. So another one
-// keeps asking a cluster for some seconds, and gets an error if no log at all has answered on this
-// connection.
+// Answers reports whether the log exists, by probing the streams of members. For a missing stream,
+// most servers reply "no responders" immediately and some do not reply. A cluster that is starting
+// up behaves the same way, and only a party in the log's account can ask which case applies. Any
+// other party keeps probing a cluster for several seconds, and gets an error if no log has ever
+// replied on this connection.
 //
-// An invitation can name logs that another consortium in a shared account has. These do not count.
+// In a shared account, an invitation may name a log that belongs to another consortium. Answers
+// reports false for such a log.
 func (l *Log) Answers(ctx context.Context, members []string) (bool, error) {
 	found, err := l.answers(ctx, members)
 	if !found || !l.cfg.Owner.isInvited() || !l.inSharedAccount() {
 		return found, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, listTimeout) // the caller's next request waits out an outage
+	// Do not wait for an outage to end here; the caller's next request does that.
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	return !errors.Is(l.checkUsable(ctx), ErrOtherOwner), nil
 }
@@ -56,7 +59,7 @@ func (l *Log) answers(ctx context.Context, members []string) (bool, error) {
 		return false, nil
 	}
 	origin, patience := cmp.Or(l.origin, l), electionTime
-	if up, _ := origin.probe(ctx, members); up { // an error recurs below
+	if up, _ := origin.probe(ctx, members); up { // a persistent error is reported by the probes below
 		patience = electionSpread
 	}
 	for pauses := new(backoff); time.Since(begun) < patience; {
@@ -74,7 +77,7 @@ func (l *Log) answers(ctx context.Context, members []string) (bool, error) {
 		"ask the operator to run riskprop doctor", l.cfg.Stream)
 }
 
-// probe reports whether the stream of any of some members answers at the moment.
+// probe reports whether at least one of the given members' head streams currently responds.
 func (l *Log) probe(ctx context.Context, members []string) (bool, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -94,11 +97,13 @@ func (l *Log) probe(ctx context.Context, members []string) (bool, error) {
 			return false, err
 		}
 	}
-	// Silence means nothing after a deadline, or without a connection.
+	// A missing reply is inconclusive if ctx is done or the connection is down, so return an error
+	// in those cases.
 	return false, cmp.Or(ctx.Err(), translate(l.nc.FlushTimeout(tryTimeout)))
 }
 
-// exists asks for the common stream. Only a cluster that has a leader says that there is none.
+// exists reports whether the common stream exists. A negative result is reliable, because a cluster
+// replies "not found" only when it has a leader.
 func (l *Log) exists(ctx context.Context) (bool, error) {
 	err := l.persist(ctx, func(ctx context.Context) error {
 		_, err := l.js.Stream(ctx, l.cfg.Stream)

@@ -6,14 +6,15 @@ import (
 	"time"
 )
 
-// absences holds when Get first found each subject empty, since the last confirmation. It is safe
+// absences records when Get first found each subject empty since the last quorum check. It is safe
 // for concurrent use.
 type absences struct {
 	mu    sync.Mutex
 	since map[string]time.Time
 }
 
-// lasting notes an absence, and reports whether it has lasted for maxMissing. Then it starts anew.
+// observe records that subject is empty and reports whether it has been for at least maxMissing. If
+// so, it clears all recorded absences.
 func (a *absences) lasting(subject string) bool {
 	const maxSubjects = 1 << 14
 	a.mu.Lock()
@@ -29,15 +30,16 @@ func (a *absences) lasting(subject string) bool {
 	return lasting
 }
 
-// needsQuorum reports whether an empty subject needs the confirmation of a quorum. A server that
-// is cut off from its cluster keeps answering direct gets from its stale replica.
+// needsQuorum reports whether Get should check for a quorum before trusting that subject is empty.
+// A server that is cut off from its cluster keeps serving direct gets from its stale replica.
 func (l *Log) needsQuorum(subject string) bool {
 	hasConsumer := l.heard.Load() != nil
 	return hasConsumer && InCluster(l.nc) && l.absences.lasting(subject)
 }
 
-// awaitQuorum returns when the connected server is part of a quorum, and tries other servers
-// meanwhile. It resets the party's consumer in place, which is replicated and changes nothing.
+// awaitQuorum waits until the connected server is part of a quorum, switching servers if necessary.
+// Unless the handle uses polling, it tests this by resetting the party's consumer to its current
+// position, a no-op that must be replicated.
 func (l *Log) awaitQuorum(ctx context.Context) error {
 	if l.polls() {
 		_, err := l.currentInfo(ctx)

@@ -14,8 +14,8 @@ import (
 	"riskprop/bus"
 )
 
-// sync asks the server to deliver everything from the last message handled, however often that
-// takes. On a server that cannot do that, it returns nil and leaves r.synced false.
+// sync asks the server to resume delivery at the last handled message, and retries after transient
+// errors. If the server cannot reset consumers, sync returns nil and leaves r.synced false.
 func (r *reader) sync(ctx context.Context) error {
 	var here stay
 	for first := true; ; first = false {
@@ -43,8 +43,8 @@ func (r *reader) sync(ctx context.Context) error {
 	}
 }
 
-// reset makes one attempt to sync. If the log is too short, reset reports a rollback only after
-// Config.ReplicaLag, because a replica may lag behind.
+// reset makes one attempt to resume delivery. If the log is shorter than expected, reset reports a
+// rollback only after Config.ReplicaLag, because a replica may be lagging.
 func (r *reader) reset(ctx context.Context) error {
 	l := r.log
 	connection := l.reconnects()
@@ -81,7 +81,7 @@ func (r *reader) reset(ctx context.Context) error {
 		}
 		return fmt.Errorf("%w: record %d is missing, perhaps because a replica lags behind", errLost, need)
 	}
-	// Call caughtUp again, because what it found at the end of the log may have been stale.
+	// Schedule another call of caughtUp, since its last call may have seen stale data.
 	r.synced = true
 	r.verified = r.last == 0
 	r.due = true
@@ -91,10 +91,13 @@ func (r *reader) reset(ctx context.Context) error {
 	return nil
 }
 
-// subscribe listens to the consumer and moves it to the last message handled. It first parks the
-// consumer at the end of the log, or the server would send up to 32 MB from wherever it stood.
+// subscribe subscribes to the consumer's deliveries and moves the consumer to the last handled
+// message. It first parks the consumer at the end of the log; otherwise the server would send up to
+// 32 MB from the old position.
 func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetResponse, error) {
-	info, err := r.log.moveConsumer(ctx, 0) // stays in place; members may not ask for its info otherwise
+	// A reset to 0 does not move the consumer. It is the only way a member is permitted to get the
+	// consumer's info.
+	info, err := r.log.moveConsumer(ctx, 0)
 	if err == nil && info.NumPending > 0 {
 		_, err = r.log.moveConsumer(ctx, info.Delivered.Stream+info.NumPending+1)
 	}
@@ -116,8 +119,8 @@ func (l *Log) moveConsumer(ctx context.Context, seq uint64) (info *jetstream.Con
 	return info, err
 }
 
-// unsubscribe also discards the reports that piled up while a callback computed, each of which
-// would ask for another reset.
+// unsubscribe ends the subscription. This also discards the status messages that queued up during a
+// slow callback, each of which would trigger another reset.
 func (r *reader) unsubscribe() {
 	if r.sub != nil {
 		r.sub.Unsubscribe() // fails only on a closed connection, which has no subscriptions
@@ -125,10 +128,11 @@ func (r *reader) unsubscribe() {
 	r.sub, r.previous = nil, nats.SequencePair{}
 }
 
-// findOwn finds out which head this party had written last before Tail began. Tail calls caughtUp
-// only after it: a server that has just come back can deliver an earlier end of the log first, and
-// a party must not forget what it has said. Until the reader has got a message, findOwn asks before
-// each reset: a server that is cut off knows only earlier heads, but can answer for some seconds.
+// findOwnHead looks up the last head that this party wrote before Tail started. Tail delays
+// caughtUp until it has seen that head, because a restarted server can briefly report an outdated
+// end of the log, and a party must not forget what it has published. The lookup is repeated before
+// each reset until the reader has handled a message, because a partitioned server can return stale
+// heads for several seconds.
 func (r *reader) findOwn(ctx context.Context) error {
 	l := r.log
 	if (r.last > 0 && r.cached == nil) || l.cfg.Auditor {

@@ -16,27 +16,28 @@ import (
 )
 
 const (
-	// heartbeat is how often the server reports to readers while there is nothing to deliver.
+	// heartbeat is the interval between the server's heartbeats while it has nothing to deliver.
 	heartbeat = time.Second
-	// maxSilence is how long a reader waits for a message or a report before it asks again.
+	// maxSilence is how long a reader waits for a message or heartbeat before resetting its
+	// consumer.
 	maxSilence = 3 * heartbeat
 )
 
-// Headers of the server's reports.
+// Headers of the server's status messages.
 const (
 	lastHeader    = "Nats-Last-Stream"      // sequence number of the last message that was delivered
-	stalledHeader = "Nats-Consumer-Stalled" // the server waits for a message to this subject
+	stalledHeader = "Nats-Consumer-Stalled" // subject on which a stalled consumer expects a flow control reply
 )
 
-// errLost means that deliveries were late or incomplete. The reader must ask for them again.
+// errLost means that deliveries were late or incomplete, so the reader must reset its consumer.
 var errLost = errors.New("reading was interrupted")
 
 // Tail implements bus.Log.
 //
-// Tail returns an error if it gets no first answer within Config.RetryFor. After that it continues
-// through lost connections and restarts of the server, however long they take. A gap in the log is
-// an [Outage], and after Config.RetryFor an error; both wrap [ErrDamaged]. The operator's Tail
-// gives up after any outage of Config.RetryFor.
+// Tail returns an error if the log does not reply within Config.RetryFor of the call. After the
+// first reply, it survives lost connections and server restarts of any duration. A gap in the log
+// is reported as an [Outage], and returned as an error after Config.RetryFor; both wrap
+// [ErrDamaged]. The operator's Tail gives up after any outage that lasts for Config.RetryFor.
 func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error,
 ) error {
@@ -72,56 +73,56 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 	return fmt.Errorf("%s cannot read the log: %w", l.cfg.Party, err)
 }
 
-// userError marks an error of a callback, which Tail returns unchanged.
+// callbackError wraps an error from one of Tail's callbacks, so that Tail can return it unchanged.
 type userError struct{ err error }
 
 func (e *userError) Error() string { return e.err.Error() }
 
-// reader is one Tail. The sequence numbers of the common stream have no gaps, so a reader only
-// needs to know the last one. It always begins with the first message, since the stream can hold a
-// record twice.
+// reader holds the state of one Tail call. The common stream's sequence numbers are contiguous, so
+// the last one handled identifies the reader's position. A reader always starts at the first
+// message, so that it can recognize duplicate records.
 type reader struct {
 	log      *Log
 	after    uint64
 	filter   string
 	record   func(bus.Record) error
 	caughtUp func() error
-	sub      *nats.Subscription // to what the server delivers; not nil while synced
-	cached   []bus.Record       // messages up to last, to be delivered once it is verified
+	sub      *nats.Subscription // subscription to the consumer's deliveries; non-nil while synced
+	cached   []bus.Record       // cached messages to deliver once the last of them is verified
 
 	last       uint64          // all messages up to this sequence number were handled
 	digest     []byte          // SHA-256 of the data of the last message
-	seen       map[string]bool // subjects that match the filter
-	end        uint64          // number of messages that the log has, by the latest estimate of the server
+	seen       map[string]bool // subjects seen so far that match filter, for skipping duplicates
+	end        uint64          // server's latest estimate of the number of messages in the log
 	own        ownHead
 	due        bool      // caughtUp must be called at the end of the log
-	synced     bool      // the messages after the last one are being delivered
-	verified   bool      // the log still has the last message
-	connection uint64    // number of the connection on which that was found out
-	moved      time.Time // when the last message was handled, or the messages after it were asked for
+	synced     bool      // the consumer has been reset to this reader's position
+	verified   bool      // the log is known to still contain the last handled message
+	connection uint64    // reconnect count when the reader last synced or polled
+	moved      time.Time // when the reader last handled a message or reset the consumer
 
 	begun    time.Time
-	created  time.Time // of the common stream, as findEnd last saw it
-	trouble  backoff   // before the next reset; it begins anew when a message was handled
+	created  time.Time // creation time of the common stream, as last seen by findEnd
+	trouble  backoff   // delay before the next consumer reset; cleared when a message is handled
 	answered bool      // the log has answered at least once
-	tooShort time.Time // when the log was first found to be too short; zero if it is not
+	tooShort time.Time // when the log was first found shorter than expected; zero after a sync
 
 	gap        gap
-	previous   nats.SequencePair // of the last message received since the last reset
+	previous   nats.SequencePair // sequence numbers of the previous delivery; zero after a reset
 	diverted   bool              // another process has moved the consumer past the next message
-	rewound    bool              // another process has moved it back to handled messages
-	leader     string            // the server that delivers; empty outside a cluster
-	replicated bool              // other servers have the stream as well
+	rewound    bool              // another process has moved the consumer back to messages already handled
+	leader     string            // name of the server that leads the consumer; empty outside a cluster
+	replicated bool              // the stream has replicas on other servers
 }
 
-// ownHead is the last head that this party had written before.
+// ownHead identifies the last head that this party wrote before Tail started.
 type ownHead struct {
-	last string // its subject; empty if there is none
-	seq  uint64 // its number in the stream of this party's heads
-	seen bool   // the reader has seen it
+	last string // subject of the head; empty if the party has written none
+	seq  uint64 // sequence number in this party's head stream
+	seen bool   // the reader has received the head, or there is none
 }
 
-// run reads until a callback fails, ctx ends or the log reports a final error.
+// run reads the log until a callback fails, ctx is done or a permanent error occurs.
 func (r *reader) run(ctx context.Context) error {
 	l := r.log
 	if l.cfg.Operator {
@@ -147,7 +148,7 @@ func (r *reader) run(ctx context.Context) error {
 	}
 }
 
-// reportEnd calls caughtUp if the reader has newly reached the end of the log.
+// reportEnd calls caughtUp if a call is pending and the reader is at the end of the log.
 func (r *reader) reportEnd() error {
 	if !r.due || !r.atEnd() {
 		return nil
@@ -168,22 +169,24 @@ func (r *reader) receive(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
 		return ended(ctx)
-	case errors.Is(err, nats.ErrConnectionClosed), errors.Is(err, nats.ErrBadSubscription): // closed or drained
+	case errors.Is(err, nats.ErrConnectionClosed), errors.Is(err, nats.ErrBadSubscription): // the connection was closed or drained
 		return errClosed
-	case err != nil, r.log.reconnects() != r.connection: // the message may come from another log
+	case err != nil, r.log.reconnects() != r.connection: // after a reconnect, the log may have been replaced
 		r.synced = false
 		return nil
 	}
 	now := time.Now()
 	r.log.heard.Store(&now)
 	meta, err := m.Metadata()
-	if err != nil { // only the server's own reports lack it
+	if err != nil { // only the server's status messages have no metadata
 		return r.report(m)
 	}
 	if err := r.handle(m, meta); err != nil {
 		return err
 	}
-	if (!r.verified || r.last < r.end) && time.Since(r.moved) > maxSilence { // the messages are for another process
+	// If messages arrive but the reader makes no progress, the consumer is serving another process
+	// of this party and must be reset.
+	if (!r.verified || r.last < r.end) && time.Since(r.moved) > maxSilence {
 		if r.synced && meta.Sequence.Stream > r.last {
 			return r.missed(false)
 		}
@@ -192,7 +195,8 @@ func (r *reader) receive(ctx context.Context) error {
 	return nil
 }
 
-// next waits for a message for maxSilence, and for as long as one can be queued behind parts.
+// next waits up to maxSilence for a message. Before giving up, it also waits for data in transit,
+// because the message may be queued behind large parts.
 func (r *reader) next(ctx context.Context) (*nats.Msg, error) {
 	wait, cancel := context.WithTimeout(ctx, maxSilence)
 	defer cancel()
@@ -211,39 +215,40 @@ func (r *reader) next(ctx context.Context) (*nats.Msg, error) {
 	return m, err
 }
 
-// pending reports whether a message is waiting.
+// hasPending reports whether the subscription has a buffered message.
 func (r *reader) pending() bool {
 	n, _, err := r.sub.Pending()
 	return err == nil && n > 0
 }
 
-// answer tells the server that the reader keeps up, if a report asks.
+// ackFlowControl sends a flow control reply if the status message m requests one.
 func (r *reader) answer(m *nats.Msg) {
 	for _, answer := range []string{m.Reply, m.Header.Get(stalledHeader)} {
 		if answer != "" {
 			if err := r.log.nc.Publish(answer, nil); err != nil {
-				r.synced = false // on a lost connection
+				r.synced = false // the connection was lost, so sync again
 			}
 		}
 	}
 }
 
-// report handles a report of the server: a heartbeat, or the question whether the reader keeps up.
+// handleStatus handles a status message from the server: a heartbeat or a flow control request.
 func (r *reader) report(m *nats.Msg) error {
 	last, err := strconv.ParseUint(m.Header.Get(lastHeader), 10, 64)
 	stalled := m.Header.Get(stalledHeader) != ""
 	switch {
 	case err != nil:
 		r.answer(m)
-	case last > r.last, last == r.last && !r.verified: // an answer would only release what follows the gap
+	case last > r.last, last == r.last && !r.verified:
+		// A message was missed. A flow control reply would only release the messages after the gap.
 		return r.missed(false)
 	case stalled: // paused by flow control
 		r.answer(m)
 	case last < r.last:
 		r.synced = false
-	case last < r.end: // paused for another reason, or the estimate was too high: ask again
+	case last < r.end: // delivery paused for another reason, or r.end was overestimated
 		return r.missed(false)
-	default: // the end of the log
+	default: // the reader is at the end of the log
 		r.end, r.rewound = last, false
 		r.intact(last + 1)
 		r.recordDelay()
@@ -251,7 +256,8 @@ func (r *reader) report(m *nats.Msg) error {
 	return nil
 }
 
-// recordDelay records whether the end of the log has been missing a head of this party for too long.
+// recordDelay records whether one of this party's heads is overdue in the common stream. The reader
+// must be at the end of the log.
 func (r *reader) recordDelay() {
 	late := r.log.underway.late(r.filter, r.seen)
 	if !r.own.seen && time.Since(r.begun) > maxBehind {
@@ -263,12 +269,12 @@ func (r *reader) recordDelay() {
 	}
 }
 
-// handle handles a message of the common stream.
+// handle processes a message of the common stream, and delivers it if it is the next in sequence.
 func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	seq := meta.Sequence.Stream
 	r.end = seq + meta.NumPending
 	next, whole := r.recordOf(m, meta)
-	// The consumer numbers its deliveries without gaps, and from 1 whenever it is moved.
+	// Consumer sequence numbers are contiguous, and restart at 1 after each reset.
 	follows := r.previous.Consumer > 0 &&
 		r.previous == nats.SequencePair{Consumer: meta.Sequence.Consumer - 1, Stream: r.last}
 	r.previous = meta.Sequence
@@ -287,12 +293,12 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	case !r.verified || seq <= r.last: // sent before the last sync, or for another process of this party
 		return nil
 	case r.diverted:
-		// A process that parks the consumer rewinds it next, and a reset would interrupt that
-		// process in turn. If it does not rewind far enough, a heartbeat or maxSilence ends the
-		// wait.
+		// Another process has parked the consumer and is about to rewind it. A reset now would
+		// interrupt that process, so wait. If it does not rewind far enough, a heartbeat or
+		// maxSilence ends the wait.
 		return nil
 	case seq > r.last+1, !whole:
-		if r.last == 0 { // sent for another process, before the first sync
+		if r.last == 0 { // a delivery for another process, sent before this reader's first sync
 			return nil
 		}
 		return r.missed(follows)
@@ -306,15 +312,15 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	return nil
 }
 
-// recordOf returns the record in a message, and whether its subject is that of a head.
+// recordOf converts m to a record and reports whether m's subject has this log's prefix for heads.
 func (r *reader) recordOf(m *nats.Msg, meta *nats.MsgMetadata) (bus.Record, bool) {
-	// The subject is that under which the member's stream took the message. Do not look at the
-	// headers, which are the member's.
+	// Rely on the subject, which is the one that the member's stream accepted. The headers are
+	// controlled by the member and cannot be trusted.
 	subject, whole := strings.CutPrefix(m.Subject, HeadsPrefix+r.log.cfg.Stream+".")
 	return bus.Record{Seq: meta.Sequence.Stream, Subject: subject, Data: m.Data, Time: meta.Timestamp}, whole
 }
 
-// advance notes that a record was handled.
+// advance moves the reader's position to a record that has just been handled.
 func (r *reader) advance(to bus.Record) {
 	r.last = to.Seq
 	r.digest = digest(to.Data)
@@ -322,8 +328,8 @@ func (r *reader) advance(to bus.Record) {
 	r.trouble = backoff{}
 }
 
-// deliver passes a record to the callback if it is the first one under a subject that matches the
-// filter.
+// deliver passes next to the callback if it is valid, matches the filter, is not a duplicate and
+// has a sequence number above r.after.
 func (r *reader) deliver(next bus.Record) error {
 	switch {
 	case bus.CheckRecord(next.Subject, next.Data) != nil:
@@ -349,5 +355,5 @@ func digest(data []byte) []byte {
 	return sum[:]
 }
 
-// reconnects returns the number of the current connection, from 0.
+// reconnects returns the reconnect count, which identifies the current connection.
 func (l *Log) reconnects() uint64 { return l.nc.Stats().Reconnects }

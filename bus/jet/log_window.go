@@ -7,24 +7,25 @@ import (
 )
 
 const (
-	// A window starts small enough for 1 Mbit/s. At its largest, in parts of 512 KiB, it covers the
-	// bandwidth-delay product of 1 Gbit/s at 60 ms.
+	// The initial window is small enough for a 1 Mbit/s link. With 512 KiB parts, the maximum
+	// window covers the bandwidth-delay product of 1 Gbit/s at 60 ms.
 	initialWindow = 2
 	maxWindow     = 16
-	// windowTime is how long a full window should take. Heads and pings queue behind it, and a
-	// server drops a client that cannot take its backlog within write_deadline, 10 s by default.
+	// windowTime is the target time for transferring a full window. It is short because heads and
+	// pings queue behind the parts, and a server drops a client that cannot receive its backlog
+	// within write_deadline (10 s by default).
 	windowTime = time.Second
-	// bulkSize is the size from which a record's transfer time says something about the bandwidth.
+	// bulkSize is the minimum record size for which transfer time is a useful measure of bandwidth.
 	bulkSize = 256 << 10
 )
 
-// partWindow limits the transfers in one direction, and adapts the limit to their latency.
-// It admits them in FIFO order. A nil window admits everything.
+// partWindow limits the number of concurrent transfers in one direction, and adapts the limit to
+// their latency. Transfers start in FIFO order. A nil window imposes no limit.
 type partWindow struct {
 	free chan struct{}
 
 	mu   sync.Mutex
-	size int // 1 to maxWindow: the tokens in free plus the transfers in flight
+	size int // current limit, 1 to maxWindow; equals len(free) plus the transfers in flight
 }
 
 func newWindow() *partWindow {
@@ -41,8 +42,8 @@ func (w *partWindow) limit() int {
 	return w.size
 }
 
-// acquire waits for a place in the window. The caller must call release once, with the size of the
-// record and whether the server gave a final answer.
+// acquire blocks until the window allows another transfer. The caller must call release once,
+// passing the record's size and whether the server gave a definitive reply.
 func (w *partWindow) acquire(ctx context.Context) (release func(size int, answered bool), err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -60,7 +61,8 @@ func (w *partWindow) acquire(ctx context.Context) (release func(size int, answer
 		took := time.Since(begun)
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		// Extrapolate, so that a caller that does not fill the window cannot inflate it.
+		// Scale the elapsed time to a full window, so that an underused window does not grow too
+		// large.
 		fast := answered && took*time.Duration(w.size) < windowTime*time.Duration(inFlight)
 		switch {
 		case w.size > 1 && (!answered || took > 2*windowTime):

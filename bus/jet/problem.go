@@ -27,7 +27,7 @@ func RestoreAdvice() string {
 		"move their stores to a safe place, start the servers and run riskprop log restore"
 }
 
-// commonAdvice is the repair of a common stream that no server can read.
+// commonAdvice is the remedy for a common stream that no server can read.
 const commonAdvice = "if only the common stream is affected, nothing is lost: riskprop log backup --without-common " +
 	"saves the other streams, and riskprop log restore rebuilds it from them"
 
@@ -41,13 +41,13 @@ const (
 		"(server-config --max-store, or max_file_store)"
 )
 
-// diskAdvice is the repair of a server that cannot write.
+// diskAdvice is the remedy for a server that cannot write to its disk.
 const diskAdvice = "the operator must free space on its disk or repair the disk, and then restart the server"
 
 // Problem is an error with a known remedy. It wraps errors such as [ErrLimit] or [ErrVersion].
 type Problem struct {
 	Cause, Remedy string
-	Warning       bool // sessions may still work
+	Warning       bool // the problem is not fatal, and sessions may still work
 
 	wraps []error
 }
@@ -55,7 +55,7 @@ type Problem struct {
 // Error returns the cause and the remedy.
 func (p *Problem) Error() string { return p.Cause + ": " + p.Remedy }
 
-// Unwrap returns the kind of the problem, and the underlying error if there is one.
+// Unwrap returns the sentinel errors that classify the problem and the underlying error, if any.
 func (p *Problem) Unwrap() []error { return p.wraps }
 
 func problem(cause, remedy string, wraps ...error) *Problem {
@@ -72,7 +72,7 @@ type missingError struct{ err error }
 func (missingError) Error() string     { return "not found" }
 func (e missingError) Unwrap() []error { return []error{bus.ErrNone, e.err} }
 
-// Error codes of the server for the limits of an account.
+// Error codes that the server returns when an account limit prevents a request.
 const (
 	codeAccountFull  jetstream.ErrorCode = 10002
 	codeMaxConsumers jetstream.ErrorCode = 10026
@@ -90,7 +90,7 @@ const (
 	raisePayload = askAdmin + "set max_payload to 1MB or more, for the servers and for this party's account"
 )
 
-// accountLimits explains the refusals that are due to the log's account.
+// accountLimits maps each account limit error code to its cause and remedy.
 var accountLimits = map[jetstream.ErrorCode]struct{ cause, remedy string }{
 	codeAccountFull:  {"has reached its storage limit", raiseStorage},
 	codeMaxConsumers: {"has reached its consumer limit", askAdmin + "raise max_consumers"},
@@ -102,10 +102,11 @@ var accountLimits = map[jetstream.ErrorCode]struct{ cause, remedy string }{
 	codeStreamSize: {"limits the size of a stream", askAdmin + "raise disk_max_stream_bytes" + smallerQuota},
 }
 
-// crowded returns an error that wraps ErrCrowded if err is due to a connection limit, otherwise
-// nil.
+// connectionLimitError returns an error that wraps ErrCrowded if err was caused by a connection
+// limit, and nil otherwise.
 func crowded(err error) error {
-	header, plain := errors.AsType[tls.RecordHeaderError](err) // a full server refuses before the TLS handshake
+	// A server at its connection limit sends a plaintext error before the TLS handshake.
+	header, plain := errors.AsType[tls.RecordHeaderError](err)
 	switch {
 	case errors.Is(err, nats.ErrMaxAccountConnectionsExceeded):
 		return fmt.Errorf("%w, or have the account's max_connections raised (%w)", ErrCrowded, err)
@@ -116,7 +117,8 @@ func crowded(err error) error {
 	return nil
 }
 
-// refusedJWT explains a failed login with the JWT that read returns. The server gives no reason.
+// explainJWTRefusal adds a likely cause to err, a failed JWT login. The server gives no reason, so
+// it checks whether the token returned by read has expired.
 func refusedJWT(read func() (string, error), err error) error {
 	token, _ := read()
 	_, rest, _ := strings.Cut(token, ".")
@@ -133,7 +135,7 @@ func refusedJWT(read func() (string, error), err error) error {
 		ErrNotAdmitted, err)
 }
 
-// translate adds an explanation to an error of the client library.
+// translate adds an explanation to known nats.go errors, and returns other errors unchanged.
 func translate(err error) error {
 	if _, explained := errors.AsType[*Problem](err); explained {
 		return err
@@ -141,7 +143,7 @@ func translate(err error) error {
 	api := apiError(err)
 	if limit, ok := accountLimits[api.ErrorCode]; ok {
 		p := problem("the log's NATS account "+limit.cause, limit.remedy, ErrLimit, err)
-		if api.ErrorCode == codeAccountFull { // a writer waits, as it does for its own quota
+		if api.ErrorCode == codeAccountFull { // ErrFull makes writers retry, as when their own quota is exhausted
 			p.wraps = append(p.wraps, ErrFull)
 		}
 		return p
@@ -149,7 +151,7 @@ func translate(err error) error {
 	switch {
 	case errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrConnectionDraining):
 		return errClosed
-	case errors.Is(err, nats.ErrReconnectBufExceeded): // Options disables this buffer
+	case errors.Is(err, nats.ErrReconnectBufExceeded): // Options disables the reconnect buffer
 		return errDisconnected
 	case errors.Is(err, nats.ErrMaxPayload):
 		return problem("the message is larger than the server's max_payload", raisePayload, ErrLimit, err)
@@ -179,25 +181,27 @@ func translate(err error) error {
 	return err
 }
 
-// noResponders reports whether no server has taken a request or a record.
+// noResponders reports whether err means that nothing was listening for a request or publish.
 func noResponders(err error) bool {
 	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, jetstream.ErrNoStreamResponse)
 }
 
-// errNoResponse explains a request without responders. what is "the log", with its name if known.
+// errNoResponse adds advice to a "no responders" error. The what argument is "the log", followed by
+// the log's name if known.
 func errNoResponse(what string, err error) error {
 	return fmt.Errorf("the server is up, but %s does not respond (%w): %s", what, err, createAdvice)
 }
 
-// errHAAssets explains the refusal of a replicated stream or consumer for max_ha_assets. The server
-// has no error code for that limit, and names it only in its own log.
+// errHAAssets explains that a replicated stream or consumer was rejected because of max_ha_assets.
+// The server has no error code for this limit, and mentions it only in its own log file.
 func errHAAssets(err error) error {
 	return problem(fmt.Sprintf("the servers have reached max_ha_assets, their limit of replicated streams and "+
 		"consumers (error %d)", apiError(err).ErrorCode),
 		askAdmin+"raise it, or delete old logs (riskprop forget); then run riskprop log create", ErrLimit, err)
 }
 
-// noRoom reports whether a stream does not fit the disks. A cluster says so with codeNoPeers.
+// isOutOfStorage reports whether api means that there is too little disk space for a stream. A
+// cluster reports this as codeNoPeers, so the description is checked too.
 func noRoom(api jetstream.APIError) bool {
 	return api.ErrorCode == codeNoRoom || strings.Contains(api.Description, "insufficient storage")
 }

@@ -8,14 +8,14 @@ import (
 	"riskprop/bus"
 )
 
-// Rights are what a server permits a party, as the server itself says. So they can be checked without
-// trying what is forbidden, which the server would report as an attack.
+// Rights holds a party's permissions as reported by the server. It lets callers check a permission
+// without attempting a forbidden operation, which the server would report as an attack.
 type Rights struct {
 	log         *Log
-	allow, deny []string // subjects to publish to, with wildcards; no allow: all
+	allow, deny []string // subject patterns for publishing; an empty allow list permits anything not denied
 }
 
-// Rights asks the server what it permits this party.
+// Rights queries the server for this party's permissions.
 func (l *Log) Rights(ctx context.Context) (Rights, error) {
 	info, err := l.askServer(ctx)
 	return l.rights(info), err
@@ -26,13 +26,13 @@ func (l *Log) rights(info serverInfo) Rights {
 	return Rights{l, publish.Allow, publish.Deny}
 }
 
-// MayWrite reports whether the party may write the record under a subject.
+// MayWrite reports whether the party may write the record with the given subject.
 func (r Rights) MayWrite(subject string) bool {
 	p, err := r.log.placeOf(subject)
 	return err == nil && r.mayPublish(p.subject)
 }
 
-// MayRead reports whether the party may read the record under a subject.
+// MayRead reports whether the party may read the record with the given subject.
 func (r Rights) MayRead(subject string) bool {
 	p, err := r.log.placeOf(subject)
 	return err == nil && r.mayPublish(r.log.directGet(p))

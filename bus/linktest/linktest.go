@@ -17,7 +17,7 @@ import (
 type Shape struct {
 	Mbit      float64 // bandwidth of each direction in Mbit/s, shared by all connections
 	RoundTrip time.Duration
-	Cut       bool // connections stay open, but no data pass
+	Cut       bool // connections stay open, but no data is forwarded
 }
 
 // Link forwards TCP connections. It is safe for concurrent use.
@@ -26,7 +26,7 @@ type Link struct {
 	stop     context.CancelFunc
 	running  sync.WaitGroup
 	shape    atomic.Pointer[Shape]
-	conns    sync.Map // of net.Conn: the clients' ends
+	conns    sync.Map // set of open client connections, keyed by net.Conn
 	up, down direction
 }
 
@@ -39,9 +39,10 @@ type direction struct {
 }
 
 const (
-	// backlog is the length of the transmit queue. It keeps the link busy across late wake-ups.
+	// backlog is how far ahead data is queued for transmission. It keeps the link busy when a
+	// goroutine wakes up late.
 	backlog = 50 * time.Millisecond
-	// segmentTime and maxSegment bound the unit in which data are forwarded.
+	// segmentTime and maxSegment limit the transmission time and size of each forwarded segment.
 	segmentTime = 5 * time.Millisecond
 	maxSegment  = 128 << 10
 )
@@ -54,7 +55,7 @@ func New(s Shape) *Link {
 	return l
 }
 
-// Set changes the shape, also for open connections.
+// Set changes the link's shape for both new and open connections.
 func (l *Link) Set(s Shape) { l.shape.Store(&s) }
 
 // Bytes returns the number of bytes delivered to the targets (up) and to the clients (down).
@@ -73,7 +74,8 @@ func (l *Link) Close() {
 	l.running.Wait()
 }
 
-// To returns a new loopback address that leads over the link to target. Both are host:port.
+// To returns a new loopback address whose connections are forwarded over the link to target. Both
+// addresses have the form host:port.
 func (l *Link) To(target string) (string, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -116,13 +118,14 @@ func (l *Link) serve(client net.Conn, target string) {
 	<-ctx.Done()
 }
 
-// segment is data in transit. Without data it marks the end of the connection.
+// segment is a chunk of data in transit, with its scheduled arrival time.
 type segment struct {
 	data    []byte
 	arrival time.Time
 }
 
-// transmit reads from a connection at the rate of the link.
+// transmit reads from a connection at the link's rate and sends the segments to out, which it
+// closes when done.
 func (l *Link) transmit(ctx context.Context, d *direction, from net.Conn, out chan<- segment) {
 	buffer := make([]byte, maxSegment)
 	for l.passable(ctx) {
@@ -144,7 +147,7 @@ func (l *Link) transmit(ctx context.Context, d *direction, from net.Conn, out ch
 	close(out)
 }
 
-// reserve queues n bytes and returns when they will have been transmitted.
+// reserve queues n bytes and returns the time at which their transmission will finish.
 func (d *direction) reserve(n int, mbit float64) time.Time {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -157,7 +160,7 @@ func (d *direction) reserve(n int, mbit float64) time.Time {
 	return d.idle
 }
 
-// deliver writes each segment when it arrives.
+// deliver writes each segment to the connection at its scheduled arrival time.
 func (l *Link) deliver(ctx context.Context, d *direction, in <-chan segment, to net.Conn) {
 	for s := range in {
 		if !sleep(ctx, time.Until(s.arrival)) || !l.passable(ctx) {
@@ -170,7 +173,7 @@ func (l *Link) deliver(ctx context.Context, d *direction, in <-chan segment, to 
 	}
 }
 
-// passable waits while the link is cut. It returns false if ctx ends.
+// waitUntilUp blocks while the link is cut. It returns false if ctx is done.
 func (l *Link) passable(ctx context.Context) bool {
 	for l.shape.Load().Cut && sleep(ctx, backlog) {
 	}

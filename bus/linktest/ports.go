@@ -9,17 +9,17 @@ import (
 	"syscall"
 )
 
-// The ports lie below the ephemeral range, from which the system would give them to other sockets
-// while their server is down.
+// Ports are chosen below the ephemeral range, so that the system does not assign a stopped server's
+// port to another socket.
 const firstPort, portCount = 10000, 20000
 
 var (
-	portOffset = rand.Int64N(portCount) // keeps processes apart
+	portOffset = rand.Int64N(portCount) // random start, to make collisions between processes unlikely
 	portsTaken atomic.Int64
 )
 
-// FreePorts returns the first of n consecutive ports on which nobody listens. A process gets a port
-// again only after all the others.
+// FreePorts returns the first of n consecutive unused ports. Within a process, it cycles through
+// the whole range before reusing a port.
 func FreePorts(n int) (int, error) {
 	for range 1000 {
 		end := portOffset + portsTaken.Add(int64(n))
@@ -30,10 +30,11 @@ func FreePorts(n int) (int, error) {
 	return 0, fmt.Errorf("there are no %d free ports in a row", n)
 }
 
-// free reports whether nobody listens on n ports from the first one on.
+// portsAreFree reports whether the n ports starting at first are all unused.
 func free(first, n int) bool {
-	// A child that is forked meanwhile would keep the port in use until its exec. On some other
-	// systems net.Listen takes this lock itself, and taking it twice can deadlock.
+	// Block forks, because a child would inherit the test listener and hold its port until exec.
+	// This is limited to Linux: on some systems net.Listen takes ForkLock itself, and taking it
+	// twice can deadlock.
 	if runtime.GOOS == "linux" {
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()
@@ -43,7 +44,7 @@ func free(first, n int) bool {
 		if err != nil {
 			return false
 		}
-		_ = l.Close() // nobody has connected
+		_ = l.Close() // no connection was accepted, so a close error loses no data
 	}
 	return true
 }

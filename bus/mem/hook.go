@@ -1,6 +1,6 @@
 package mem
 
-// Op is an operation of a handle.
+// Op identifies an operation on a Log.
 type Op string
 
 // The operations that a Hook sees.
@@ -16,7 +16,7 @@ type Phase string
 // The phases of an operation.
 const (
 	Before Phase = "before" // nothing has happened yet; an error prevents the operation
-	After  Phase = "after"  // the operation has succeeded; an error hides that from the caller
+	After  Phase = "after"  // the operation has succeeded; an error makes it appear to have failed
 )
 
 // Step is one phase of one operation. A Hook can inject a fault at every step.
@@ -26,16 +26,16 @@ type Step struct {
 	Subject string
 }
 
-// Hook is called at every step of a handle. If it returns an error, Append, Get or Tail returns
-// that error unchanged. It runs on the goroutine of the operation and without any lock held, so it
-// may block and may use the store. If the handle is used concurrently, the hook must be safe for
+// Hook is called before and after each operation on a handle. If it returns an error, Append, Get
+// or Tail returns that error unchanged. It runs on the operation's goroutine with no lock held, so
+// it may block and may use the store. If the handle is used concurrently, the hook must be safe for
 // concurrent use.
 //
-// A call with invalid arguments, on a closed handle or with an ended context fails before its first
-// step. If the operation itself fails, the phase After is skipped.
+// The hook is not called if the arguments are invalid, the handle is closed or the context is done.
+// If the operation itself fails, the After phase is skipped.
 type Hook func(Step) error
 
-// around runs effect between the hook's two phases.
+// withHook runs effect between the hook's Before and After phases.
 func (l *Log) around(op Op, subject string, effect func() error) error {
 	if err := l.hook(Step{Op: op, Phase: Before, Subject: subject}); err != nil {
 		return err

@@ -2,13 +2,13 @@
 // process.
 //
 // A [Store] holds the records. Every party opens its own handle with [Store.Open]. A handle may
-// have a [Hook], which is called before and after every operation and can make it fail. So a test
-// can try each storage step in both ways that matter: it failed and stored nothing, or it failed
-// although the record was stored.
+// have a [Hook], which is called before and after every operation and can make it fail. Tests can
+// thus simulate both kinds of write failure: one that stores nothing, and one that stores the
+// record but reports an error.
 //
-// Nothing here depends on time. The next head wakes a waiting Tail, and heads are in the order in
-// which Append took the store's lock. Their sequence numbers count parts as well, so that there are
-// gaps, as there may be in every log.
+// The package uses no clocks or timers. Appending a head wakes any waiting Tail, and heads are
+// ordered by when Append acquired the store's lock. Parts also consume sequence numbers, so the
+// heads' numbers have gaps, which any bus.Log may have.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -27,9 +27,9 @@ import (
 // Store holds the records of one log. Create it with NewStore. It is safe for concurrent use.
 type Store struct {
 	mu      sync.Mutex
-	records []bus.Record   // in the order in which they were written
-	index   map[string]int // from subject to index in records
-	heads   []bus.Record   // in order; only ever appended to
+	records []bus.Record   // all records, in write order
+	index   map[string]int // maps a subject to its index in records
+	heads   []bus.Record   // head records in sequence order; append-only
 	grown   chan struct{}  // closed and replaced when a head is added
 }
 
@@ -89,7 +89,7 @@ func (s *Store) get(subject string) ([]byte, error) {
 	return bytes.Clone(s.records[i].Data), nil
 }
 
-// from returns the heads with Seq > after, and a channel that is closed when the next head is
+// headsAfter returns the heads with Seq > after, and a channel that is closed when the next head is
 // added.
 func (s *Store) from(after uint64) ([]bus.Record, <-chan struct{}) {
 	s.mu.Lock()
@@ -108,7 +108,7 @@ func (s *Store) last() uint64 {
 	return s.heads[len(s.heads)-1].Seq
 }
 
-// owned returns r with a copy of its data.
+// cloneRecord returns r with a copy of its data.
 func owned(r bus.Record) bus.Record {
 	r.Data = bytes.Clone(r.Data)
 	return r
@@ -202,7 +202,7 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 	}
 }
 
-// usable returns ErrClosed after Close, and otherwise ctx's error.
+// checkUsable returns bus.ErrClosed if the handle is closed, and ctx.Err() otherwise.
 func (l *Log) usable(ctx context.Context) error {
 	select {
 	case <-l.closed:
