@@ -169,7 +169,8 @@ func (r *reader) receive(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
 		return ended(ctx)
-	case errors.Is(err, nats.ErrConnectionClosed), errors.Is(err, nats.ErrBadSubscription): // the connection was closed or drained
+	case errors.Is(err, nats.ErrConnectionClosed), errors.Is(err, nats.ErrBadSubscription):
+		// The connection was closed or drained.
 		return errClosed
 	case err != nil, r.log.reconnects() != r.connection: // after a reconnect, the log may have been replaced
 		r.synced = false
