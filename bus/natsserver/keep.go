@@ -15,22 +15,24 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// keptName is the folder, beside an account's streams, for the hard links of a keeper.
+// keptName names the directory that holds a keeper's hard links. It is a sibling of each account's
+// "streams" directory.
 const keptName = "riskprop.kept"
 
-// storeRemedy is the advice for a store that cannot be opened.
+// storeRemedy is the advice appended to the error when a store cannot be opened.
 const storeRemedy = "check that the server's user owns every file of the store, " +
 	"and that the disk works and has free space"
 
-// keeper protects the streams in a store. nats-server deletes a stream that it fails to open, at
-// the start or when the stream is created again. So the keeper holds hard links to the files of
-// each stream until the server has loaded it. Every step can be interrupted.
+// keeper protects a store against nats-server, which deletes any stream that it fails to open,
+// either at startup or when the stream is recreated. The keeper holds hard links to each stream's
+// files until the server has loaded the stream. It is safe to interrupt at any step.
 type keeper struct {
 	root   string // the store's JetStream folder
 	logger zerolog.Logger
 }
 
-// folders returns the folders of streams under parent, which is "streams" or keptName.
+// folders returns the stream directories under parent in all accounts. parent is "streams" or
+// keptName.
 func (k keeper) folders(parent string) []string {
 	folders, _ := fs.Glob(os.DirFS(k.root), "*/"+parent+"/[^.]*") // fails only on a malformed pattern
 	for i, folder := range folders {
@@ -39,13 +41,13 @@ func (k keeper) folders(parent string) []string {
 	return folders
 }
 
-// twin returns the folder of the same stream under another parent.
+// counterpart maps the stream directory <account>/<any>/<stream> to <account>/<parent>/<stream>.
 func twin(folder, parent string) string {
 	return filepath.Join(folder, "..", "..", parent, filepath.Base(folder))
 }
 
-// keep checks that the server can use every file, and links the files of all streams. The server
-// must not be running.
+// keep checks that the store is writable, resolves any links left by an earlier start, and
+// hard-links the files of all streams. The server must not be running.
 func (k keeper) keep() error {
 	if err := os.MkdirAll(k.root, 0o700); err != nil {
 		return err
@@ -73,7 +75,8 @@ func (k keeper) keep() error {
 	return nil
 }
 
-// walk visits a folder, which may be a symbolic link, and everything in it but deleted streams.
+// walk calls visit for folder and everything under it, skipping deleted streams. folder may be a
+// symbolic link.
 func walk(folder string, visit func(path string, entry fs.DirEntry) error) error {
 	return filepath.WalkDir(folder+string(filepath.Separator), func(path string, entry fs.DirEntry, err error) error {
 		if isDeletedStream(filepath.Clean(path)) && (entry == nil || entry.IsDir()) {
@@ -86,13 +89,14 @@ func walk(folder string, visit func(path string, entry fs.DirEntry) error) error
 	})
 }
 
-// isDeletedStream reports whether nats-server has renamed a folder to remove it in the background,
-// which can outlast the shutdown of an embedded server.
+// isDeletedStream reports whether path is a stream directory that nats-server has renamed for
+// background removal. The removal may continue after an embedded server has shut down.
 func isDeletedStream(path string) bool {
 	return filepath.Base(filepath.Dir(path)) == "streams" && strings.HasPrefix(filepath.Base(path), ".")
 }
 
-// tryWriting opens a file for reading and writing, or creates one in a folder. It changes nothing.
+// checkWritable tests write access to path without changing its contents. It opens a regular file
+// for reading and writing, or creates and removes a temporary file in a directory.
 func tryWriting(path string, entry fs.DirEntry) error {
 	if entry.IsDir() {
 		probe, err := os.CreateTemp(path, ".probe")
@@ -111,8 +115,8 @@ func tryWriting(path string, entry fs.DirEntry) error {
 	return file.Close()
 }
 
-// putBack restores the streams that were deleted, and leaves no links. The server must not be
-// running.
+// restore recovers deleted streams from their hard links. It removes the links of intact streams
+// and moves aside the links of replaced streams. The server must not be running.
 func (k keeper) putBack() error {
 	for _, kept := range k.folders(keptName) {
 		stream := twin(kept, "streams")
@@ -139,12 +143,12 @@ func (k keeper) putBack() error {
 	return nil
 }
 
-// release drops the links to the streams that a running server has loaded with all their blocks,
-// and reports whether other links are left.
+// release removes the hard links of every stream that ns has loaded with all its message blocks
+// intact. It reports whether any links remain.
 func (k keeper) release(ns *server.Server) (left bool) {
 	for _, kept := range k.folders(keptName) {
 		account := filepath.Base(filepath.Join(kept, "..", ".."))
-		intact, _ := contains(twin(kept, "streams"), kept) // false after an error
+		intact, _ := contains(twin(kept, "streams"), kept) // an error is treated as not intact
 		if !intact || !loaded(ns, account, filepath.Base(kept)) || drop(kept) != nil {
 			left = true
 		}
@@ -152,7 +156,7 @@ func (k keeper) release(ns *server.Server) (left bool) {
 	return left
 }
 
-// loaded reports whether a server has opened a stream.
+// isLoaded reports whether ns has opened the given stream of account.
 func loaded(ns *server.Server, account, stream string) bool {
 	info, _ := ns.JszAccount(&server.JSzOptions{Account: account, Streams: true})
 	if info == nil {
@@ -161,8 +165,8 @@ func loaded(ns *server.Server, account, stream string) bool {
 	return slices.ContainsFunc(info.Streams, func(s server.StreamDetail) bool { return s.Name == stream })
 }
 
-// contains reports whether the folder of a stream exists, and shares every block of records that
-// another folder has.
+// containsBlocks reports whether the stream directory folder exists and holds a hard link to every
+// non-empty message block file in the stream directory other.
 func contains(folder, other string) (bool, error) {
 	blocks, err := os.ReadDir(filepath.Join(other, "msgs"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -174,7 +178,7 @@ func contains(folder, other string) (bool, error) {
 			return false, err
 		}
 		hasRecords := filepath.Ext(block.Name()) == ".blk" && want.Mode().IsRegular() && want.Size() > 0
-		have, _ := os.Lstat(filepath.Join(folder, "msgs", block.Name())) // nil is not the same file
+		have, _ := os.Lstat(filepath.Join(folder, "msgs", block.Name())) // on error, have is nil and SameFile is false
 		if hasRecords && !os.SameFile(have, want) {
 			return false, nil
 		}
@@ -183,17 +187,17 @@ func contains(folder, other string) (bool, error) {
 	return err == nil, nil
 }
 
-// move renames a folder of links.
+// move renames the hard-link directory kept, creating the destination's parent if necessary.
 func move(kept, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
-	defer os.Remove(filepath.Dir(kept)) // if it is empty
+	defer os.Remove(filepath.Dir(kept)) // removes the parent only if it is empty
 	return os.Rename(kept, to)
 }
 
-// drop deletes a folder of links.
+// drop deletes the hard-link directory kept.
 func drop(kept string) error {
-	defer os.Remove(filepath.Dir(kept)) // if it is empty
+	defer os.Remove(filepath.Dir(kept)) // removes the parent only if it is empty
 	return os.RemoveAll(kept)
 }

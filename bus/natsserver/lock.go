@@ -7,8 +7,8 @@ import (
 	"riskprop/bus/disk"
 )
 
-// lockFile opens path, or creates it, and takes an exclusive lock on it. If another process or
-// server has the lock, the error wraps ErrLocked. Release it with [disk.UnlockAndClose].
+// lockFile opens or creates path and locks it exclusively. If another process or server holds the
+// lock, the error wraps ErrLocked. Release the lock with [disk.UnlockAndClose].
 func lockFile(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600) // NFS needs write access for the lock
 	if err != nil {

@@ -12,31 +12,31 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// logger forwards the server's log to zerolog. It does not exit on a fatal message, since the
-// process belongs to the caller. It logs the message as an error and remembers it.
+// logger forwards the server's log to zerolog. A fatal message is recorded and logged as an error,
+// but does not exit the process, which belongs to the caller.
 type logger struct {
 	to      zerolog.Logger
-	trouble zerolog.Logger // the same with a limited rate, since clients can cause any number of lines
+	trouble zerolog.Logger // rate-limited, since clients can trigger any number of warnings and errors
 
 	mu     sync.Mutex
 	fatals []error
-	minute time.Time      // when counting began
-	said   map[string]int // since then: how often there was the same trouble
+	minute time.Time      // start of the current one-minute window
+	said   map[string]int // occurrences of each message in the current window
 }
 
-// troubleLines is the maximum number of warnings and errors, taken together, that are logged per
-// second.
+// maxLinesPerSecond limits the combined rate of logged warnings and errors.
 const troubleLines = 50
 
-// sameLines is how often the same trouble is logged in a minute. A server or a party that is not
-// admitted tries again several times a second.
+// maxRepeats limits how often the same warning or error is logged per minute. A rejected server or
+// party retries several times a second.
 const sameLines = 3
 
-// troubles is how many kinds of trouble are counted: clients decide on a part of the text.
+// maxDistinctMessages bounds the size of logger.counts, since clients control part of the message
+// text.
 const troubles = 1000
 
-// passing are the ports, the numbers of connections and the durations in a line: they differ
-// whenever the same happens again.
+// variableFields matches ports, connection IDs and durations, which vary between otherwise
+// identical log messages.
 var passing = regexp.MustCompile(`:[0-9]+|[0-9]+ms`)
 
 func newLogger(to zerolog.Logger) *logger {
@@ -47,8 +47,8 @@ func newLogger(to zerolog.Logger) *logger {
 // Noticef logs at level info.
 func (l *logger) Noticef(format string, v ...any) { l.to.Info().Msgf(format, v...) }
 
-// Warnf logs at level warn. A stream that could not be opened fails a start, since the server has
-// deleted it.
+// Warnf logs at level warn. A warning that a stream could not be opened also makes startup fail,
+// because the server has deleted that stream.
 func (l *logger) Warnf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
 	for _, value := range v {
@@ -64,7 +64,8 @@ func (l *logger) Errorf(format string, v ...any) {
 	l.report(l.trouble.Error, fmt.Sprintf(format, v...))
 }
 
-// report logs trouble, unless the same was logged often enough in this minute.
+// report logs text unless the same message has already occurred maxRepeats times in the current
+// one-minute window.
 func (l *logger) report(line func() *zerolog.Event, text string) {
 	same := passing.ReplaceAllString(text, "")
 	l.mu.Lock()
@@ -92,14 +93,14 @@ func (l *logger) Fatalf(format string, v ...any) {
 	l.remember(text)
 }
 
-// remember keeps a reason why the server must not start.
+// recordFatal records text as an error that makes startup fail.
 func (l *logger) remember(text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.fatals = append(l.fatals, errors.New(text))
 }
 
-// fatal returns all fatal messages so far, or nil.
+// fatal returns the recorded fatal errors joined into one, or nil if there are none.
 func (l *logger) fatal() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -1,8 +1,8 @@
 // Package natsserver runs a NATS server with JetStream in this process.
 //
-// [Start] runs a server for a party that hosts the log of a session itself, and for tests. Clients
-// reach it through [Server.InProcessConn], which jet.ConnectInProcess uses. For a trial it can also
-// listen on the loopback interface, without any login.
+// [Start] runs a server for tests, or for a party that hosts a session's log itself. Clients
+// connect through [Server.InProcessConn], which jet.ConnectInProcess uses. For trials, the server
+// can also listen on the loopback interface, without authentication.
 //
 // [StartFile] runs one server of a consortium from a configuration file. Package bus/serverconf
 // writes these files.
@@ -12,10 +12,10 @@
 // NATS server would open a directory that is already in use, and corrupt it. The server does not
 // handle signals.
 //
-// nats-server deletes a stream that it fails to open. Both functions fail instead, and keep the
-// stream's files.
+// nats-server deletes any stream that it fails to open. Both functions return an error instead, and
+// preserve the stream's files.
 //
-// It is the only package that runs nats-server.
+// No other package runs nats-server.
 //
 // A program needs [Start], [Config] and [Server] to embed a server for a demo or a test. The rest is
 // exported for riskprop's own commands. Programs should start at
@@ -48,16 +48,17 @@ const (
 	// maxPayload is the maximum size of a client's message in bytes. It is larger than a record
 	// with its headers.
 	maxPayload = 8 << 20
-	// startTimeout is the maximum time until the server is ready. startPoll is how often it is
-	// checked.
+	// startTimeout limits the wait for the server to become ready. startPoll is the polling
+	// interval during that wait.
 	startTimeout = 60 * time.Second
 	startPoll    = 50 * time.Millisecond
 	lockName     = "riskprop.lock"
-	// releaseEvery is how often a server looks whether a stream that it has skipped was repaired.
+	// releaseInterval is how often to check whether a stream that was skipped at startup has since
+	// been repaired, so that its hard links can be removed.
 	releaseEvery = time.Second
 )
 
-// Errors that callers distinguish.
+// Errors that callers can test for with [errors.Is].
 var (
 	// ErrLocked means that another server, in this or another process, uses the store directory.
 	ErrLocked = errors.New("store folder is in use: stop the other server, or choose another folder")
@@ -72,7 +73,7 @@ type Config struct {
 	StoreDir string         // directory for the streams; created if it does not exist
 	Name     string         // name of the server, which appears in its log
 	Logger   zerolog.Logger // receives the server's log; the zero value discards it
-	Port     int            // on 127.0.0.1; 0: the server does not listen
+	Port     int            // port to listen on at 127.0.0.1; 0 disables listening
 }
 
 // Validate returns an error if StoreDir or Name is missing.
@@ -92,14 +93,14 @@ type Server struct {
 	lock *os.File
 	stop sync.Once
 
-	releasing sync.WaitGroup // ends soon after the server
+	releasing sync.WaitGroup // tracks the goroutine that removes hard links; it exits soon after the server stops
 
 	reloads atomic.Int64
 }
 
-// Start runs a server and returns when it is ready. If cfg.StoreDir was used before, the server
-// continues with the streams in it. The error wraps ErrLocked if another server uses the directory,
-// and ErrStart if the server did not start.
+// Start runs a server and returns when it is ready. The server loads any existing streams from
+// cfg.StoreDir. The error wraps ErrLocked if another server is using the directory, and ErrStart if
+// the server did not start.
 func Start(cfg Config) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -107,17 +108,17 @@ func Start(cfg Config) (*Server, error) {
 	return start(options(cfg), cfg.Logger)
 }
 
-// StartFile runs a server from a configuration file and returns when it accepts connections. A
-// server of a cluster can use JetStream only once most of the cluster's servers are running, and
-// logs that.
+// StartFile runs a server from the configuration file at path and returns when it accepts
+// connections. In a cluster, JetStream is unavailable until a majority of the servers is running;
+// StartFile logs a notice about this.
 //
-// The file must enable JetStream, name a store directory, and set sync_interval to always, unless
-// its server_name begins with riskprop-workers: the server of a bank's workers has no JetStream.
-// It must not admit clients without authentication, nor those of other machines without TLS. Its
-// settings for logging are ignored in favour of logger.
+// The file must enable JetStream, name a store directory, and set sync_interval to always. A server
+// for a bank's workers, whose server_name begins with riskprop-workers, may omit JetStream. The
+// file must require authentication for all clients and TLS for remote ones. Its logging settings
+// are ignored in favour of logger.
 //
-// The errors are those of Start. If the file cannot be used, the error wraps ErrConfig and says
-// why.
+// StartFile returns the same errors as Start. If the file is unusable, the error wraps ErrConfig
+// and gives the reason.
 func StartFile(path string, logger zerolog.Logger) (*Server, error) {
 	opts, err := readFile(path)
 	if err != nil {
@@ -134,17 +135,18 @@ func StartFile(path string, logger zerolog.Logger) (*Server, error) {
 	return s, nil
 }
 
-// Reload makes a running server follow its configuration file as it is now, and the certificates
-// that it names. Clients stay connected if they are still admitted. The error wraps ErrConfig if the
-// file cannot be used; then the server goes on as before.
+// Reload rereads the configuration file at path and the certificates it names, and applies them to
+// the running server. Clients that are still authorized stay connected. If the file is unusable,
+// the error wraps ErrConfig and the server keeps its current configuration.
 func (s *Server) Reload(path string) error {
-	for range 2 { // nats-server 2.15 opens the imports of a new account only when it reads the account again
+	for range 2 { // nats-server 2.15 activates a new account's imports only on the second reload
 		opts, err := readFile(path)
 		if err != nil {
 			return err
 		}
-		// nats-server 2.15 compares old and new nkey users deeply, and so reads their live accounts
-		// without a lock. Issued comes first and ends the comparison; only users with a JWT need it.
+		// Avoid a data race: nats-server 2.15 deep-compares old and new nkey users, reading their
+		// live accounts without a lock. Issued is compared before the account, so changing it ends
+		// the comparison early. The field matters only for JWT users.
 		stamp := s.reloads.Add(1)
 		for _, user := range opts.Nkeys {
 			user.Issued = stamp
@@ -156,14 +158,14 @@ func (s *Server) Reload(path string) error {
 	return nil
 }
 
-// reconnectReports is how many attempts to reach another server follow on one that is logged. There
-// are several each second, for as long as that server is away.
+// reconnectReports is the number of failed attempts to reconnect to another server per logged
+// error. There are several attempts a second while that server is down.
 const reconnectReports = 600
 
 // readFile reads and checks a configuration file.
 func readFile(path string) (*server.Options, error) {
 	opts, err := server.ProcessConfigFile(path)
-	if err != nil { // it can quote the address of another server, which has the secret of the routes
+	if err != nil { // redact the route secret, which the error may quote as part of a server URL
 		return nil, fmt.Errorf("%w: %s", ErrConfig,
 			regexp.MustCompile(`//[^"]*@`).ReplaceAllString(strings.TrimSpace(err.Error()), "//…@"))
 	}
@@ -192,27 +194,29 @@ func readFile(path string) (*server.Options, error) {
 	return nil, fmt.Errorf("%w: %s: %s", ErrConfig, path, problem)
 }
 
-// forWorkers reports whether a server passes jobs between a bank's party and its workers.
+// isWorkerServer reports whether opts describes a server that relays jobs between a bank's party
+// and its workers.
 func forWorkers(opts *server.Options) bool {
 	return !opts.JetStream && strings.HasPrefix(opts.ServerName, "riskprop-workers")
 }
 
-// admitsAnybody reports whether a server lets clients in that do not authenticate.
+// allowsAnonymous reports whether opts lets clients connect without authenticating.
 func admitsAnybody(opts *server.Options) bool {
 	users := len(opts.Nkeys) + len(opts.Users) + len(opts.TrustedOperators) + len(opts.TrustedKeys)
-	return opts.NoAuthUser != "" || opts.Websocket.NoAuthUser != "" ||
-		(users == 0 && opts.Username == "" && opts.Authorization == "")
+	hasDefaultUser := opts.NoAuthUser != "" || opts.Websocket.NoAuthUser != ""
+	noCredentials := users == 0 && opts.Username == "" && opts.Authorization == ""
+	return hasDefaultUser || noCredentials
 }
 
-// loopback reports whether a server that listens on host can be reached from this machine alone.
+// isLoopback reports whether host is "localhost" or a loopback address.
 func loopback(host string) bool {
 	address, err := netip.ParseAddr(host)
 	return host == "localhost" || (err == nil && address.IsLoopback())
 }
 
-// CheckCertificates checks the certificates that a configuration file names. The error wraps
-// certificate.ErrUseless if one will not do, and ErrConfig if the file cannot be used. The warnings
-// say what will have to be done.
+// CheckCertificates checks the certificates named in the configuration file at path. The error
+// wraps certificate.ErrUseless if a certificate is unusable, and ErrConfig if the file is. The
+// warnings describe non-fatal problems and their remedies.
 func CheckCertificates(path string, now time.Time) (warnings []string, err error) {
 	opts, err := readFile(path)
 	if err != nil {
@@ -248,18 +252,18 @@ func CheckCertificates(path string, now time.Time) (warnings []string, err error
 	return warnings, nil
 }
 
-// Secrets returns the files that only the server may read: its configuration, which can have the secret
-// of the routes, and the private keys that this names. The error wraps ErrConfig if the file cannot be
-// used.
+// Secrets returns the files that only the server should be able to read: the configuration file at
+// path, which may contain the route secret, and the private key files it names. The error wraps
+// ErrConfig if the file cannot be read or parsed.
 func Secrets(path string) ([]string, error) {
 	fields, err := conf.ParseFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s", ErrConfig, path) // the error can quote the file
+		return nil, fmt.Errorf("%w: %s", ErrConfig, path) // omit err, which may quote secrets from the file
 	}
 	return append(keyFiles(fields), path), nil
 }
 
-// keyFiles returns the files with private keys that a part of a configuration names.
+// keyFiles recursively collects the key_file paths in a section of a parsed configuration.
 func keyFiles(part any) (files []string) {
 	switch part := part.(type) {
 	case map[string]any:
@@ -277,7 +281,7 @@ func keyFiles(part any) (files []string) {
 	return files
 }
 
-// options returns the options of a server for Start. The package comment explains them.
+// options returns the server options that Start uses. See the package comment for the rationale.
 func options(cfg Config) *server.Options {
 	return &server.Options{
 		ServerName:             cfg.Name,
@@ -314,7 +318,8 @@ func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	return s, nil
 }
 
-// runOnStore runs a server on a locked store, and protects the streams in it.
+// runOnStore runs a server on a store that the caller has locked, using a keeper to protect the
+// streams from deletion.
 func runOnStore(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	if err := checkStore(opts); err != nil {
 		return nil, err
@@ -337,7 +342,7 @@ func runOnStore(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	return s, nil
 }
 
-// run runs a server. If the server does not pass the checks of ready, run shuts it down again.
+// run starts a server and waits until it is ready. If waitReady fails, run shuts the server down.
 func run(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	ns, err := server.NewServer(opts)
 	if err != nil {
@@ -354,8 +359,8 @@ func run(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	return s, nil
 }
 
-// ready waits until the server accepts connections, and checks that one that stores syncs
-// every write.
+// waitReady waits until ns accepts connections. If hasStore is set, it also checks that JetStream
+// is enabled and syncs every write.
 func ready(ns *server.Server, log *logger, stores bool) error {
 	for deadline := time.Now().Add(startTimeout); !ns.ReadyForConnections(startPoll); {
 		if err := log.fatal(); err != nil {
@@ -386,14 +391,15 @@ func (s *Server) InProcessConn() (net.Conn, error) {
 	return s.nats.InProcessConn()
 }
 
-// URL returns the address for clients of a server that listens: tls://host:port, or
-// nats://host:port without TLS.
+// URL returns the client URL of a listening server: tls://host:port, or nats://host:port without
+// TLS.
 func (s *Server) URL() string { return s.nats.ClientURL() }
 
-// HasStore reports whether the server has JetStream, as all have but that of a bank's workers.
+// HasStore reports whether the server runs JetStream. It is false only for a server for a bank's
+// workers.
 func (s *Server) HasStore() bool { return s.lock != nil }
 
-// Accounts returns the number of accounts that the server knows, with its own.
+// Accounts returns the number of loaded NATS accounts, including the server's built-in ones.
 func (s *Server) Accounts() int { return s.nats.NumLoadedAccounts() }
 
 // Shutdown stops the server, waits until it has stopped, and unlocks the store directory. Further
@@ -403,7 +409,7 @@ func (s *Server) Shutdown() {
 		s.nats.Shutdown()
 		s.nats.WaitForShutdown()
 		s.releasing.Wait()
-		s.nats.SetLogger(nil, false, false) // some of its goroutines log after the shutdown
+		s.nats.SetLogger(nil, false, false) // some server goroutines keep logging after shutdown
 		if s.lock != nil {
 			_ = disk.UnlockAndClose(s.lock) // nothing was written, so the error does not matter
 		}

@@ -12,9 +12,9 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// checkStore refuses a single server's store in a cluster, and the reverse. A cluster deletes
-// streams that its metadata does not list. A single server skips replicated streams, so the log
-// would appear not to exist.
+// checkStore returns an error if a standalone server's store is about to be used in a cluster, or
+// vice versa. A cluster deletes streams that its metadata does not list. A standalone server skips
+// replicated streams, so the log would appear not to exist.
 func checkStore(opts *server.Options) error {
 	const remedy = "start it with its previous configuration, run riskprop log backup, " +
 		"then riskprop log restore on servers with empty stores"
@@ -36,8 +36,9 @@ func checkStore(opts *server.Options) error {
 	return nil
 }
 
-// hasOrphans reports whether some streams were not created by a cluster. Any start in a cluster
-// writes its metadata, so an unreplicated stream that is older than the metadata counts, too.
+// hasOrphans reports whether any of streams was created outside a cluster. Merely starting in a
+// cluster writes cluster metadata, so even if metadata exists, an unreplicated stream that predates
+// it is an orphan.
 func hasOrphans(store fs.FS, streams []string) bool {
 	metadata, _ := fs.Glob(store, "*/_js_/_meta_")
 	if len(metadata) == 0 {
@@ -50,7 +51,7 @@ func hasOrphans(store fs.FS, streams []string) bool {
 	})
 }
 
-// readInfo returns the description of the stream in a folder, or the zero value if it is
+// readInfo returns the metadata of the stream stored in folder, or the zero value if it is
 // unreadable.
 func readInfo(store fs.FS, folder string) (info server.FileStreamInfo) {
 	text, err := fs.ReadFile(store, path.Join(folder, server.JetStreamMetaFile))

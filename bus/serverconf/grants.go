@@ -6,23 +6,24 @@ import (
 	"riskprop/bus/jet"
 )
 
-// Grants are the subjects in the account [Owner] that a member or the auditor may use. They hold
-// for all logs of the consortium, whatever their names.
+// Grants lists the subjects in the [Owner] account that a member, the auditor or the viewer may
+// use. They apply to all of the consortium's logs, regardless of name.
 type Grants struct {
-	Services []string // where to send requests and records
-	Streams  []string // where to listen
+	Services []string // subjects for publishing requests and records
+	Streams  []string // subjects for subscriptions
 }
 
-// Prefixes of the granted subjects. heads and parts are followed by recipient, sender and part.
+// Prefixes of the granted subjects. The heads and parts prefixes are followed by
+// <recipient>.<sender>.<part>.
 const (
 	get   = jet.DefaultAPIPrefix + ".DIRECT.GET.*."
 	heads = jet.HeadsPrefix + "*.risk.*.*.*."
 	parts = jet.PartsPrefix + "*.risk.*.*.*."
 )
 
-// grants returns what a party may do. With the first services it reads what is for all, and its own
-// consumer; with the others a member writes in its own name, and reads the records that it sent or
-// received.
+// grants returns the subjects that u may use. Members and the auditor can read broadcast records
+// and use their own consumer. A member can also publish under its own name and read the records
+// that it sent or received.
 func (c Config) grants(u User) Grants {
 	if u == c.viewer() && c.Viewer != "" {
 		return viewerGrants()
@@ -31,7 +32,7 @@ func (c Config) grants(u User) Grants {
 		Services: []string{
 			jet.DefaultAPIPrefix + ".CONSUMER.RESET.*." + u.Name,
 			"$JS.FC.*." + u.Name + ".*",
-			"$JS.FC.*.*.*." + u.Name + ".*", // with the server's feature flag js_ack_fc_v2
+			"$JS.FC.*.*.*." + u.Name + ".*", // flow control subject when the server enables js_ack_fc_v2
 			get + heads + "all.*.head",
 			get + parts + "all.*.*",
 		},
@@ -61,16 +62,16 @@ func viewerGrants() Grants {
 	return g
 }
 
-// getSent returns the service with which a member reads the parts that it sent.
+// getSent returns the service subject that member u uses to read the parts it has sent.
 func getSent(u User) string { return get + parts + "*." + u.Name + ".*" }
 
-// imported returns the subject under which u's account imports a service.
+// importSubject returns the subject under which u's account imports service.
 //
-// The server answers a request once for each matching import, and getSent overlaps the services for
-// parts to all and to u. Subjects cannot express "any other recipient", and a list of recipients
-// would miss former members. So a subject mapping in the account swaps stream ($1) and recipient
-// ($6) in these requests, which then match no other import, and this import swaps them back. The
-// swapped subject needs no further permission.
+// The server answers a request once per matching import, and getSent overlaps the services that
+// read broadcast parts and parts addressed to u. Subjects cannot express "any other recipient", and
+// a list of recipients would miss former members. To avoid duplicate replies, a subject mapping in
+// the account swaps the stream ($1) and recipient ($6) tokens of these requests so that they match
+// no other import, and this import swaps them back. The swapped subject needs no extra permission.
 func imported(u User, service string) string {
 	subject := numbered(local(service))
 	if service == getSent(u) {
@@ -79,7 +80,7 @@ func imported(u User, service string) string {
 	return subject
 }
 
-// local returns the subject of a service in the party's own account.
+// localSubject returns the subject that a party uses for service within its own account.
 func local(service string) string {
 	if call, ok := strings.CutPrefix(service, jet.DefaultAPIPrefix); ok {
 		return jet.MemberAPIPrefix + call
@@ -101,8 +102,8 @@ func (g Grants) subscribe(u User) []string {
 	return append([]string{jet.InboxPrefix(u.Name) + ".>"}, g.Streams...)
 }
 
-// operatorMay returns the subjects to which the operator may publish. It can do everything with
-// streams and consumers but purge them, and delete single messages.
+// operatorSubjects returns the subjects to which the operator may publish. They allow managing
+// streams and consumers, but not purging streams or deleting individual messages.
 func operatorMay() []string {
 	subjects := []string{jet.DefaultAPIPrefix + ".INFO"}
 	for _, call := range []string{

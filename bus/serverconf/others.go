@@ -10,10 +10,12 @@ import (
 	"riskprop/bus/jet"
 )
 
-// AccountsInstructions tells the servers' administrator what to do with [Config.RenderAccounts].
+// AccountsInstructions returns instructions that tell a server administrator how to install the
+// output of [Config.RenderAccounts].
 func AccountsInstructions() string { return accountsGuide }
 
-// ScriptInstructions tells the servers' administrator what to do with [Config.RenderScript].
+// ScriptInstructions returns instructions that tell a server administrator how to use the output of
+// [Config.RenderScript].
 func ScriptInstructions() string { return scriptGuide }
 
 const (
@@ -46,8 +48,9 @@ For each log of n members, the account ` + Owner + ` needs
 		`plus 0.5 GB a member for heads.`
 )
 
-// RenderAccounts returns the accounts, for the configuration of servers that others operate. These
-// may have any system_account, or the default. Config needs no Servers for that.
+// RenderAccounts returns the account definitions to include in the configuration of externally
+// operated servers. Those servers may use any system_account, including the default. c.Servers may
+// be empty.
 func (c Config) RenderAccounts() (string, error) {
 	if err := errors.Join(c.checkUsers()...); err != nil {
 		return "", err
@@ -58,13 +61,13 @@ func (c Config) RenderAccounts() (string, error) {
 	return w.String(), nil
 }
 
-// RenderScript returns a script that makes the same accounts with the tool nsc. It is for servers
-// in operator mode, which know accounts and users by signed documents (JWTs) in place of a
-// configuration. Config needs no Servers for that.
+// RenderScript returns a shell script that uses nsc to create the same accounts as RenderAccounts.
+// It is for servers in operator mode, where signed JWTs, not a configuration file, define accounts
+// and users. c.Servers may be empty.
 //
-// There, an export cannot name the accounts that may import it. Instead, [Owner] gives each account
-// a token for each subject. An export can cover the subjects of several tokens, and must not
-// overlap with another one.
+// In operator mode, an export cannot list the accounts that may import it. Instead, [Owner] issues
+// each account an activation token per subject. One export may cover the subjects of several
+// tokens, but exports must not overlap.
 func (c Config) RenderScript() (string, error) {
 	if err := errors.Join(c.checkUsers()...); err != nil {
 		return "", err
@@ -104,8 +107,8 @@ func (c Config) RenderScript() (string, error) {
 	return w.String(), nil
 }
 
-// scriptFunctions is the part of the script that is always the same. It deletes an account that it
-// could not finish, because the next run would not apply its settings.
+// scriptFunctions is the fixed preamble of the nsc script. On exit, the script deletes a partly
+// configured account, because a rerun would not apply settings to an existing account.
 const scriptFunctions = `set -eu
 token=$(mktemp)
 unfinished=
@@ -154,20 +157,21 @@ login() {
 }
 `
 
-// login writes the command that makes the only user of an account.
+// login writes the script command that creates u as the only user of account.
 func (w *writer) login(account string, u User, publish, subscribe []string) {
 	w.line("login %s %s %s '%s' '%s'",
 		account, u.Name, u.NKey, strings.Join(publish, ","), strings.Join(subscribe, ","))
 }
 
-// comment writes lines that begin with #.
+// comment writes text with each line prefixed by "# ".
 func (w *writer) comment(text string) {
 	for line := range strings.SplitSeq(text, "\n") {
 		w.line("# %s", line)
 	}
 }
 
-// widest returns the subjects that are not within another one.
+// widest returns subjects without duplicates and without any subject that another one's wildcards
+// cover.
 func widest(subjects []string) []string {
 	slices.Sort(subjects)
 	subjects = slices.Compact(subjects)

@@ -11,35 +11,36 @@ import (
 	"riskprop/bus/jet"
 )
 
-// Limits of a server and of one account.
+// Per-server and per-account limits.
 const (
 	maxPayload     = 8 << 20 // maximum size of any message in bytes
 	maxConnections = 4096
-	// Limits of an account. A member needs a few connections: for its party, perhaps a second copy
-	// of it, and the doctor and status commands. Each connection needs a handful of subscriptions.
-	// Higher limits would let one member slow down the servers, since a head goes to each
-	// subscription of its reader.
+	// Per-account limits. A member needs a few connections: for its party, possibly a second
+	// instance of the party, and the doctor and status commands. Each connection needs a handful of
+	// subscriptions. Higher limits would let one member slow down the servers, since each head is
+	// delivered to every matching subscription.
 	accountConnections   = 8
-	accountSubscriptions = 16 // per connection
-	// maxQueued is the maximum number of messages that wait to be written to one stream. While the
-	// queue is full, the server refuses further messages for this stream, and so of its member.
+	accountSubscriptions = 16 // maximum subscriptions per connection
+	// maxQueued is the maximum number of messages waiting to be written to one stream. While the
+	// queue is full, the server rejects further messages to that stream, which affects the member
+	// who writes to it.
 	maxQueued = 2048
 )
 
 // Owner is the account that owns the streams. Its only user is the operator.
 const Owner = "RISKPROP"
 
-// systemAccount is the account of the servers themselves. It has no user.
+// systemAccount is the servers' internal account. It has no users.
 const systemAccount = "SYS"
 
 const clusterName = "riskprop"
 
-// ServerName returns the name of a server, which is also used for its files. Servers are counted
-// from 0.
+// ServerName returns the name of the server with the given zero-based index. The server's files are
+// named after it.
 func ServerName(server int) string { return "nats-" + strconv.Itoa(server+1) }
 
-// Render returns the configuration file of one server. Servers are counted from 0. The file
-// contains the route secret, if there are several servers. The error is that of Validate.
+// Render returns the configuration file for the server with the given zero-based index. In a
+// cluster, the file contains the route secret. Render fails if [Config.Validate] does.
 func (c Config) Render(server int) (string, error) {
 	if err := c.Validate(); err != nil {
 		return "", err
@@ -97,7 +98,7 @@ func (c Config) Render(server int) (string, error) {
 	return w.String(), nil
 }
 
-// accounts writes the accounts.
+// accounts writes the Owner account and one account each for the members, auditor and viewer.
 func (c Config) accounts(w *writer) {
 	w.block(quote(Owner), func() { c.owner(w) })
 	for _, u := range c.readers() {
@@ -105,10 +106,10 @@ func (c Config) accounts(w *writer) {
 	}
 }
 
-// AccountOf returns the name of the account of a member or the auditor.
+// AccountOf returns the account name for u, which is a member, the auditor or the viewer.
 func AccountOf(u User) string { return Owner + "-" + u.Name }
 
-// cluster writes the settings with which a server finds and admits the others.
+// cluster writes the settings that a server uses to reach and authenticate the other servers.
 func (c Config) cluster(w *writer, server int) {
 	s := c.Servers[server]
 	w.line("name: %s", quote(clusterName))
@@ -154,7 +155,7 @@ func (c Config) owner(w *writer) {
 	})
 }
 
-// account writes the account of a member, or of the auditor.
+// account writes the account definition for u, which is a member, the auditor or the viewer.
 func (c Config) account(w *writer, u User) {
 	g := c.grants(u)
 	w.user(u, g.publish(), g.subscribe(u))
@@ -174,8 +175,8 @@ func (c Config) account(w *writer, u User) {
 	})
 }
 
-// numbered replaces the wildcards of subject by $1, $2, …. In an import this means that each of
-// these tokens is the same on both sides.
+// numberWildcards replaces the * wildcards in subject with $1, $2 and so on. In an import, these
+// placeholders pass the matched tokens unchanged between the two accounts.
 func numbered(subject string) string {
 	tokens := strings.Split(subject, ".")
 	n := 0
@@ -222,7 +223,7 @@ func (w *writer) tls(cert, key, ca string) {
 	w.line("timeout: 5")
 }
 
-// user writes the only user of an account.
+// user writes an account's user list, with u as its only entry.
 func (w *writer) user(u User, publish, subscribe []string) {
 	w.list("users", func() {
 		w.line("{nkey: %s, permissions: {publish: [%s], subscribe: [%s]}, allowed_connection_types: "+
@@ -231,7 +232,7 @@ func (w *writer) user(u User, publish, subscribe []string) {
 	})
 }
 
-// address joins host and port. Port 0 becomes -1, with which the server chooses a port.
+// address joins host and port. Port 0 becomes -1, which tells nats-server to pick a free port.
 func address(host string, port int) string {
 	return net.JoinHostPort(host, strconv.Itoa(cmp.Or(port, -1)))
 }

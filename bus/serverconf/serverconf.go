@@ -1,40 +1,40 @@
-// Package serverconf generates the configuration of the NATS servers on which the members of a
-// consortium, who do not trust each other, share their logs. Any nats-server from 2.14 on accepts
-// the files. [Config.RenderAccounts] and [Config.RenderScript] return only the accounts, for
-// servers that others operate.
+// Package serverconf generates the configuration of the NATS servers that host the logs of a
+// consortium whose members do not trust each other. The files require nats-server 2.14.4 or newer.
+// [Config.RenderAccounts] and [Config.RenderScript] generate only the accounts, for externally
+// operated servers.
 //
 // # Accounts
 //
-// The streams of all logs (see bus/jet) belong to the account [Owner], whose only user is the
-// operator. Every member has an account of its own, and so has the auditor. Owner exports
-// individual subjects, and each account imports those that are meant for it. They do not depend on
-// the names of the logs or on the number of members.
+// The streams of all logs (see bus/jet) belong to the [Owner] account, whose only user is the
+// operator. The members and the auditor each have a separate account. Owner exports individual
+// subjects, and each account imports the ones granted to it. The subjects do not depend on the log
+// names or the number of members.
 //
-// So a member's client can only publish under the member's own name. Subjects of other members do
-// not need to be denied in its account, because there they lead nowhere. This is also true for
-// reply subjects. The server itself publishes to them, and no permission applies. If all members
-// were in one account, a member could name an empty slot of another member as the reply subject,
-// and the server would fill that slot for good.
+// A member's client can therefore publish only under that member's name. Other members' subjects
+// need no deny rule, because they are not routed out of the account. This also covers reply
+// subjects, to which the server itself publishes without a permission check. If all members shared
+// one account, a member could name another member's empty slot as a reply subject, and the server
+// would fill that slot permanently.
 //
 // In addition, every user has a list of the subjects to which it may publish or subscribe.
 //
 // # Permissions
 //
-// A member m and the auditor can
+// Each member and the auditor can
 //
-//   - listen to the deliveries of their own consumer on the common stream, which has the heads of
-//     all, and make it begin again;
-//   - read, by subject, heads and records for all;
-//   - ask the server about their own user, which also returns the server's time.
+//   - subscribe to and reset their own consumer on the common stream, which holds all members'
+//     heads;
+//   - read heads and broadcast records by subject;
+//   - request their own user information, which also returns the server's time.
 //
-// Only the member can
+// A member m can also
 //
-//   - write records from m, of any session, round and recipient;
-//   - read, by subject, records to m and from m.
+//   - write records with sender m, for any session, round and recipient;
+//   - read records sent to or by m, by subject.
 //
-// Members have no access to the rest of the JetStream API. In particular, they cannot create a
-// consumer. A consumer delivers to a subject that its creator chooses, with the authority of the
-// server. If that is a subject of the API, each delivery is a request.
+// Members have no access to the rest of the JetStream API. In particular, they cannot create
+// consumers. A consumer delivers, with the server's authority, to a subject that its creator
+// chooses, so choosing an API subject would turn each delivery into an API request.
 //
 // The operator can create, change and delete the streams, back them up and restore them. Whoever
 // runs the servers can do that anyway. Signatures, transcripts and the auditor's copy reveal such
@@ -45,35 +45,36 @@
 //
 // # Limits
 //
-// Each member writes to streams of its own, which have a quota. Who fills them stops itself. Each
-// stream also has a queue of its own, so a flood of messages delays the other members by seconds at
-// most. It does load the servers: look at who sends so much, and remove the account from the
-// configuration. The connections, subscriptions and message sizes of each account are limited.
+// Each member writes to its own streams, which have a quota, so a member that fills them blocks
+// only itself. Each stream also has its own queue, so a flood of messages delays the other members
+// by seconds at most. A flood does still load the servers; to stop it, identify the sender and
+// remove its account from the configuration. Each account has limits on connections, subscriptions
+// and message size.
 //
-// The only request in which a member chooses how much the server sends is the one that makes its
-// own consumer begin again. The answer has at most the heads of all, and waits until the member has
-// received it.
+// Resetting its consumer is the only request that lets a member choose how much data the server
+// sends. The response contains at most all members' heads and is subject to flow control.
 //
-// The following is not limited:
+// The following risks remain:
 //
-//   - nats-server 2.15 overlooks some forged headers of messages that members write. With several
-//     servers, a member can use that to fill another's slot or to keep heads from all readers. With one
-//     server, it can make the common stream take heads again at every restart, or stop taking another's.
-//     jet.Watch mends the latter. The forged message stays on the log, with the name of its writer.
-//   - Pings and refused subscriptions are not counted.
-//   - Many large reads at the same time take memory, in the worst case 64 MB for each connection.
-//   - Anybody who can reach a server's port, member or not, can use up its connections before any
-//     of them is admitted. Let only the members' addresses reach the port.
+//   - nats-server 2.15 fails to reject some forged headers in members' messages. In a cluster, a
+//     member can exploit this to fill another member's slot or to hide heads from all readers. On a
+//     single server, it can make the common stream copy heads again at every restart, or stop
+//     copying another member's heads; jet.Watch repairs the latter. The forged message stays in the
+//     log under its writer's name.
+//   - Pings and rejected subscriptions are not limited.
+//   - Many concurrent large reads consume memory, up to 64 MB per connection.
+//   - Anybody who can reach a server's port, member or not, can exhaust its connection limit
+//     without authenticating. Restrict the port to the members' addresses.
 //
 // # Encryption and storage
 //
-// Users authenticate with nkeys. They connect as ordinary or WebSocket clients only: servers that
-// others operate may also offer leaf nodes or MQTT. Clients and routes use TLS 1.3. Only a server
-// that listens on the loopback interface can do without it. For clients, a server has a certificate
-// of any CA that they trust. For routes, the connections between the servers, it has another one,
-// of a CA that has certified these servers and nobody else. Both sides verify it, and need a shared
-// secret as well. The servers sync every write to disk before they acknowledge it. Monitoring
-// listens only on the loopback interface.
+// Users authenticate with nkeys. They are restricted to standard and WebSocket connections, because
+// externally operated servers may also offer leaf nodes or MQTT. Clients and routes (connections
+// between servers) use TLS 1.3, which is optional only for a server that listens on the loopback
+// interface. A server's client-facing certificate may come from any CA that the clients trust.
+// Routes use a separate certificate from a CA dedicated to these servers. Both ends of a route
+// verify it and also require a shared secret. The servers sync every write to disk before
+// acknowledging it. Monitoring listens only on the loopback interface.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -93,47 +94,49 @@ import (
 // MaxMembers is the maximum number of members of a consortium.
 const MaxMembers = 31
 
-// User may connect to the servers. It is a member of the consortium, the auditor or the operator.
+// User is a NATS user: a consortium member, the auditor, the operator or the viewer.
 type User struct {
-	Name string // one token
-	NKey string // public user key, U...
+	Name string // must be a single NATS subject token
+	NKey string // public user nkey, starting with "U"
 }
 
 // Server describes one of the servers.
 type Server struct {
 	Host        string // name or address at which clients and other servers reach it
-	Listen      string // address to listen on; if empty, Host if that is an address, and otherwise all
-	Port        int    // for clients; 0 lets the system choose a port, for tests
-	RoutePort   int    // for the other servers, if there are any
-	MonitorPort int    // on the loopback interface; 0 disables monitoring
+	Listen      string // listen address; defaults to Host if it is an IP address or localhost, else 0.0.0.0
+	Port        int    // client port; 0 picks a free port, for tests
+	RoutePort   int    // port for connections from other servers in a cluster
+	MonitorPort int    // monitoring port on the loopback interface; 0 disables monitoring
 	StoreDir    string // directory for the streams; no other server may use it
-	Cert, Key   string // PEM files, for clients; if both are empty: no TLS, which requires the loopback interface
-	RouteCert   string // PEM file of certificate.Routes; required for TLS with several servers
+	Cert, Key   string // PEM files for client TLS; both may be empty to disable TLS on the loopback interface
+	RouteCert   string // PEM file created by certificate.Routes; required in a cluster with TLS
 
-	WebsocketPort int   // for clients that use wss://, with the same certificate; 0 disables it
-	MaxStore      int64 // bytes that the streams may take; if 0, the server takes 75 % of the free disk space
+	WebsocketPort int   // port for wss:// clients, using Cert; 0 disables WebSocket
+	MaxStore      int64 // storage limit in bytes; 0 means 75 % of the free disk space
 }
 
-// Config describes a consortium and its servers. Paths are those on the servers. Relative paths are
-// relative to the directory in which the server is started.
+// Config describes a consortium and its servers. Paths refer to the servers' file systems, and
+// relative paths are resolved against the server's working directory.
 type Config struct {
-	Members  []User // 1 to twice MaxMembers, since those that leave overlap with those that join
+	Members  []User // 1 to 2*MaxMembers entries, since departing and joining members overlap
 	Auditor  *User  // nil if there is none
 	Operator User
 	Viewer   string   // public user key for a tool such as the nats CLI; may be empty
-	Servers  []Server // 1 or 3
+	Servers  []Server // either 1 or 3 servers
 
-	// CA is the PEM file with the CA of the certificates for clients. If it is empty, the server
-	// cannot check them against it.
+	// CA is the PEM file of the CA that issued the servers' client-facing certificates. If it is
+	// empty, the servers cannot check their certificates against that CA.
 	CA string
-	// RouteSecret has at least 32 letters and digits. It is required if there are several servers.
+	// RouteSecret is the password that the servers of a cluster use to authenticate each other. A
+	// cluster requires one of at least 32 letters and digits.
 	RouteSecret string
-	// Accounts is a file beside the servers' own, with what RenderAccounts returns. If it is empty,
-	// each server's file has the accounts.
+	// Accounts names a file, next to each server's configuration file, that holds the output of
+	// RenderAccounts. If it is empty, the accounts are written inline.
 	Accounts string
 }
 
-// Validate returns an error that lists everything that is wrong. It wraps bus.ErrInvalid.
+// Validate returns an error that lists the problems in c and wraps bus.ErrInvalid, or nil if c is
+// valid.
 func (c Config) Validate() error {
 	return errors.Join(append(c.checkUsers(), c.checkServers()...)...)
 }
@@ -145,7 +148,7 @@ func (p *problems) add(format string, args ...any) {
 	*p = append(*p, fmt.Errorf("%w: "+format, append([]any{bus.ErrInvalid}, args...)...))
 }
 
-// checkUsers returns an error for everything that is wrong with the users.
+// checkUsers validates the member count and the users' names and keys.
 func (c Config) checkUsers() (wrong problems) {
 	if len(c.Members) == 0 || len(c.Members) > 2*MaxMembers {
 		wrong.add("%d members, want 1 to %d", len(c.Members), 2*MaxMembers)
@@ -165,7 +168,7 @@ func (c Config) checkUsers() (wrong problems) {
 	return wrong
 }
 
-// checkServers returns an error for everything that is wrong with the servers.
+// checkServers validates the server settings and returns the problems it finds.
 func (c Config) checkServers() (wrong problems) {
 	if len(c.Servers) != 1 && len(c.Servers) != 3 {
 		wrong.add("%d servers, want 1 or 3", len(c.Servers))
@@ -197,7 +200,7 @@ func (c Config) checkServers() (wrong problems) {
 	return wrong
 }
 
-// check returns an error if a field of the server is invalid. routes says whether there are other
+// check returns an error if a field of s is invalid. clustered indicates that s is one of several
 // servers.
 func (s Server) check(routes bool) error {
 	_, noAddress := netip.ParseAddr(s.Host)
@@ -258,13 +261,13 @@ func (c Config) readers() []User {
 	return out
 }
 
-// token reports whether s can be one token of a subject.
+// isToken reports whether s is a valid single token of a NATS subject.
 func token(s string) bool { return bus.CheckSubject(s) == nil && bus.Match("*", s) }
 
-// plain reports whether s has no control characters, so that it can be quoted.
+// isQuotable reports whether s is free of control characters, as quote requires.
 func plain(s string) bool { return !strings.ContainsFunc(s, unicode.IsControl) }
 
-// loopback reports whether address is a loopback address.
+// isLoopback reports whether address is a loopback IP address.
 func loopback(address string) bool {
 	a, err := netip.ParseAddr(address)
 	return err == nil && a.IsLoopback()

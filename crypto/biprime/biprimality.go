@@ -14,12 +14,12 @@ import (
 // for concurrent use.
 type Trial struct{ divisors *modular.Divisors }
 
-// NewTrial returns the trial division by the odd primes in (b1, b2]. Its tables take about 7·b2
+// NewTrial returns a Trial that divides by the odd primes in (b1, b2]. Its tables take about 7·b2
 // bytes. The range may be empty.
 func NewTrial(b1, b2 int) *Trial { return &Trial{modular.NewDivisors(primes(max(b1, 2), b2))} }
 
-// Survivors reports for every n whether it is divisible by none of the primes. The ns must be
-// positive.
+// Survivors reports, for each number in ns, whether none of t's primes divides it. The numbers must
+// be positive.
 func (t *Trial) Survivors(ns []*big.Int) []bool { return t.divisors.Coprime(ns) }
 
 // ScreenBase returns 4, the base of the first test. It is the same for all moduli and need not be
@@ -28,11 +28,11 @@ func (t *Trial) Survivors(ns []*big.Int) []bool { return t.divisors.Coprime(ns) 
 // enough to discard a modulus but not to accept it; moduli that pass are tested again with [Bases].
 func ScreenBase() *big.Int { return big.NewInt(4) }
 
-// Bases returns the base with the given index for every n: an integer g in [2, n) with Jacobi
-// symbol (g/n) = 1. It is derived from the seed, from n and from the index. In a key generation the
-// seed is the transcript before the round confirm. All messages from which the ns follow are in
-// that transcript, so nobody can choose an n for known bases. The base for one n does not depend on
-// the other ns. It is the first g = 2 + sample.Below(n-2) with symbol 1 in the stream
+// Bases returns the index-th biprimality test base for each n in ns: an integer g in [2, n) with
+// Jacobi symbol (g/n) = 1 that depends only on seed, n and index. During key generation, seed is
+// the transcript before the "confirm" round. That transcript covers all messages that determine ns,
+// so nobody can choose a modulus after seeing its bases. The base is the first g = 2 +
+// sample.Below(n-2) with symbol 1 drawn from the stream
 //
 //	sample.Hash("riskprop/biprime base", seed, n big-endian, index as 64 bits big-endian).
 //
@@ -79,10 +79,10 @@ func drawBase(stream io.Reader, n *big.Int) *big.Int {
 	return g.Add(g, two)
 }
 
-// Exponent returns party i's exponent for the test of n, computed from its pieces p_i and q_i:
-// (n+1-p_1-q_1)/4 for party 1 and (p_i+q_i)/4 for the others [BF97]. Parties count from 1. The
-// exponent is secret. Exponent panics if the dividend is negative or not a multiple of 4: then the
-// pieces do not have the right form or do not belong to n.
+// Exponent returns party i's secret exponent for the biprimality test of n, computed from its
+// pieces p_i and q_i: (n+1-p_1-q_1)/4 for party 1 and (p_i+q_i)/4 for the others [BF97]. Parties
+// are numbered from 1. Exponent panics if the dividend is negative or not a multiple of 4, which
+// means that the pieces are malformed or do not belong to n.
 func Exponent(i int, n, pi, qi *big.Int) *big.Int {
 	e := new(big.Int).Add(pi, qi)
 	if i == 1 {

@@ -15,9 +15,9 @@
 // The moduli that survive are tested for being the product of two primes ([ScreenBase], [Bases],
 // [Exponent], [Passes], [Tests]).
 //
-// All functions are deterministic and treat all candidates of a batch alike, so every party finds
-// the same survivors. Pieces and exponents are secret. Everything else is public, including the
-// number of each party.
+// All functions are deterministic and treat all candidates in a batch alike, so every party finds
+// the same survivors. Pieces and exponents are secret. Everything else is public, including each
+// party's index.
 //
 // This package is exported for riskprop's own protocol. Programs should use
 // [riskprop/party/riskprop].
@@ -39,19 +39,19 @@ const (
 	minParties = 3
 	maxParties = 31
 
-	// From secureBits on, M·M0 has at least secureMargin bits less than the fourth root of N.
-	// Smaller keys are for tests only; there a factor has testMargin bits of randomness beyond
-	// its residue modulo M·M0.
+	// For keys of at least secureBits bits, M·M0 is at least secureMargin bits shorter than the
+	// fourth root of N. Smaller keys are for tests only; their factors have testMargin bits of
+	// randomness beyond the residue modulo M·M0.
 	secureBits   = 1024
 	secureMargin = 80
 	testMargin   = 96
 
-	// lastFixed is the largest prime factor of M0 from secureBits on.
+	// maxFixedPrime is the largest prime factor of M0 for keys of at least secureBits bits.
 	lastFixed = 31
 )
 
-// ErrForm is returned for a modulus that cannot be the product of two factors of this form, because
-// some party's pieces or shares were wrong.
+// ErrForm is returned for a modulus that cannot be the product of two factors of the required
+// [Form]. It indicates that some party's pieces or shares were wrong.
 var ErrForm = errors.New("not the product of two factors of this form")
 
 // Form describes the candidates for one key size and number of parties. All fields are public and
@@ -60,20 +60,21 @@ var ErrForm = errors.New("not the product of two factors of this form")
 // A factor lies in [isqrt(2^(Bits-1))+1, 2^(Bits/2)), so that the product of two has exactly
 // Bits bits.
 type Form struct {
-	Bits    int // length of N; p and q have half as many bits
+	Bits    int // bit length of N; p and q are half as long
 	Parties int
 
-	// M0 is 4·∏ odd primes <= 31. For all candidates p ≡ q ≡ -1 and N ≡ 1 (mod M0), so none of
-	// these primes divides p-1 or q-1. Below 1024 bits, M0 has the primes up to Parties only.
+	// M0 is 4 times the product of the odd primes up to 31, or up to Parties for keys below 1024
+	// bits. All candidates satisfy p ≡ q ≡ -1 and N ≡ 1 (mod M0), so none of these odd primes
+	// divides p-1 or q-1.
 	M0 *big.Int
-	// M is the product of the next primes, up to B1. None of them divides p or q, because the
-	// sieve shares units of Z_M.
+	// M is the product of the primes up to B1 that do not divide M0. None of them divides p or q,
+	// because the distributed sieve makes each factor a unit modulo M.
 	M *big.Int
-	// B1 is the largest prime factor of M. It is as large as M·M0 < 2^(Bits/4-80) allows. A party
-	// that cheats in the sieve can know p modulo M·M0. If that had Bits/4 bits, it could factor N
-	// (Coppersmith, "Small solutions to polynomial equations, and low exponent RSA
-	// vulnerabilities", Journal of Cryptology 10, 1997). Below 1024 bits the limit is
-	// 2^(Bits/2-96), which does not prevent that.
+	// B1 is the largest prime factor of M, chosen as large as M·M0 < 2^(Bits/4-80) allows. A party
+	// that cheats in the sieve can learn p modulo M·M0, and could factor N if that residue had
+	// Bits/4 bits (Coppersmith, "Small solutions to polynomial equations, and low exponent RSA
+	// vulnerabilities", Journal of Cryptology 10, 1997). For keys below 1024 bits the limit is
+	// 2^(Bits/2-96), which does not prevent this attack.
 	B1 int
 
 	// Step is M·M0. Pieces with the same residue differ by multiples of Step.
@@ -82,20 +83,20 @@ type Form struct {
 	// large enough for pieces and products.
 	Field *big.Int
 
-	// Expected is the number of candidates (p, q) among which one is expected with both p and q
-	// prime.
+	// Expected is the average number of candidates (p, q) needed to find one in which both p and q
+	// are prime.
 	Expected int
 
 	sieve   *modular.Divisors // the prime factors of M
 	choices *big.Int          // number of multiples of Step that a piece is chosen from
-	start   *big.Int          // first multiple of Step above the smallest factor
+	start   *big.Int          // first multiple of Step above the smallest allowed factor
 	inverse *big.Int          // M^-1 mod M0
 }
 
-// NewForm returns the form of the candidates for moduli with the given number of bits among n
-// parties. It returns an error unless bits is even and in 256..4096, n is in 3..31, and the key is
-// large enough for the residues of that many parties. The order of the field is tabulated for the
-// usual key sizes. For other sizes NewForm searches for it, which can take several seconds.
+// NewForm returns the Form for n parties and a modulus of the given bit length. It returns an error
+// unless bits is even and in 256..4096, n is in 3..31, and the key is large enough for n parties.
+// Field is precomputed for the usual key sizes. For other sizes NewForm searches for the prime,
+// which can take several seconds.
 func NewForm(bits, n int) (*Form, error) {
 	if bits < minBits || bits > maxBits || bits%2 != 0 {
 		return nil, fmt.Errorf("key size must be an even number of bits between %d and %d, got %d",
@@ -144,12 +145,12 @@ func (f *Form) choosePrimes() bool {
 	return f.B1 > 0
 }
 
-// setExpected sets Expected. By the prime number theorem, a number of Bits/2 bits without these
-// prime factors and without the factor 2 is prime with the probability ∏ l/(l-1) / ln(2^(Bits/2)),
-// where l runs over the primes and 2.
+// setExpected computes f.Expected. By the prime number theorem, an odd number of Bits/2 bits with
+// no factor in excluded is prime with probability ∏ l/(l-1) / ln(2^(Bits/2)), where l ranges over 2
+// and the primes in excluded.
 func (f *Form) setExpected(excluded []int) {
 	const million = 1_000_000
-	inverse := big.NewInt(int64(f.Bits) / 2 * 693_147 / 2) // ln(2)·10^6, and (l-1)/l for l = 2
+	inverse := big.NewInt(int64(f.Bits) / 2 * 693_147 / 2) // 693_147 is ln(2)·10^6; the last /2 is (l-1)/l for l = 2
 	for _, prime := range excluded {
 		inverse.Mul(inverse, big.NewInt(int64(prime-1))).Quo(inverse, big.NewInt(int64(prime)))
 	}
@@ -178,7 +179,8 @@ func (f *Form) chooseRanges() {
 	f.start.Mul(f.start, f.Step)
 }
 
-// smallest returns the smallest factor, isqrt(2^(Bits-1))+1: its square exceeds 2^(Bits-1).
+// minFactor returns the smallest allowed factor, isqrt(2^(Bits-1))+1, whose square exceeds
+// 2^(Bits-1).
 func (f *Form) smallest() *big.Int {
 	lo := new(big.Int).Lsh(big.NewInt(1), uint(f.Bits-1))
 	lo.Sqrt(lo)
@@ -190,10 +192,10 @@ func (f *Form) smallest() *big.Int {
 func (f *Form) Units(r io.Reader, count int) []*big.Int {
 	units := make([]*big.Int, 0, count)
 	for len(units) < count {
-		// About a quarter of the residues are units.
+		// More than a quarter of the residues are units, so draw four for each unit still needed.
 		drawn := make([]*big.Int, 4*(count-len(units)))
 		for i := range drawn {
-			// Coprime needs positive numbers. M stands in for 0, because it is not a unit either.
+			// Coprime requires positive numbers, so replace 0 with M, which is not a unit either.
 			drawn[i] = sample.Below(r, f.M)
 			if drawn[i].Sign() == 0 {
 				drawn[i].Set(f.M)
@@ -211,11 +213,10 @@ func (f *Form) Units(r io.Reader, count int) []*big.Int {
 // FieldWidth returns the length of a field element in bytes.
 func (f *Form) FieldWidth() int { return (f.Field.BitLen() + 7) / 8 }
 
-// Piece returns party i's piece of a factor. The argument b is the party's piece, modulo M, of
-// the factor's residue. The piece is congruent to b modulo M, and modulo M0 to -1 for party 1
-// and to 0 for the others. A uniform multiple of Step, read from r with sample.Below, is added.
-// Pieces are never negative. Parties count from 1. Piece panics unless 0 <= b < M and
-// 1 <= i <= Parties.
+// Piece returns party i's piece of a factor, given b, the party's additive share of the factor's
+// residue modulo M. The piece is congruent to b modulo M. Modulo M0, it is -1 for party 1 and 0 for
+// the others. It includes a uniformly random multiple of Step, drawn from r with sample.Below, and
+// is never negative. Piece panics unless 0 <= b < M and 1 <= i <= Parties.
 func (f *Form) Piece(i int, b *big.Int, r io.Reader) *big.Int {
 	if i < 1 || i > f.Parties {
 		panic(fmt.Sprintf("biprime: there is no party %d among %d", i, f.Parties))
@@ -240,8 +241,8 @@ func (f *Form) Piece(i int, b *big.Int, r io.Reader) *big.Int {
 	return piece.Add(piece, multiple.Mul(multiple, f.Step))
 }
 
-// CheckModulus checks three properties of every product of two factors: n has exactly Bits bits,
-// n ≡ 1 (mod M0), and n is coprime to M. The error wraps ErrForm.
+// CheckModulus checks that n has exactly Bits bits, is 1 modulo M0 and is coprime to M, as any
+// product of two well-formed factors is. The error wraps ErrForm.
 func (f *Form) CheckModulus(n *big.Int) error {
 	if n.Sign() <= 0 || n.BitLen() != f.Bits {
 		return fmt.Errorf("modulus of %d bits instead of %d: %w", n.BitLen(), f.Bits, ErrForm)

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	unitsPerOne    = 10_000 // an amount counts ten-thousandths
+	unitsPerOne    = 10_000 // amounts are stored in ten-thousandths
 	fractionDigits = 4
-	maxAmountText  = 40 // maximum number of characters of a written amount
+	maxAmountText  = 40 // maximum length of an amount in text form
 )
 
 // Amount is an amount of money or a sum of amounts, as an unsigned 128-bit number of
@@ -30,8 +30,8 @@ func ParseAmount(s string) (Amount, error) {
 	return parseAmount(s)
 }
 
-// shortUnits is the fast path for a valid amount that is too short to overflow. It returns 0 for any
-// other text.
+// parseShort is the fast path of ParseAmount. It returns s in ten-thousandths, or 0 if s is invalid
+// or long enough to risk overflowing a uint64.
 func shortUnits(s string) (units uint64) {
 	if len(s) > 15 {
 		return 0
@@ -80,8 +80,8 @@ func parseAmount(s string) (Amount, error) {
 	return unitsOf(whole + fraction + "0000"[len(fraction):])
 }
 
-// unitsOf converts a string of digits, which counts ten-thousandths. It returns an error unless
-// 0 < amount <= 2^63.
+// parseUnits parses digits as a decimal number of ten-thousandths. It returns an error unless 0 <
+// amount <= 2^63.
 func unitsOf(digits string) (Amount, error) {
 	units, ok := new(big.Int).SetString(digits, 10)
 	if !ok {
@@ -109,11 +109,11 @@ func FromBytes(b [16]byte) Amount {
 	return Amount{binary.BigEndian.Uint64(b[:8]), binary.BigEndian.Uint64(b[8:])}
 }
 
-// Units returns the amount of so many ten-thousandths.
+// Units returns the Amount equal to n ten-thousandths.
 func Units(n uint64) Amount { return Amount{lo: n} }
 
-// Add returns a + b. It panics if the sum does not fit into 128 bits, which takes more than 2^51 of
-// the largest amounts.
+// Add returns a + b. It panics if the sum overflows 128 bits, which would take more than 2^51
+// additions of the largest amount that [ParseAmount] accepts.
 func (a Amount) Add(b Amount) Amount {
 	lo, carry := bits.Add64(a.lo, b.lo, 0)
 	hi, carry := bits.Add64(a.hi, b.hi, carry)
@@ -123,7 +123,7 @@ func (a Amount) Add(b Amount) Amount {
 	return Amount{hi, lo}
 }
 
-// Compare returns -1, 0 or 1 if the amount is less than another, equal, or greater.
+// Compare returns -1 if a < o, 0 if a == o, and 1 if a > o.
 func (a Amount) Compare(o Amount) int {
 	return cmp.Or(cmp.Compare(a.hi, o.hi), cmp.Compare(a.lo, o.lo))
 }
@@ -137,7 +137,7 @@ func (a Amount) Big() *big.Int {
 	return new(big.Int).SetBytes(b[:])
 }
 
-// Float returns the float64 nearest to the amount. The unit is one, not a ten-thousandth.
+// Float returns the float64 nearest to a, in whole currency units rather than ten-thousandths.
 func (a Amount) Float() float64 {
 	const exact = 1 << 53
 	if a.hi == 0 && a.lo < exact {
@@ -155,8 +155,8 @@ func (a Amount) Bytes() [16]byte {
 	return b
 }
 
-// String returns the canonical decimal notation, without superfluous zeros or a trailing point.
-// [ParseAmount] parses it, up to the largest amount that it accepts.
+// String returns a in canonical decimal notation, without superfluous zeros or a trailing point.
+// [ParseAmount] accepts the result if 0 < a <= 2^63.
 func (a Amount) String() string {
 	text := make([]byte, 0, maxAmountText)
 	if a.hi == 0 {

@@ -71,7 +71,7 @@ func Score(x float64, bits int) *big.Int {
 // Float returns v / 2^scaleBits as the nearest float64, with ties to even. The integer v may have
 // any size and sign.
 func Float(v *big.Int, scaleBits int) float64 {
-	exact := new(big.Float).SetInt(v) // has as many bits as v
+	exact := new(big.Float).SetInt(v) // SetInt uses enough precision to hold v exactly
 	x, _ := exact.SetMantExp(exact, -scaleBits).Float64()
 	return x
 }
@@ -87,8 +87,8 @@ func Delta(x float64, bits int) uint64 {
 	return min(scaled(x, bits).Uint64(), uint64(1)<<bits-1)
 }
 
-// Millionths returns a number from 0 to 1 in millionths, the unit of shares in a manifest. Only 0
-// gives 0.
+// Millionths converts x in [0, 1] to millionths, the unit that a manifest uses for fractions. It
+// rounds to the nearest integer, except that a positive x yields at least 1.
 func Millionths(x float64) uint32 {
 	if x > 0 {
 		return max(1, uint32(math.Round(x*1e6)))

@@ -33,16 +33,16 @@ func (l Packing) Validate() error {
 	return nil
 }
 
-// ScaleBits returns f + w·J, the binary logarithm of the scale: the integer 2^ScaleBits represents
-// the score 1.
+// ScaleBits returns ScoreBits + WeightBits·Steps, the binary logarithm of the scale. The integer
+// 2^ScaleBits represents a score of 1.
 func (l Packing) ScaleBits() int { return l.ScoreBits + l.WeightBits*l.Steps }
 
-// SlotBits returns the width of a slot in bits, f + w·J + 16.
+// SlotBits returns the width of a slot: ScaleBits plus 16 guard bits.
 func (l Packing) SlotBits() int { return l.ScaleBits() + guardBits }
 
-// PerCiphertext returns how many slots fit below every modulus of modulusBits bits,
-// floor((modulusBits-1) / slot). If not even one fits, the error says which parameters to lower and
-// to what value. It also returns the errors of [Packing.Validate].
+// PerCiphertext returns the number of slots that fit in a plaintext for any modulus of modulusBits
+// bits: floor((modulusBits-1) / SlotBits). If no slot fits, the error says which parameters to
+// lower and to what value. It also returns any error from [Packing.Validate].
 func (l Packing) PerCiphertext(modulusBits int) (int, error) {
 	if err := l.Validate(); err != nil {
 		return 0, err
@@ -87,7 +87,8 @@ func (e *SlotError) Error() string {
 // nonzero bits beyond the last slot. It panics if m or count is negative.
 func (l Packing) Unpack(m *big.Int, count int) ([]*big.Int, error) { return l.UnpackUpTo(m, count, 1) }
 
-// UnpackUpTo is like [Packing.Unpack] for values from 0 to limit, which use the guard bits.
+// UnpackUpTo is like [Packing.Unpack] but accepts slot values up to limit·2^ScaleBits, which may
+// extend into the guard bits.
 func (l Packing) UnpackUpTo(m *big.Int, count int, limit uint16) ([]*big.Int, error) {
 	if m.Sign() < 0 || count < 0 {
 		panic("fixed: negative plaintext or count")

@@ -10,12 +10,12 @@ import (
 // the square root of an account's degree, the sum of these weights. Both are integer square roots,
 // so that a replay gives the same bytes on every processor.
 const (
-	weightFraction = 32 // fractional bits of the root of an amount
-	rootFraction   = 64 // of a Root
+	weightFraction = 32 // fractional bits in the result of Amount.Sqrt
+	rootFraction   = 64 // fractional bits in a Root
 )
 
-// Sqrt returns ⌊√a·2^32⌋, with a in ten-thousandths. It is below 2^96, so 2^32 of them can be
-// added.
+// Sqrt returns ⌊√a·2^32⌋, with a in ten-thousandths. The result is below 2^96, so 2^32 results can
+// be summed without overflow.
 func (a Amount) Sqrt() Amount {
 	if a.hi == 0 && 0 < a.lo && a.lo < 1<<60 {
 		return Units(sqrtShifted(a.lo))
@@ -24,8 +24,9 @@ func (a Amount) Sqrt() Amount {
 	return amountOf(x.Sqrt(x.Lsh(x, 2*weightFraction)))
 }
 
-// sqrtShifted returns ⌊√(n·2^64)⌋ for 0 < n < 2^60, by Newton's method. Its first step ends at or
-// above the result from any estimate, so floating point affects only the number of steps.
+// sqrtShifted returns ⌊√(n·2^64)⌋ for 0 < n < 2^60, using Newton's method. The first step never
+// undershoots the result, whatever the initial estimate, so floating-point rounding affects only
+// the number of steps.
 func sqrtShifted(n uint64) uint64 {
 	step := func(x uint64) uint64 {
 		quotient, _ := bits.Div64(n, 0, x)
@@ -38,10 +39,11 @@ func sqrtShifted(n uint64) uint64 {
 	return x
 }
 
-// Root is the square root of a degree. It is 0, or at least 1, since no amount is below its unit.
+// Root is the fixed-point square root of an account's degree, the sum of its edge weights. It is
+// either 0 or at least 1, because amounts are whole numbers of ten-thousandths.
 type Root struct{ scaled *big.Int }
 
-// RootOf returns the root of a sum of results of [Amount.Sqrt].
+// RootOf returns the square root of degree, which must be a sum of [Amount.Sqrt] results.
 func RootOf(degree Amount) Root {
 	x := degree.Big()
 	return Root{x.Sqrt(x.Lsh(x, 2*rootFraction-weightFraction))}

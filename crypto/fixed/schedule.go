@@ -13,7 +13,7 @@ import (
 // schedule restarts with every period. The zero value is not a valid schedule; Resolve returns an
 // error for it.
 type Schedule struct {
-	values []float64 // a constant, a list, or a and b of a formula
+	values []float64 // one constant, one value per iteration, or the a and b of a/(i+1)^b
 	decay  bool
 }
 
@@ -50,7 +50,7 @@ func ParseSchedule(s string) (Schedule, error) {
 	return Schedule{values, decay}, nil
 }
 
-// UnmarshalText sets s to what [ParseSchedule] returns.
+// UnmarshalText parses text with [ParseSchedule] and stores the result in s.
 func (s *Schedule) UnmarshalText(text []byte) error {
 	var err error
 	*s, err = ParseSchedule(string(text))

@@ -62,8 +62,8 @@ func Weights(delta uint64, amounts []Amount, bits int) []uint64 {
 	return weights
 }
 
-// largest returns the indices of the values in descending order of value, with equal values ordered
-// by index.
+// descendingOrder returns the indices of values, sorted from largest value to smallest. Ties are
+// ordered by index.
 func largest(values []Amount) []int {
 	order := make([]int, len(values))
 	for i := range order {
