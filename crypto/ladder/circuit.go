@@ -2,29 +2,30 @@ package ladder
 
 import "slices"
 
-// Circuit is a party's state in the addition of shared terms, between two bits. A chain of ripple
-// adders sums the terms modulo 2^bits; all adders advance by one bit in each round. The sum of all
-// terms but the last is the mask. Its methods do not change it.
+// Circuit is one party's state in the bit-by-bit addition of secret-shared terms. A chain of
+// ripple-carry adders sums the terms modulo 2^bits, advancing one bit per round. The sum of all
+// terms but the last is called the mask. A Circuit is immutable.
 type Circuit struct {
-	terms   [][]Vector // by bit, from the current one on, and by term
-	carries []Vector   // by adder: into the current bit
+	terms   [][]Vector // shares of the unprocessed bits, indexed by [bit][term]; the current bit is first
+	carries []Vector   // each adder's carry into the current bit
 
-	// By bit, below the current one.
+	// Results for the bits already processed, indexed by bit.
 	masks []Vector
-	rungs [][4]Vector // by quarter; see [Circuit.Flags]
+	rungs [][4]Vector // flag shares for each Rung.Quarter; see [Circuit.Flags]
 }
 
-// NewCircuit begins with shares of two or more terms, by bit from the lowest, and then by term.
+// NewCircuit returns a circuit that adds two or more shared terms. terms[b][i] is the party's share
+// of bit b of term i, where bit 0 is the least significant.
 func NewCircuit(terms [][]Vector) Circuit {
 	none := zero(len(terms[0][0]), terms[0][0].Len())
 	return Circuit{terms: terms, carries: slices.Repeat([]Vector{none}, len(terms[0])-1)}
 }
 
-// prepares reports whether the round of a bit computes its quarters. The lowest rungs need a product
-// of the bit below them.
+// needsQuarters reports whether the round for bit also computes the flags for quarters 1 to 3. This
+// starts one bit below the lowest rungs, because they reuse a product from that round.
 func prepares(bit int) bool { return split(bit) || split(bit+1) }
 
-// Products returns how many vectors are multiplied in the round of a bit.
+// Products returns the number of vector multiplications in the round for the given bit.
 func Products(terms, bit int) int {
 	if prepares(bit) {
 		return terms + 2
@@ -32,8 +33,8 @@ func Products(terms, bit int) int {
 	return terms - 1
 }
 
-// add returns the current bit of the mask and of the sum, and the product of each adder, from which
-// its next carry follows:
+// add returns shares of the current bit of the mask and of the sum. It also returns the product
+// that each adder needs for its next carry:
 //
 //	sum = x + y + carry        next carry = carry + (x + carry)·(y + carry)
 func (c Circuit) add() (mask, sum Vector, products []Vector) {
@@ -47,8 +48,8 @@ func (c Circuit) add() (mask, sum Vector, products []Vector) {
 	return mask, sum, products
 }
 
-// Multiply returns the products of the party's shares for the current bit. They are shares of degree
-// 2t, which a multiplier deals.
+// Multiply returns the products of the party's shares for the current bit. They are shares of
+// degree 2t, which the first 2t+1 parties reshare to reduce the degree.
 func (c Circuit) Multiply() Vector {
 	_, sum, products := c.add()
 	if bit := len(c.rungs); prepares(bit) {
@@ -58,7 +59,8 @@ func (c Circuit) Multiply() Vector {
 	return Concat(products...)
 }
 
-// Next returns the state before the next bit, given the party's share of degree t of the products.
+// Next returns the circuit advanced by one bit. products is the party's share of the products from
+// [Circuit.Multiply], after reduction to degree t.
 func (c Circuit) Next(products Vector) Circuit {
 	mask, sum, _ := c.add()
 	product := func(i int) Vector { return Concat(products.Slice(i*sum.Len(), (i+1)*sum.Len())) }
@@ -66,7 +68,7 @@ func (c Circuit) Next(products Vector) Circuit {
 	for i, carry := range c.carries {
 		next.carries = append(next.carries, carry.plus(product(i)))
 	}
-	quarters := [4]Vector{sum, sum, sum, sum} // in an octave with one rung, only the first counts
+	quarters := [4]Vector{sum, sum, sum, sum} // bits with a single rung use only quarter 0
 	for quarter := 1; quarter < 4 && prepares(len(c.rungs)); quarter++ {
 		quarters[quarter] = product(len(c.carries) + quarter - 1)
 	}
@@ -74,9 +76,10 @@ func (c Circuit) Next(products Vector) Circuit {
 	return next
 }
 
-// Flags returns shares of the product of the bits that are set in a rung. Of the numbers that reach
-// no higher rung, exactly those that reach this one have all these bits.
+// Flags returns, for each number, a share of the AND of the bits that are set in r's threshold. For
+// a number below all higher rungs, this flag is 1 exactly if the number is at least the threshold.
 func (c Circuit) Flags(r Rung) Vector { return c.rungs[r.Bit][r.Quarter] }
 
-// Mask returns shares of a bit of the mask. With the mask, whoever knows the last term has the sum.
+// Mask returns shares of the given bit of the mask. Opening the mask reveals the sum to any party
+// that knows the last term.
 func (c Circuit) Mask(bit int) Vector { return c.masks[bit] }

@@ -5,25 +5,26 @@ import (
 	"slices"
 )
 
-// Fraction is the number of fractional bits of a number: 1 is 2^Fraction.
+// Fraction is the number of fractional bits in the fixed-point numbers: 2^Fraction represents 1.
 const Fraction = 26
 
 const (
-	// lowestBit is the leading bit of the lowest rung. The terms of a number may add up to 15 units
-	// too much, which must not make 0 an alert.
+	// lowestBit is the leading bit of the lowest rung. The sum of the terms can exceed the true
+	// value by up to 15, and this error must not turn a value of 0 into an alert.
 	lowestBit = 6
-	// depth is the distance from the leading bit of a crowded step to the last bit that splits it.
+	// tieBreakBits is how far below a rung's leading bit numbers are compared when more candidates
+	// reach the rung than the budget allows.
 	depth = 12
 )
 
-// Rung is a threshold: the bit Bit and, after it, the two bits of Quarter. The ladder has four rungs
-// in each octave below 1, and one in each octave from 1 on.
+// Rung is the threshold 2^Bit·(1 + Quarter/4). The ladder has four rungs per power of two below
+// 2^Fraction, and one per power of two from there up.
 type Rung struct{ Bit, Quarter int }
 
-// value returns the lowest number that reaches the rung.
+// value returns the rung's threshold as an integer.
 func (r Rung) value() uint64 { return uint64(4+r.Quarter) << (r.Bit - 2) }
 
-// split reports whether the octave of a leading bit has four rungs.
+// hasFourRungs reports whether the ladder has four rungs with the given leading bit.
 func split(bit int) bool { return lowestBit <= bit && bit < Fraction }
 
 // below returns the next lower rung.
@@ -37,28 +38,29 @@ func (r Rung) below() Rung {
 	return Rung{r.Bit - 1, 0}
 }
 
-// Descent chooses the positions of the largest numbers, by flags that are opened step by step. A
-// flag says whether a candidate's number reaches [Descent.Threshold].
+// Descent finds the positions of the largest numbers, up to a budget. Each step opens one flag per
+// candidate, which tells whether its number is at least [Descent.Threshold].
 //
-// It goes down the ladder, and chooses all that reach a rung, while they fit into the budget. If
-// they do not, the step is crowded: only they remain candidates, and their following bits decide.
-// Numbers that are equal in these too are taken by position. Its methods do not change it.
+// The descent moves down the ladder, choosing all flagged candidates as long as they fit in the
+// budget. The first step at which they do not fit is called crowded: the unflagged candidates are
+// dropped, and the rest are compared by their lower bits. Remaining ties are broken by position.
+// Methods do not modify the receiver.
 type Descent struct {
-	Chosen     []uint32 // at most the budget; the higher steps first
-	Candidates []uint32 // ascending; empty at the end
-	Crowded    int      // positions on the crowded step, chosen or not; 0 while there is none
-	Tied       int      // positions that are not chosen, though they have the flags of one that is
+	Chosen     []uint32 // positions chosen so far, highest threshold first; limited by the budget
+	Candidates []uint32 // undecided positions in ascending order; empty once the descent is done
+	Crowded    int      // number of candidates flagged at the crowded step, or 0 if none has occurred
+	Tied       int      // number of candidates rejected by the final tie-break on position
 
 	budget int
-	rung   Rung   // whose flags are opened next; after a crowded step, only a bit
-	floor  uint64 // after a crowded step: what all candidates reach
-	last   int    // the lowest bit that is opened
+	rung   Rung   // rung whose flags are opened next; after a crowded step, Quarter is 0
+	floor  uint64 // inclusive lower bound on the candidates' numbers; 0 until a step is crowded
+	last   int    // lowest bit that may be opened
 
-	ceiling uint64  // what no candidate reaches
-	ranges  []Range // by index in Chosen
+	ceiling uint64  // exclusive upper bound on the candidates' numbers
+	ranges  []Range // ranges[i] bounds the number at position Chosen[i]
 }
 
-// NewDescent begins at the top, for numbers below 2^bits.
+// NewDescent returns a descent that starts at the top rung for numbers below 2^bits.
 func NewDescent(positions, budget, bits int) Descent {
 	d := Descent{budget: budget, rung: Rung{Bit: bits - 1}, last: lowestBit, ceiling: math.MaxUint64}
 	if budget > 0 {
@@ -70,13 +72,13 @@ func NewDescent(positions, budget, bits int) Descent {
 	return d
 }
 
-// Done reports whether no more flags are opened.
+// Done reports whether the descent has finished.
 func (d Descent) Done() bool { return len(d.Candidates) == 0 }
 
-// Rung returns the comparison of a [Circuit] that gives the next flags.
+// Rung returns the rung to pass to [Circuit.Flags] for the next step.
 func (d Descent) Rung() Rung { return d.rung }
 
-// Threshold returns the lowest number whose next flag is set.
+// Threshold returns the value that candidates are compared with in the next step.
 func (d Descent) Threshold() uint64 { return d.floor | d.rung.value() }
 
 // Next returns the state after one step. flag(i) is the flag of Candidates[i].
@@ -101,11 +103,12 @@ func (d Descent) Next(flag func(i int) bool) Descent {
 	switch {
 	case next.floor == 0:
 		next.rung = d.rung.below()
-	case d.floor == 0: // this step is the crowded one
+	case d.floor == 0: // first step to exceed the budget
 		next.Crowded = len(above)
 		next.last = max(lowestBit, d.rung.Bit-depth)
 		next.rung = Rung{Bit: d.rung.Bit - 1}
 		if split(d.rung.Bit) {
+			// The rung's Quarter has already determined the next two bits.
 			next.rung.Bit -= 2
 		}
 	default:
@@ -123,23 +126,24 @@ func (d Descent) Next(flag func(i int) bool) Descent {
 	return next
 }
 
-// choose returns the state with further chosen positions, whose numbers reach low.
+// choose returns d with positions appended to Chosen, recording low as the lower bound on their
+// numbers.
 func (d Descent) choose(positions []uint32, low uint64) Descent {
 	d.Chosen = slices.Concat(d.Chosen, positions)
 	d.ranges = slices.Concat(d.ranges, slices.Repeat([]Range{{low, d.ceiling}}, len(positions)))
 	return d
 }
 
-// Fits reports whether a number has the flags that were opened for Chosen[i].
+// Fits reports whether number is consistent with the flags opened for Chosen[i].
 func (d Descent) Fits(i int, number uint64) bool {
 	return d.ranges[i].Low <= number && number < d.ranges[i].High
 }
 
-// Range is what the flags say about a number: it is at least Low, and below High.
+// Range is the interval [Low, High) in which a number must lie, given its opened flags.
 type Range struct{ Low, High uint64 }
 
-// Select runs a descent on numbers in the clear. It returns the chosen positions, and what the flags
-// say about each number.
+// Select runs a descent on plaintext numbers. It returns the chosen positions and, for each number,
+// the range that its flags reveal.
 func Select(numbers []uint64, budget, bits int) ([]uint32, []Range) {
 	known := slices.Repeat([]Range{{High: math.MaxUint64}}, len(numbers))
 	d := NewDescent(len(numbers), budget, bits)

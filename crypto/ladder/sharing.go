@@ -10,36 +10,40 @@ import (
 	"riskprop/crypto/sample"
 )
 
-// seedSize is the number of bytes from which a share is expanded.
+// seedSize is the length in bytes of a seed that expands to a pseudorandom share.
 const seedSize = 32
 
-// ErrInconsistent means that some party has sent wrong shares, now or earlier.
+// ErrInconsistent means that a party sent incorrect shares in this round or an earlier one.
 var ErrInconsistent = errors.New("the shares of the comparison do not fit together: " +
 	"a member has sent wrong ones, and public data do not tell which")
 
-// Sharing is Shamir's scheme with polynomials of degree Threshold, among 3 to 31 parties. Parties
-// count from 0, and party i has the point i+1. The field is the smallest that has these points.
+// Sharing is Shamir secret sharing among 3 to 31 parties, with polynomials of degree t = Threshold.
+// Parties are numbered from 0, and party i has evaluation point i+1. The field is the smallest
+// GF(2^b) that contains these points.
 type Sharing struct{ Parties, Threshold int }
 
-// Planes returns b, the number of planes of a [Vector].
+// Planes returns the number of bit planes in a [Vector], which is the b of GF(2^b).
 func (s Sharing) Planes() int { return bits.Len(uint(s.Parties)) }
 
-// Multipliers returns 2t+1. That many parties, the first ones, deal the products of their shares.
+// Multipliers returns 2t+1. In a multiplication, the first 2t+1 parties reshare the products of
+// their shares.
 func (s Sharing) Multipliers() int { return 2*s.Threshold + 1 }
 
-// Embed returns a list of bits as a vector.
+// Embed converts a packed bit list to a vector of the field elements 0 and 1.
 func (s Sharing) Embed(list []byte) Vector {
 	v := zero(s.Planes(), len(list))
 	copy(v[0], list)
 	return v
 }
 
-// seeded reports whether a party gets a seed in place of its share: the dealer and the next t-1 do.
+// seeded reports whether party receives a seed instead of a full share. This applies to dealer and
+// the next t-1 parties, in cyclic order.
 func (s Sharing) seeded(dealer, party int) bool {
 	return (party-dealer+s.Parties)%s.Parties < s.Threshold
 }
 
-// Dealt returns the length of a dealer's message to a party, for a vector of a given Len.
+// Dealt returns the length in bytes of the message from dealer to party, for a vector whose Len is
+// size.
 func (s Sharing) Dealt(dealer, party, size int) int {
 	if s.seeded(dealer, party) {
 		return seedSize
@@ -47,8 +51,9 @@ func (s Sharing) Dealt(dealer, party, size int) int {
 	return s.Planes() * size
 }
 
-// Deal yields the message to each party, the dealer included. The shares that follow from the t
-// seeds are uniform, and with the secret they determine the polynomial.
+// Deal splits secret into shares and yields each party's index and message, including the dealer's
+// own. Of the messages, t are seeds that expand to uniform shares; these shares and the secret
+// determine the polynomial.
 func (s Sharing) Deal(dealer int, secret Vector, random io.Reader) iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {
 		points, values := []int{0}, []Vector{secret}
@@ -68,7 +73,8 @@ func (s Sharing) Deal(dealer int, secret Vector, random io.Reader) iter.Seq2[int
 	}
 }
 
-// Share returns the share in a dealer's message, whose length must be that of [Sharing.Dealt].
+// Share decodes party's share from dealer's message, which must have the length returned by
+// [Sharing.Dealt].
 func (s Sharing) Share(dealer, party, size int, message []byte) Vector {
 	if s.seeded(dealer, party) {
 		message = read(sample.Stream([seedSize]byte(message)), s.Planes()*size)
@@ -76,8 +82,8 @@ func (s Sharing) Share(dealer, party, size int, message []byte) Vector {
 	return parse(s.Planes(), message)
 }
 
-// Reduce returns a party's share of a product, from its shares of what each multiplier has dealt
-// [GRR98].
+// Reduce performs degree reduction [GRR98]: it combines the shares that a party received from the
+// first 2t+1 parties into its degree-t share of the product.
 func (s Sharing) Reduce(shares []Vector) Vector {
 	points := make([]int, s.Multipliers())
 	for party := range points {
@@ -86,9 +92,10 @@ func (s Sharing) Reduce(shares []Vector) Vector {
 	return s.interpolate(0, points, shares)
 }
 
-// Open returns a shared list of bits. shares has the [Vector.Bytes] of each party, all of one length,
-// or nil for a party that is absent. More than t must be there. The error is [ErrInconsistent] if
-// they do not lie on one polynomial, or its values are not bits.
+// Open reconstructs a shared bit list. shares[i] is party i's share as encoded by [Vector.Bytes],
+// or nil if the party is absent. More than t shares must be present, all of the same length. Open
+// returns [ErrInconsistent] if they do not lie on one polynomial or a reconstructed value is not 0
+// or 1.
 func (s Sharing) Open(shares [][]byte) ([]byte, error) {
 	var points []int
 	var values []Vector
@@ -109,7 +116,7 @@ func (s Sharing) Open(shares [][]byte) ([]byte, error) {
 	return secret[0], nil
 }
 
-// interpolate returns the value at x of the polynomial of the lowest degree through some values.
+// interpolate evaluates at x the lowest-degree polynomial that maps points[i] to values[i].
 func (s Sharing) interpolate(x int, points []int, values []Vector) Vector {
 	b := s.Planes()
 	sum := zero(b, values[0].Len())
@@ -121,6 +128,7 @@ func (s Sharing) interpolate(x int, points []int, values []Vector) Vector {
 				denominator = multiply(b, denominator, point^other)
 			}
 		}
+		// The field has at most 32 elements, so divide by exhaustive search.
 		factor := 0
 		for multiply(b, factor, denominator) != numerator {
 			factor++
@@ -135,7 +143,7 @@ func (s Sharing) interpolate(x int, points []int, values []Vector) Vector {
 func read(stream io.Reader, size int) []byte {
 	data := make([]byte, size)
 	if _, err := io.ReadFull(stream, data); err != nil {
-		panic("ladder: " + err.Error()) // a key stream does not end
+		panic("ladder: " + err.Error()) // unreachable with a key stream, which never ends
 	}
 	return data
 }

@@ -5,16 +5,17 @@ import (
 	"slices"
 )
 
-// Word is the number of bytes to which a list of bits is padded with zeros.
+// Word is the padding unit in bytes: bit lists are zero-padded to a multiple of it.
 const Word = 8
 
-// Size returns the number of bytes of a list of bits.
+// Size returns the padded length in bytes of a list with one bit per position.
 func Size(positions int) int { return (positions + 8*Word - 1) / (8 * Word) * Word }
 
-// Bit returns the bit at a position of a list. Position 0 is the lowest bit of the first byte.
+// Bit returns the bit of list at position. Position 0 is the lowest bit of the first byte.
 func Bit(list []byte, position int) byte { return list[position/8] >> (position % 8) & 1 }
 
-// Lists returns the lists of the bits 0 to bits-1 of some numbers, one after the other.
+// Lists transposes numbers into concatenated bit lists. List i, for i < bits, holds bit i of every
+// number.
 func Lists(numbers []uint64, bits int) []byte {
 	size := Size(len(numbers))
 	lists := make([]byte, bits*size)
@@ -26,7 +27,7 @@ func Lists(numbers []uint64, bits int) []byte {
 	return lists
 }
 
-// Number returns the number at a position of the result of [Lists].
+// Number extracts the number at position from lists, which must be in the format of [Lists].
 func Number(lists []byte, position, bits int) (number uint64) {
 	for bit := range bits {
 		number |= uint64(Bit(lists[bit*len(lists)/bits:], position)) << bit
@@ -34,17 +35,17 @@ func Number(lists []byte, position, bits int) (number uint64) {
 	return number
 }
 
-// Vector has an element of GF(2^b) for each position. Its plane i is the list of their bits i, the
-// coefficients of x^i. No exported function changes a Vector.
+// Vector is a bit-sliced vector over GF(2^b). It consists of b bit lists, called planes; plane i
+// holds every element's coefficient of x^i. No exported function modifies a Vector.
 type Vector [][]byte
 
-// Len returns the number of bytes of a plane.
+// Len returns the length of one plane in bytes.
 func (v Vector) Len() int { return len(v[0]) }
 
-// Bytes returns the planes, one after the other.
+// Bytes returns the concatenation of the planes.
 func (v Vector) Bytes() []byte { return slices.Concat(v...) }
 
-// Slice returns the positions in some bytes of each plane.
+// Slice returns the subvector formed by bytes [from, to) of each plane. It shares memory with v.
 func (v Vector) Slice(from, to int) Vector {
 	part := make(Vector, len(v))
 	for i, plane := range v {
@@ -53,7 +54,7 @@ func (v Vector) Slice(from, to int) Vector {
 	return part
 }
 
-// Gather returns the elements at some positions.
+// Gather returns a new vector of the elements at the given positions.
 func (v Vector) Gather(positions []uint32) Vector {
 	picked := zero(len(v), Size(len(positions)))
 	for i, plane := range v {
@@ -97,7 +98,7 @@ func (v Vector) plus(w Vector) Vector {
 	return sum
 }
 
-// times returns v·w, position by position.
+// times returns the element-wise product of v and w.
 func (v Vector) times(w Vector) Vector {
 	product, both := zero(len(v), v.Len()), make([]byte, v.Len())
 	for i, x := range v {
@@ -111,7 +112,7 @@ func (v Vector) times(w Vector) Vector {
 	return product
 }
 
-// add adds a public element to v at the positions whose bit is set.
+// add adds a public field element to v, in place, at each position whose bit is set in list.
 func (v Vector) add(element int, list []byte) {
 	for i, plane := range v {
 		if element>>i&1 == 1 {

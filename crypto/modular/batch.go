@@ -7,20 +7,21 @@ import (
 	"sync/atomic"
 )
 
-// Grains: the smallest number of elements in a chunk, by the cost of an element.
+// Grain sizes for spread. The grain is the minimum number of elements per chunk of work, and is
+// larger for cheaper elements.
 const (
-	heavy      = 1  // an exponentiation
-	cheap      = 16 // about one multiplication or less
-	cheapPacks = 4  // the same for packs
+	heavy      = 1  // each element costs about one exponentiation
+	cheap      = 16 // each element costs about one multiplication or less
+	cheapPacks = 4  // each element is a pack that costs about one multiplication or less
 )
 
-// chunksPerWorker balances two costs: uneven elements, which favor small chunks, and fetching a
-// chunk.
+// chunksPerWorker is a trade-off: more chunks balance uneven work better, but each adds scheduling
+// overhead.
 const chunksPerWorker = 8
 
-// spread calls work once on each of up to GOMAXPROCS goroutines, including the caller's. The calls
-// share chunks, ranges that together cover 0..n-1 once. A chunk has at least grain elements, except
-// for the last one. So a batch of up to grain elements stays on the caller's goroutine.
+// spread splits [0, n) into chunks and calls work once on each of up to GOMAXPROCS goroutines,
+// including the caller's. The calls share an iterator that yields each chunk once. All chunks but
+// the last have at least grain elements, so no goroutine is started if n <= grain.
 func spread(n, grain int, work func(chunks iter.Seq2[int, int])) {
 	workers := runtime.GOMAXPROCS(0)
 	size := max(grain, ceilDiv(n, workers*chunksPerWorker))
@@ -44,8 +45,8 @@ func spread(n, grain int, work func(chunks iter.Seq2[int, int])) {
 	group.Wait()
 }
 
-// each calls work for every i in 0..n-1. The worker has working memory for the given number of
-// packs, which is free at the start of a call.
+// each calls work in parallel for every i in [0, n). Each call receives a worker with enough free
+// scratch memory for the given number of packs.
 func (c *context) each(n, grain, packs int, work func(w *worker, i int)) {
 	spread(n, grain, func(chunks iter.Seq2[int, int]) {
 		w := c.worker(packs)
@@ -59,15 +60,15 @@ func (c *context) each(n, grain, packs int, work func(w *worker, i int)) {
 	})
 }
 
-// eachPack is like each but calls work for at most a pack of consecutive elements at a time. The
-// grain is a number of packs.
+// eachPack is like each, but passes work a range of up to one pack of elements. grain is measured
+// in packs.
 func (c *context) eachPack(n, grain, packs int, work func(w *worker, from, to int)) {
 	lanes := c.e.lanes
 	c.each(ceilDiv(n, lanes), grain, packs, func(w *worker, p int) { work(w, p*lanes, min(n, (p+1)*lanes)) })
 }
 
-// fill returns a vector of n residues. The function work must set out, which holds at most a pack
-// of residues, to the residues that start at position at.
+// fill computes a new vector of n residues in parallel, one pack at a time. work must write to out
+// the residues starting at index at.
 func (r *Ring) fill(n, grain, packs int, work func(w *worker, out []uint64, at int)) *Vector {
 	v := r.empty(n)
 	r.context.eachPack(n, grain, packs, func(w *worker, from, to int) { work(w, v.residues(from, to), from) })

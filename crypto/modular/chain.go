@@ -8,26 +8,27 @@ import "slices"
 //
 //	x^a·y^b = x^(a-b)·(x·y)^b
 //
-// or, if a is much larger, x^a = (x²)^(a/2). It needs no tables, and every term costs less the more
-// terms there are. Each lane of a pack follows its own chain.
+// or, if a is much larger, x^a = (x²)^(a/2). The method needs no tables, and the cost per term
+// falls as the number of terms grows. Each lane of a pack runs its own chain.
 type chain struct {
-	heap   []term     // the terms that are left, the largest weight first
-	bases  [][]uint64 // by term: at first residues of the vector, which are not modified
-	memory []uint64   // a residue for each term, for its base once that changes
-	out    []uint64   // the product of the factors that are finished
-	empty  bool       // there is none so far
+	heap   []term     // remaining terms, as a max-heap by weight
+	bases  [][]uint64 // base of each term; initially aliases the input vector, which is never modified
+	memory []uint64   // storage for updated bases, one residue per term
+	out    []uint64   // product of the factors completed so far
+	empty  bool       // whether out is still the empty product, 1
 }
 
-// term is a base to the power of a weight that is not zero.
+// term represents chain.bases[base] raised to a non-zero weight.
 type term struct {
 	weight uint64
 	base   int
 }
 
-// halving is the ratio of the two largest weights from which the larger one is halved.
+// halvingRatio is the minimum ratio between the two largest weights at which a chain halves the
+// larger one instead of subtracting the smaller.
 const halving = 3
 
-// start begins the chain that sets out to the product of v[index[i]]^weights[i].
+// start resets c to compute the product of v[index[i]]^weights[i] into out.
 func (c *chain) start(out []uint64, v *Vector, index []uint32, weights []uint64) {
 	c.heap, c.bases = slices.Grow(c.heap[:0], len(index)), slices.Grow(c.bases[:0], len(index))
 	for i, weight := range weights {
@@ -74,13 +75,14 @@ func (c *chain) next() (z, x, y []uint64) {
 	return nil, nil, nil
 }
 
-// replace returns the memory for a base that is about to change.
+// replace points c.bases[base] at the chain's own storage and returns it, so that the base can be
+// updated without modifying the input.
 func (c *chain) replace(base int) []uint64 {
 	c.bases[base] = c.memory[base*len(c.out) : (base+1)*len(c.out)]
 	return c.bases[base]
 }
 
-// lower lowers the largest weight, and drops its term if nothing is left.
+// lower reduces the largest weight to weight, and removes its term if weight is 0.
 func (c *chain) lower(weight uint64) {
 	c.heap[0].weight = weight
 	if weight == 0 {
@@ -90,7 +92,7 @@ func (c *chain) lower(weight uint64) {
 	c.sink(0)
 }
 
-// sink moves a term down to its place in the heap.
+// siftDown moves term i down until the heap order is restored.
 func (c *chain) sink(i int) {
 	h := c.heap
 	for child := 2*i + 1; child < len(h); i, child = child, 2*child+1 {
@@ -104,8 +106,8 @@ func (c *chain) sink(i int) {
 	}
 }
 
-// follow completes chains, one in each lane. It calls start for a lane that is free, until that
-// returns false. It takes two packs.
+// runChains runs chains to completion, one per lane. Whenever a lane is idle it calls start to set
+// up another chain, until start returns false. It uses two packs of scratch memory.
 func (w *worker) follow(start func(c *chain) bool) {
 	var chains [maxLanes]chain
 	var others [maxLanes][]uint64

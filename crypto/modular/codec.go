@@ -8,32 +8,31 @@ import (
 	"slices"
 )
 
-// Codec encodes residues modulo a square N² for another process that goes on computing with them.
-// They stay in Montgomery form, which saves the multiplications of [Vector.Append] and
-// [Ring.Decode].
+// Codec encodes residues modulo a square N² for further computation in another process. They stay
+// in Montgomery form, which avoids the conversions in [Vector.Append] and [Ring.Decode].
 //
-// With the radix 2^r, a residue x is two big-endian numbers a and b below 2N, each of the size of
-// 2N, such that a + b·N ≡ x·2^r. So a residue has several encodings, and none of them is fit for
-// hashing or comparing. A Codec is immutable and safe for concurrent use.
+// With Montgomery radix 2^r, a residue x is encoded as two big-endian numbers a, b < 2N with a +
+// b·N ≡ x·2^r, each padded to the length of 2N. The encoding is not unique, so it is unsuitable for
+// hashing or comparison. A Codec is immutable and safe for concurrent use.
 type Codec struct {
 	ring    *Ring
-	limit   []byte  // 2N
-	in, out *Vector // the factors from and to the radix; nil if it is the ring's own
+	limit   []byte  // 2N in big-endian form: the exclusive bound on encoded numbers
+	in, out *Vector // radix conversion factors for decoding and encoding; nil for the ring's native radix
 }
 
-// room has space for a big-endian number of a pair, and for a word at its highest digit. On all
-// paths a digit lies within the eight bytes from its lowest bit on.
+// numberBuffer holds one half of a pair in big-endian form, padded so that even the top digit can
+// be accessed as a 64-bit word. On every backend, a digit spans at most eight bytes.
 type room [MaxBits/16 + 128]byte
 
-// Radix returns the r for which a [Codec] of this ring multiplies nothing. It depends on the path.
-// Radix panics unless the modulus is a square.
+// Radix returns the base-2 logarithm of the ring's native Montgomery radix, for which a [Codec]
+// needs no conversion. It depends on the backend. Radix panics unless the modulus is a square.
 func (r *Ring) Radix() int {
 	require(r.root != nil, "the modulus is not a square")
 	return r.context.e.digitBits * r.context.digits / 2
 }
 
-// Codec returns the codec for a radix. Any other than [Ring.Radix] costs one multiplication for
-// each residue. Codec panics unless the modulus is a square.
+// Codec returns a codec for the Montgomery radix 2^radix. A value other than [Ring.Radix] costs one
+// multiplication per residue. Codec panics unless the modulus is a square.
 func (r *Ring) Codec(radix int) *Codec {
 	shift := r.Radix() - radix
 	c := &Codec{ring: r, limit: new(big.Int).Lsh(r.root.m, 1).Bytes()}
@@ -49,8 +48,8 @@ func (r *Ring) Codec(radix int) *Codec {
 // Width returns the length of an encoded residue in bytes.
 func (c *Codec) Width() int { return 2 * len(c.limit) }
 
-// Append appends all residues to dst, and returns the extended slice. It panics if v has another
-// ring. It is constant-time.
+// Append appends the encoding of v to dst and returns the extended slice. It panics if v belongs to
+// a different ring. It runs in constant time.
 func (c *Codec) Append(dst []byte, v *Vector) []byte {
 	require(c.ring.same(v.ring), "encode a vector of another ring")
 	dst = slices.Grow(dst, v.n*c.Width())
@@ -67,10 +66,10 @@ func (c *Codec) Append(dst []byte, v *Vector) []byte {
 	return dst
 }
 
-// Decode decodes what [Codec.Append] has encoded with the same modulus and radix, on any path. It
-// returns [ErrLength] if the length of blob is not a multiple of [Codec.Width], and an
-// [ElementError] with [ErrRange] for the first residue with a number that is not below 2N. The
-// running time can depend on the residues. Decode does not retain blob.
+// Decode decodes the output of [Codec.Append]. The encoder must have used the same modulus and
+// radix, but may have used any backend. Decode returns [ErrLength] if len(blob) is not a multiple
+// of [Codec.Width], and an [ElementError] with [ErrRange] for the first residue that contains a
+// number >= 2N. The running time can depend on the residues. Decode does not retain blob.
 func (c *Codec) Decode(blob []byte) (*Vector, error) {
 	if len(blob)%c.Width() != 0 {
 		return nil, fmt.Errorf("modular: decode %d bytes with residues of %d: %w", len(blob), c.Width(), ErrLength)

@@ -2,20 +2,21 @@ package modular
 
 import "math/big"
 
-// combReader looks up the entries of a fixed base for some packs of exponents.
+// combReader fetches the [FixedBase] table entries needed by several packs of exponents.
 //
-// A lookup can serve several packs for the price of one. If there are too few, it also fetches
-// their entries for the next places, so a small batch costs no more for each exponent.
+// Some engines look up several packs at the cost of one. If there are too few packs to fill a
+// lookup, the reader prefetches entries for upcoming columns, so small batches cost no more per
+// exponent.
 type combReader struct {
 	f       *FixedBase
 	w       *worker
 	secret  *secrets
 	packs   int
-	buffers []uint64 // the result of the last lookup in each block
+	buffers []uint64 // results of the most recent lookups, with space for one per block
 }
 
-// reader returns a reader for up to maxCombPacks packs. For each block, it takes lookupPacks packs
-// of working memory.
+// reader returns a combReader for exps, which must fit in maxCombPacks packs. It takes lookupPacks
+// packs of w's scratch memory per table block.
 func (f *FixedBase) reader(w *worker, exps []*big.Int) combReader {
 	r := combReader{f: f, w: w, secret: w.secrets(f.bits), packs: ceilDiv(len(exps), w.e.lanes)}
 	r.buffers = w.take(f.shape.blocks * w.e.lookupPacks)
@@ -25,13 +26,14 @@ func (f *FixedBase) reader(w *worker, exps []*big.Int) combReader {
 	return r
 }
 
-// entries returns the entries of a block for pack p at a place. The caller must go through the
-// places of each block from the last to the first, and at each place through all packs in a row.
-// It may overwrite the result, which is valid until the next call.
+// entries returns the table entries for pack p at column place of block. The caller must visit each
+// block's columns in descending order, and all packs consecutively within a column. The result may
+// be overwritten, and is valid until the next call.
 func (r *combReader) entries(block, place, p int) []uint64 {
 	w, width := r.w, r.w.e.lookupPacks
 	buffer := r.buffers
-	// A block needs its own buffer only if a lookup spans several places. A shared one stays cached.
+	// Blocks need separate buffers only if a lookup spans several columns. Otherwise they share
+	// one, which stays in the CPU cache.
 	if r.packs%width != 0 {
 		buffer = buffer[block*width*w.size:]
 	}
@@ -42,8 +44,8 @@ func (r *combReader) entries(block, place, p int) []uint64 {
 	return w.pack(buffer, served%width)
 }
 
-// indices returns the indices for a lookup that starts with pack p at a place. Those past the
-// first place of the block repeat it, and their entries are not used.
+// indices returns the table indices for one lookup, starting with pack p at column place of block.
+// If the lookup runs past the block's column 0, that column is repeated as unused padding.
 func (r *combReader) indices(block, place, p int) []uint64 {
 	c, lanes := r.f.shape, r.w.e.lanes
 	for i := range r.w.e.lookupPacks {
@@ -56,7 +58,7 @@ func (r *combReader) indices(block, place, p int) []uint64 {
 	return r.w.lookups
 }
 
-// column returns the digit formed by the bits of exponent l in one column.
+// column returns the digit formed by the bits of exponent l in the given column of c.
 func (x *secrets) column(l int, c comb, column int) uint64 {
 	var digit uint64
 	value := x.value[l*x.words:][:x.words]

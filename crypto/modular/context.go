@@ -6,23 +6,24 @@ import (
 	"sync"
 )
 
-// context holds a modulus for each lane, in the form that an engine needs. All lanes can have the
-// same modulus or each its own. With R = 2^(digitBits·digits), a residue x is stored in Montgomery
-// form, as x·R mod m (Montgomery, "Modular multiplication without trial division", 1985). The
-// engine determines which representative of x·R is stored.
+// context holds a modulus and its precomputed constants for each lane of an engine. The lanes'
+// moduli may differ. A residue x is stored in Montgomery form, as x·R mod m with R =
+// 2^(digitBits·digits) (Montgomery, "Modular multiplication without trial division", 1985). The
+// engine determines which representative of x·R is stored. Rings with a square modulus use a
+// variant; see pairs.go.
 type context struct {
 	e        *engine
-	digits   int      // of a residue
-	size     int      // words in a pack
-	words    int      // 64-bit words of a residue that is not in Montgomery form
-	m        []uint64 // the moduli, a pack
-	unpacked []uint64 // m from engine.unpack
+	digits   int      // digits per residue
+	size     int      // words per pack
+	words    int      // 64-bit words per residue outside Montgomery form
+	m        []uint64 // pack holding each lane's modulus
+	unpacked []uint64 // m in the kernels' layout; see engine.unpack
 	k0       []uint64 // -1/m mod 2^digitBits, one word for each lane
-	toForm   []uint64 // R² mod m, a pack: converts to Montgomery form
-	one      []uint64 // R mod m, a pack: 1 in Montgomery form
-	plainOne []uint64 // 1, a pack: converts from Montgomery form
-	offset   []uint64 // a pack, only for pairs, where m is the root of the modulus
-	// Only the context of a ring, whose lanes all have the same modulus, has the following.
+	toForm   []uint64 // pack of R² mod m (R³ mod m² for pairs), for converting to Montgomery form
+	one      []uint64 // pack of ones in Montgomery form
+	plainOne []uint64 // pack of plain ones, for converting from Montgomery form
+	offset   []uint64 // pack that keeps pair reductions non-negative; set only for pairs, whose modulus is m²
+	// The remaining fields are used only by a Ring's context, where all lanes share one modulus.
 	oneResidue []uint64 // 1 in Montgomery form, as a single residue
 	pool       sync.Pool
 }
@@ -43,7 +44,7 @@ func newContext(e *engine, bitLen int) *context {
 	return c
 }
 
-// setModulus sets the modulus of lane l. It does not update one; call setOne after setting all
+// setModulus sets the modulus of lane l. It does not update c.one; call setOne after setting all
 // lanes.
 func (c *context) setModulus(l int, m *big.Int) {
 	words := make([]uint64, c.words)
@@ -54,19 +55,19 @@ func (c *context) setModulus(l int, m *big.Int) {
 	c.setLane(c.toForm, l, wordsOf(words, square.Mod(square, m)))
 }
 
-// unpackModuli updates unpacked after a change of m.
+// unpackModuli recomputes c.unpacked after c.m has changed.
 func (c *context) unpackModuli() {
 	if c.e.unpack != nil {
 		c.e.unpack(c.unpacked, c.m)
 	}
 }
 
-// setOne computes one from toForm.
+// setOne computes c.one from c.toForm, using t as scratch memory.
 func (c *context) setOne(t []uint64) {
 	c.e.mul(c.one, c.toForm, c.plainOne, &operands{m: c.m, unpacked: c.unpacked, k0: c.k0, t: t})
 }
 
-// ringContext returns a context with the same modulus in all lanes, and room for bitLen bits.
+// ringContext returns a context with modulus m in all lanes, sized for numbers of bitLen bits.
 func ringContext(e *engine, m *big.Int, bitLen int) *context {
 	c := newContext(e, bitLen)
 	c.setModulus(0, m)
@@ -75,7 +76,7 @@ func ringContext(e *engine, m *big.Int, bitLen int) *context {
 	return c
 }
 
-// fillLanes copies lane 0 to all lanes, and sets oneResidue.
+// fillLanes copies the constants of lane 0 to all other lanes and sets c.oneResidue.
 func (c *context) fillLanes() {
 	lanes := c.e.lanes
 	for _, pack := range [][]uint64{c.m, c.k0, c.toForm, c.one, c.offset} {
@@ -94,7 +95,7 @@ func (c *context) fillLanes() {
 // of the mask are set.
 func (c *context) mask() uint64 { return 1<<c.e.digitBits - 1 }
 
-// setLane sets the digits of a lane to a number in 64-bit words, least significant first.
+// setLane stores a number in lane l of pack. words holds the number, least significant word first.
 func (c *context) setLane(pack []uint64, l int, words []uint64) {
 	mask, lanes := c.mask(), c.e.lanes
 	for d := range len(pack) / lanes {
@@ -102,8 +103,7 @@ func (c *context) setLane(pack []uint64, l int, words []uint64) {
 	}
 }
 
-// digitAt returns 64 bits of a number, starting at the given bit. The number consists of words,
-// least significant first.
+// digitAt returns the 64 bits starting at offset bit of the little-endian number in words.
 func digitAt(words []uint64, bit int) uint64 {
 	k, shift := bit/64, bit%64
 	var digit uint64
@@ -116,8 +116,8 @@ func digitAt(words []uint64, bit int) uint64 {
 	return digit
 }
 
-// lane converts the digits of a lane to 64-bit words, least significant first. The number must fit
-// into words.
+// lane writes the number in lane l of pack to words, least significant word first. The number must
+// fit.
 func (c *context) lane(words, pack []uint64, l int) {
 	k, have := 0, 0
 	var word uint64
@@ -139,9 +139,9 @@ func (c *context) lane(words, pack []uint64, l int) {
 	}
 }
 
-// subtractModulus subtracts the modulus from every lane that is not below it, and returns 1 for
-// these lanes and 0 for the others. All lanes must be below 2m. Neither branches nor addresses
-// depend on the values.
+// subtractModulus subtracts the modulus m from every lane whose value is at least m. It returns 1
+// for those lanes and 0 for the others. All values must be below 2m. Neither branches nor memory
+// addresses depend on the values.
 func (c *context) subtractModulus(pack []uint64) (subtracted [maxLanes]uint64) {
 	mask, lanes := c.mask(), c.e.lanes
 	m := c.m[:len(pack)]
@@ -160,7 +160,8 @@ func (c *context) subtractModulus(pack []uint64) (subtracted [maxLanes]uint64) {
 	return subtracted
 }
 
-// wordsOf sets words, least significant first, to x >= 0, which must fit, and returns words.
+// wordsOf writes x to words, least significant word first, and returns words. x must be
+// non-negative and must fit.
 func wordsOf(words []uint64, x *big.Int) []uint64 {
 	clear(words)
 	for i, w := range x.Bits() {
@@ -170,7 +171,7 @@ func wordsOf(words []uint64, x *big.Int) []uint64 {
 	return words
 }
 
-// setWords sets z to the number in words, least significant first, in new memory.
+// setWords sets z to a copy of the little-endian number in words and returns z.
 func setWords(z *big.Int, words []uint64) *big.Int {
 	out := make([]big.Word, len(words)*64/bits.UintSize)
 	for i := range out {

@@ -7,10 +7,11 @@ import (
 	"riskprop/crypto/modular/internal/ifma"
 )
 
-// packedBits is the limit for the moduli of a divisorPack.
+// packedBits is the maximum bit length of a modulus in a divisorPack.
 const packedBits = 51
 
-// divisorPack is eight products of consecutive primes, with the tables for them.
+// divisorPack holds the trial division tables for eight moduli, one per lane. Each modulus is a
+// product of consecutive primes.
 type divisorPack struct{ moduli, primes []uint64 }
 
 func newDivisorPacks(primes []int) []divisorPack {
@@ -23,8 +24,8 @@ func newDivisorPacks(primes []int) []divisorPack {
 	return packs
 }
 
-// newDivisorPack returns a pack of the first primes, and the other primes. If there are too few,
-// the last product is repeated.
+// newDivisorPack builds a pack from a prefix of primes and returns the unused primes. If the primes
+// run out, the remaining lanes repeat the last modulus.
 func newDivisorPack(primes []int) (pack divisorPack, rest []int) {
 	pack.moduli = make([]uint64, (ifma.Run+3)*ifma.Lanes)
 	var factors [ifma.Lanes][]int
@@ -39,7 +40,7 @@ func newDivisorPack(primes []int) (pack divisorPack, rest []int) {
 		}
 		most = max(most, len(factors[l]))
 		set := func(row int, value uint64) { pack.moduli[row*ifma.Lanes+l] = value }
-		power := uint64(1) // of 2^52
+		power := uint64(1) // 2^(52·i) mod m
 		for i := range ifma.Run {
 			set(ifma.Run-1-i, power)
 			power = timesDigit(power, m)
@@ -64,20 +65,21 @@ func timesDigit(x, m uint64) uint64 {
 	return bits.Rem64(x>>(64-ifma.DigitBits), x<<ifma.DigitBits, m)
 }
 
-// dividePacks applies each pack to all remaining numbers before it goes on to the next, so that the
-// tables are read only once.
+// dividePacks sets out[i] to whether ns[i] is divisible by none of the primes in packs. It tests
+// all remaining numbers against one pack at a time, so that each table is loaded only once.
 func dividePacks(packs []divisorPack, out []bool, ns []*big.Int) {
 	longest := 0
 	for _, n := range ns {
 		longest = max(longest, n.BitLen())
 	}
-	// Each run has Run digits of every number, and the most significant ones come first.
+	// Split the numbers into groups of ifma.Run digits, most significant first. runs[r] holds group
+	// r of every number.
 	runs := make([][]uint64, ceilDiv(longest, ifma.Run*ifma.DigitBits))
 	words := make([]uint64, ceilDiv(longest, 64))
 	for r := range runs {
 		runs[r] = make([]uint64, len(ns)*ifma.Run)
 	}
-	left := make([]int, len(ns)) // positions of the remaining numbers
+	left := make([]int, len(ns)) // indices of the numbers with no divisor found yet
 	for i, n := range ns {
 		wordsOf(words, n)
 		for d := range len(runs) * ifma.Run {
@@ -102,7 +104,8 @@ func dividePacks(packs []divisorPack, out []bool, ns []*big.Int) {
 			if lanes[0]&lanes[1]&lanes[2]&lanes[3]&lanes[4]&lanes[5]&lanes[6]&lanes[7]&ifma.Indivisible != 0 {
 				continue
 			}
-			// The last remaining number takes the place of this one.
+			// A prime divides this number. Remove it by moving the last remaining number into its
+			// place.
 			out[left[i]] = false
 			last := len(left) - 1
 			left[i], left = left[last], left[:last]

@@ -9,41 +9,39 @@ import (
 )
 
 const (
-	dividendBlock = 16 // words of a number that are reduced together
-	divisorBits   = 59 // limit for moduli: (dividendBlock+2)·2^59 < 2^64, so no sum overflows
+	dividendBlock = 16 // number of dividend words reduced per step
+	divisorBits   = 59 // maximum modulus length; (dividendBlock+2)·2^59 < 2^64, so no sum overflows
 	maxPrimeBits  = 50
 )
 
 // Divisors performs trial division by a list of odd primes. It is immutable and safe for concurrent
 // use.
 //
-// Numbers are reduced modulo products of several primes that fit into a word. With a table of the
-// powers of 2^64, a reduction is a sum of products of words and needs no division. The products are
-// processed in the order of the list, and a number is dropped at the first prime that divides it.
-// So the smallest primes, which divide the most numbers, should come first. The path ifma uses
-// eight products at once.
+// Numbers are reduced modulo word-sized products of several primes. A table of powers of 2^64 turns
+// each reduction into multiplications and additions, with no division. Primes are tried in list
+// order, and a number is dropped as soon as one divides it, so the smallest primes should come
+// first. The ifma backend tests eight products at once.
 type Divisors struct {
 	moduli []divisor
 	primes []divisible
-	packs  []divisorPack // only on the path ifma, which does not need the others
+	packs  []divisorPack // used instead of moduli and primes on the ifma backend
 }
 
 // divisor is a product m of consecutive primes.
 type divisor struct {
-	powers   [dividendBlock]uint64 // 2^(64·j) mod m
-	next     uint64                // 2^(64·(dividendBlock+1)) mod m, the weight of a reduced block
+	powers   [dividendBlock]uint64 // powers[j] = 2^(64·j) mod m
+	next     uint64                // 2^(64·(dividendBlock+1)) mod m; scales the previous block's remainder
 	m        uint64
 	inverse  uint64 // 1/m mod 2^64
-	from, to int    // range of its primes
+	from, to int    // m is the product of Divisors.primes[from:to]
 }
 
-// divisible recognizes the multiples x of an odd p: x·p^-1 mod 2^64 is at most (2^64-1)/p for them,
-// and larger for all other numbers.
+// divisible holds the constants for testing divisibility by an odd p: x is a multiple of p if and
+// only if x·p^-1 mod 2^64 <= (2^64-1)/p.
 type divisible struct{ inverse, limit uint64 }
 
-// NewDivisors returns the tables for primes below 2^50, which take about 80 bytes per prime. It
-// panics if a number is even or below 3. It does not check that the numbers are prime, because that
-// is not needed.
+// NewDivisors precomputes trial division tables for primes, using about 80 bytes per prime. It
+// panics unless every entry is odd and in [3, 2^50). Primality is neither required nor checked.
 func NewDivisors(primes []int) *Divisors { return newDivisors(selected(), primes) }
 
 func newDivisors(e *engine, primes []int) *Divisors {
@@ -67,8 +65,8 @@ func newDivisors(e *engine, primes []int) *Divisors {
 	return d
 }
 
-// product returns the product of the first primes, as many as surely fit into the given number of
-// bits, and their number.
+// product multiplies the leading entries of primes for as long as the result is certain to fit in
+// limit bits. It returns the product and the number of primes used.
 func product(primes []int, limit int) (m uint64, count int) {
 	m = 1
 	for _, p := range primes {
@@ -102,9 +100,9 @@ func inverseOfWord(odd uint64) uint64 {
 	return x
 }
 
-// Coprime reports for every number whether none of the divisors divides it. It panics unless all
-// numbers are positive. It is not constant-time; for a number without divisors in the list, the
-// time depends only on its length.
+// Coprime reports, for each number in ns, whether it is divisible by none of d's primes. It panics
+// unless all numbers are positive. It is not constant-time, but the time spent on a number that
+// passes depends only on its length.
 func (d *Divisors) Coprime(ns []*big.Int) []bool {
 	requireAll(ns, positive, "number %d must be positive")
 	out := make([]bool, len(ns))
@@ -120,8 +118,8 @@ func (d *Divisors) Coprime(ns []*big.Int) []bool {
 	return out
 }
 
-// divide applies each modulus to all remaining numbers before it goes on to the next, so that the
-// tables are read only once.
+// divide sets out[i] to whether ns[i] is divisible by none of d's primes. It tests all remaining
+// numbers against one modulus at a time, so that each table is loaded only once.
 func (d *Divisors) divide(out []bool, ns []*big.Int) {
 	type dividend struct {
 		index int
@@ -146,14 +144,14 @@ func (d *Divisors) divide(out []bool, ns []*big.Int) {
 	}
 }
 
-// reduce returns a number below 2^64 that is congruent to words·2^-64 modulo m. It has the same
-// divisors among the primes of m.
+// reduce returns a 64-bit value congruent to words·2^-64 modulo d.m. A prime factor of d.m divides
+// the result if and only if it divides the input.
 func (d *divisor) reduce(words []uint64) uint64 {
 	var r uint64
 	for at := len(words) - dividendBlock; at >= 0; at -= dividendBlock {
 		block := (*[dividendBlock]uint64)(words[at:])
 		high, low := bits.Mul64(r, d.next)
-		var high2, low2, carry uint64 // a second sum, independent of the first
+		var high2, low2, carry uint64 // independent second accumulator, for the odd-indexed words
 		for j := 0; j < dividendBlock; j += 2 {
 			h, l := bits.Mul64(block[j], d.powers[j])
 			low, carry = bits.Add64(low, l, 0)
@@ -164,7 +162,9 @@ func (d *divisor) reduce(words []uint64) uint64 {
 		}
 		low, carry = bits.Add64(low, low2, 0)
 		high, _ = bits.Add64(high, high2, carry)
-		quotient, _ := bits.Mul64(low*d.inverse, d.m) // the low word of this product is low
+		// Montgomery reduction: this product's low word equals low, so only the high words need
+		// subtracting.
+		quotient, _ := bits.Mul64(low*d.inverse, d.m)
 		r = high - quotient + d.m
 	}
 	return r

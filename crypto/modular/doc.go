@@ -17,8 +17,8 @@
 //
 // A [FixedBase] raises a base that is known in advance to many exponents. [ExpBatch] and
 // [JacobiBatch] process batches in which every element has its own modulus, as in the search for a
-// biprime. [Divisors] performs trial division. A [Codec] hands residues to another process without
-// converting them.
+// biprime. [Divisors] performs trial division. A [Codec] serializes residues for another process
+// without converting their representation.
 //
 // # Conventions
 //
@@ -28,25 +28,26 @@
 // caller's goroutine with the prefix "modular:". Invalid data from other parties gives an error:
 // [ErrLength], or an [ElementError] that wraps [ErrRange] or [ErrNotUnit].
 //
-// # Paths
+// # Backends
 //
-// There are four implementations, called paths, with identical results. The path is chosen once,
-// when the package is first used; see [Path].
+// There are four backends, which give identical results. One is chosen when the package is first
+// used; see [Path].
 //
 //   - ifma multiplies eight residues at once (AVX512-IFMA, 52-bit digits).
-//   - avx2 multiplies four residues at once (VPMULUDQ, on the halves of 56-bit digits). It leaves
-//     moduli of more than 6,888 bits to the next path, unless they are squares.
+//   - avx2 multiplies four residues at once (VPMULUDQ, on the halves of 56-bit digits). It falls
+//     back to the next available backend for non-square moduli of more than 6,888 bits.
 //   - adx multiplies one residue at a time (MULX, ADCX and ADOX, 64-bit digits).
 //   - portable multiplies one residue at a time, in Go. It runs on all machines.
 //
-// Each path has its own kernels, functions that multiply, square and select. All paths share one
-// set of algorithms, which work on packs of as many residues as the kernels multiply at once. A
-// pack takes the same time however many of its lanes are used, so batches should fill them.
+// Each backend has its own kernels: the functions that multiply, square and select. The algorithms
+// are shared and operate on packs. A pack is a group of residues that a kernel processes at once,
+// one in each lane. A partly filled pack takes as long as a full one, so batches should fill all
+// lanes.
 //
-// Residues are kept in Montgomery form until they leave a vector. Montgomery multiplication needs
-// no division: it costs as much as two plain multiplications, and conversion in either direction
-// costs one Montgomery multiplication. Modulo a square, such as N² for Paillier's ciphertexts,
-// residues are pairs of numbers modulo N, and multiplications are faster by half.
+// Vectors store residues in Montgomery form. Montgomery multiplication needs no division and costs
+// as much as two plain multiplications; conversion in either direction costs one Montgomery
+// multiplication. Modulo a square, such as N² for Paillier ciphertexts, residues are stored as
+// pairs of numbers modulo N, which makes multiplication about 1.5 times as fast.
 //
 // # Constant time
 //
@@ -57,14 +58,14 @@
 // table entries are selected by reading all of them, with masks or with permutations of registers,
 // the number of windows follows from a public bound, and the final subtraction is masked.
 //
-// This holds on all paths, provided that the processor multiplies two 64-bit words in the same time
-// whatever their values, and on the path portable, that the compiler adds no branches; see
-// [math/bits]. There is one exception: a [math/big.Int] has no leading zeros, so wherever one is
-// passed in or returned, its length can be observed. Working memory is not erased.
+// This holds on all backends, provided that the processor's 64-bit multiplication is constant-time
+// and, for the portable backend, that the compiler adds no branches; see [math/bits]. There is one
+// exception: a [math/big.Int] has no leading zeros, so wherever one is passed in or returned, its
+// length can be observed. Scratch memory is not erased.
 //
-// [Vector.MultiExp] takes a time that depends on its weights, which must be public or known only to
-// the caller. [Vector.Inverse], [Vector.NonUnit], [JacobiBatch] and [Divisors.Coprime] take
-// variable time.
+// The running time of [Vector.MultiExp] depends on its weights, so they must be public unless
+// nobody else can observe the machine. [Vector.Inverse], [Vector.NonUnit], [JacobiBatch] and
+// [Divisors.Coprime] take variable time.
 //
 // This package is exported for riskprop's own protocol. Programs should use
 // [riskprop/party/riskprop].

@@ -6,7 +6,7 @@ import (
 	"math/big"
 )
 
-// Errors for invalid data from outside.
+// Errors returned for invalid external input.
 var (
 	// ErrLength means that the length of an encoding is not a multiple of the residue width.
 	ErrLength = errors.New("length is not a multiple of the residue width")
@@ -19,13 +19,13 @@ var (
 
 // ElementError identifies the invalid element of a batch. Err is [ErrRange] or [ErrNotUnit].
 type ElementError struct {
-	Index int // position in the batch, from 0
+	Index int // zero-based position in the batch
 	Err   error
 }
 
 func (e *ElementError) Error() string { return fmt.Sprintf("modular: element %d: %v", e.Index, e.Err) }
 
-// Unwrap returns the reason.
+// Unwrap returns e.Err.
 func (e *ElementError) Unwrap() error { return e.Err }
 
 // require panics with a formatted message unless ok is true. It checks conditions that only a
@@ -41,7 +41,8 @@ func require(ok bool, format string, args ...int) {
 	panic("modular: " + fmt.Sprintf(format, values...))
 }
 
-// requireAll panics with a message that names the first number for which ok returns false.
+// requireAll panics if ok returns false for an element of xs, formatting the message with that
+// element's index.
 func requireAll(xs []*big.Int, ok func(x *big.Int) bool, format string) {
 	for i, x := range xs {
 		require(ok(x), format, i)

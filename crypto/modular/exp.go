@@ -18,11 +18,11 @@ func (v *Vector) Exp(e *big.Int) *Vector {
 	case e.Sign() == 0:
 		return v.ring.ones(v.n)
 	}
-	// All lanes take the same sliding windows over the bits of e.
+	// The lanes share one exponent, so its sliding windows are computed once.
 	window := slidingWindow(e.BitLen())
 	steps := slide(e, window)
 	return v.ring.fill(v.n, heavy, 2+1<<(window-1), func(w *worker, out []uint64, at int) {
-		odd := w.take(1 << (window - 1)) // pack k holds the power 2k+1
+		odd := w.take(1 << (window - 1)) // pack k holds base^(2k+1)
 		x, z := w.take(1), w.take(1)
 		w.load(x, v.residues(at, at+len(out)/w.digits))
 		copy(w.pack(odd, 0), x)
@@ -49,7 +49,8 @@ func (r *Ring) ones(n int) *Vector {
 	return v
 }
 
-// step is a multiplication by an odd power and the number of squarings that follow it.
+// step is one step of a sliding-window exponentiation: multiply by base^digit, where digit is odd,
+// then square the given number of times.
 type step struct{ digit, squarings int }
 
 // slide splits e > 0 into odd digits below 2^window, starting at the most significant bit.
@@ -78,8 +79,9 @@ func slide(e *big.Int, window int) []step {
 	return steps
 }
 
-// slidingWindow returns the window with the fewest multiplications: a table of odd powers, and on
-// average a multiplication for every window+1 bits.
+// slidingWindow returns the window width that minimizes multiplications for an exponent of bitLen
+// bits. The cost is that of building the table of odd powers, plus on average one multiplication
+// per width+1 bits.
 func slidingWindow(bitLen int) int {
 	best, least := 1, bitLen
 	for w := 1; w <= maxWindow; w++ {
@@ -112,8 +114,9 @@ func (v *Vector) ExpSecret(e *big.Int, bits int) *Vector {
 	})
 }
 
-// fixedWindow returns the window with the lowest cost: a table of all powers, and a multiplication
-// and a masked selection for every digit.
+// fixedWindow returns the cheapest window width for a secret exponent of bitLen bits. The cost is
+// that of building the table of powers, plus one multiplication and one constant-time selection per
+// window.
 func fixedWindow(e *engine, bitLen, digits int) int {
 	best, least := 1, float64(2*bitLen)
 	for w := 1; w <= maxWindow; w++ {
@@ -140,7 +143,7 @@ func newSecrets(lanes, bitLen int) *secrets {
 // set sets the exponent of lane l to e.
 func (x *secrets) set(l int, e *big.Int) { wordsOf(x.value[l*x.words:(l+1)*x.words], e) }
 
-// add adds a public number to all exponents. The sums must fit.
+// add adds a public number to every exponent. Each sum must fit in x.words words.
 func (x *secrets) add(number *big.Int) {
 	words := wordsOf(make([]uint64, x.words), number)
 	for from := 0; from < len(x.value); from += x.words {
@@ -151,17 +154,17 @@ func (x *secrets) add(number *big.Int) {
 	}
 }
 
-// digit returns the bits from..from+window-1 of the exponent of lane l. Running time and addresses
-// depend only on the position.
+// digit returns bits [from, from+window) of lane l's exponent. Running time and memory addresses do
+// not depend on the exponent's value.
 func (x *secrets) digit(l, from, window int) uint64 {
 	return digitAt(x.value[l*x.words:(l+1)*x.words], from) & (1<<window - 1)
 }
 
-// secretPacks returns the number of packs that expSecret needs.
+// secretPacks returns the amount of scratch memory that expSecret needs, in packs.
 func secretPacks(window int) int { return 1<<window + 1 }
 
-// expSecret raises each lane of z to its exponent in x, using fixed windows. The exponents must
-// have a bound of at least one bit. Neither branches nor addresses depend on them.
+// expSecret raises each lane of z to its exponent in x, using fixed windows. x.bits must be at
+// least 1. Neither branches nor memory addresses depend on the exponents.
 func (w *worker) expSecret(z []uint64, x *secrets, window int) {
 	powers := w.take(1 << window)
 	factor := w.take(1)

@@ -5,12 +5,15 @@ import (
 	"math/bits"
 )
 
-// Powers of 4 need no table and few multiplications. Let 2^D be the base of the engine's digits,
-// and w a window of bits with 2·2^w <= D. For an exponent e with K digits to the base 2^w, let d_k
-// be the digits of e + D/2·(2^(wK) - 1)/(2^w - 1). Then e = Σ_{k<K} (d_k - D/2)·2^(wk) +
-// d_K·2^(wK). Multiplying by 4^(d - D/2) = 2^(2d-D) is a shift by 2d bits followed by a Montgomery
-// reduction by one digit. So an exponentiation consists of its squarings and, after every w of
-// them, a single row of digit products.
+// Powers of 4 can be computed with squarings and shifts, without a table. Let D be the engine's
+// digit size in bits, and w a window width with 2·2^w <= D. For an exponent e with K digits in base
+// 2^w, let d_k be the digits of e + D/2·(2^(wK) - 1)/(2^w - 1). Then
+//
+//	e = Σ_{k<K} (d_k - D/2)·2^(wk) + d_K·2^(wK)
+//
+// Multiplying by 4^(d - D/2) = 2^(2d-D) is a shift by 2d bits followed by a one-digit Montgomery
+// reduction. Each window therefore costs w squarings and a single row of digit products, instead of
+// a full multiplication.
 
 // allFour reports whether all bases are 4.
 func allFour(bases []*big.Int) bool {
@@ -22,7 +25,7 @@ func allFour(bases []*big.Int) bool {
 	return true
 }
 
-// expFour computes out[i] = 4^exp mod mod for all members. Neither branches nor addresses depend on
+// expFour is like exp, but specialized for base 4. Neither branches nor memory addresses depend on
 // the exponents.
 func (c *class) expFour(out []*big.Int, element element) {
 	e := c.e
@@ -31,7 +34,7 @@ func (c *class) expFour(out []*big.Int, element element) {
 	one := big.NewInt(1)
 	offsets := new(big.Int).Lsh(one, uint(window*digits)) // D/2·(2^(wK) - 1)/(2^w - 1)
 	offsets.Sub(offsets, one).Quo(offsets, big.NewInt(1<<window-1)).Mul(offsets, big.NewInt(int64(e.digitBits/2)))
-	start := new(big.Int).Lsh(one, uint(e.digitBits)) // 4^(D/2)
+	start := new(big.Int).Lsh(one, uint(e.digitBits)) // 4^(D/2), which cancels the -D/2 bias of the first shift
 	started := func(i int) (base, exp, mod *big.Int) {
 		_, exp, mod = element(i)
 		return start, exp, mod

@@ -1,6 +1,6 @@
 package modular
 
-// Horner packs every run of group consecutive residues into one:
+// Horner splits v into runs of length group and combines each run into one residue:
 //
 //	out[j] = ∏_{i < group} v[j·group + i]^(2^(shift·i))
 //
@@ -10,7 +10,7 @@ package modular
 func (v *Vector) Horner(group, shift int) *Vector {
 	require(group >= 1 && shift >= 0, "horner with groups of %d and a shift of %d", group, shift)
 	runs := ceilDiv(v.n, group)
-	// There are as many runs side by side as lanes. Missing residues at the end are replaced by 1.
+	// Each lane processes one run. An incomplete final run is padded with ones.
 	return v.ring.fill(runs, heavy, 2, func(w *worker, out []uint64, at int) {
 		x, z := w.take(1), w.take(1)
 		copy(z, w.one)

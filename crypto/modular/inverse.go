@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// inverseBlock is the number of packs that share one inversion. An inversion costs as much as 10 to
-// 15 multiplications on the path portable, and more on the others.
+// inverseBlock is the maximum number of packs that share one inversion. An inversion costs as much
+// as 10 to 15 multiplications on the portable backend, and more on the others.
 const inverseBlock = 128
 
 // NonUnit returns the position of the first residue that shares a factor with m, such as 0, or -1
@@ -19,7 +19,7 @@ func (v *Vector) NonUnit() int {
 	}
 	first := v
 	index := 0
-	for first.n > 1 { // first contains the first non-unit and starts at index
+	for first.n > 1 { // binary search: span starts at v[index] and contains the first non-unit
 		half := first.n / 2
 		if left := first.Slice(0, half); !left.productIsUnit() {
 			first = left
@@ -31,7 +31,7 @@ func (v *Vector) NonUnit() int {
 }
 
 func (v *Vector) productIsUnit() bool {
-	if root := v.ring.root; root != nil { // it has the same prime factors
+	if root := v.ring.root; root != nil { // N has the same prime factors as N², so work modulo N
 		v = v.productOfBlocks(root)
 	}
 	return coprime(v.Product(), v.ring.m)
@@ -52,7 +52,7 @@ func (v *Vector) Inverse() (*Vector, error) {
 	packs := min(inverseBlock, ceilDiv(max(1, ceilDiv(v.n, runtime.GOMAXPROCS(0))), c.e.lanes))
 	block := packs * c.e.lanes
 	out := v.ring.empty(v.n)
-	failed := make([]bool, ceilDiv(v.n, block)) // blocks that contain an element without an inverse
+	failed := make([]bool, ceilDiv(v.n, block)) // failed[b] is set if block b contains a non-invertible element
 	c.each(len(failed), heavy, packs+inverseScratch, func(w *worker, b int) {
 		lo, hi := b*block, min(v.n, (b+1)*block)
 		failed[b] = !w.invert(out.residues(lo, hi), v.residues(lo, hi), v.ring.m)
@@ -64,15 +64,17 @@ func (v *Vector) Inverse() (*Vector, error) {
 	return out, nil
 }
 
-// inverseScratch is the number of packs that invert needs in addition to the prefixes.
+// inverseScratch is the number of scratch packs that invert needs in addition to its prefix
+// products.
 const inverseScratch = 7
 
-// invert sets out to the inverses of one or more residues. It returns false if one of them has no
-// inverse. Every lane multiplies its own residues, and all lanes share one inversion.
+// invert writes the inverses of the input residues to out and reports whether all were invertible.
+// The input must not be empty. Each lane computes its own prefix products, and all lanes share one
+// inversion.
 func (w *worker) invert(out, in []uint64, m *big.Int) bool {
 	count := ceilDiv(len(in), w.size)
 	run := func(residues []uint64, k int) []uint64 { return residues[k*w.size : min(len(residues), (k+1)*w.size)] }
-	// Pack k of prefix is the product of the packs 0..k.
+	// Pack k of prefix is the product of input packs 0 to k.
 	prefix := w.take(count)
 	x := w.take(1)
 	inverse := w.take(1)
@@ -84,7 +86,7 @@ func (w *worker) invert(out, in []uint64, m *big.Int) bool {
 	if !w.invertLanes(inverse, w.pack(prefix, count-1), m) {
 		return false
 	}
-	for k := count - 1; k > 0; k-- { // inverse = 1/(product of the packs 0..k)
+	for k := count - 1; k > 0; k-- { // invariant: inverse = 1/(product of input packs 0 to k)
 		z := w.pack(prefix, k)
 		w.mul(z, inverse, w.pack(prefix, k-1))
 		w.store(run(out, k), z)
@@ -95,15 +97,16 @@ func (w *worker) invert(out, in []uint64, m *big.Int) bool {
 	return true
 }
 
-// invertLanes sets the lanes of z to the inverses of the lanes of x. It returns false if one of
-// them has no inverse. In the loop, lane l of others becomes the product of all lanes except l, and
-// every lane of total becomes the product of all lanes.
+// invertLanes sets each lane of z to the inverse of that lane of x, and reports whether all were
+// invertible.
 func (w *worker) invertLanes(z, x []uint64, m *big.Int) bool {
 	others := w.take(1)
 	total := w.take(1)
 	mate := w.take(1)
 	copy(total, x)
 	copy(others, w.one)
+	// After this loop, every lane of total holds the product of all lanes of x, and lane l of
+	// others holds the product of all lanes except l.
 	for distance := 1; distance < w.e.lanes; distance *= 2 {
 		for i := range mate {
 			mate[i] = total[i^distance]

@@ -12,10 +12,10 @@ import (
 // integers. Exponents must not be negative, and moduli must be odd and in [3, 2^MaxBits); otherwise
 // ExpBatch panics. Results share no memory with the arguments.
 //
-// The exponents can be secret. Elements whose moduli have the same number of digits are computed
-// together, with the number of windows for the longest exponent among them. The running time
-// depends on that length and on the moduli. It also depends on the bases that have to be reduced.
-// It is faster if all bases are 4.
+// The exponents may be secret. Elements whose moduli have the same number of digits are computed
+// together, with exponents padded to the longest among them. The running time depends on that
+// length, on the moduli, and on any bases that need reducing. ExpBatch is faster if all bases are
+// 4.
 func ExpBatch(bases, exps, mods []*big.Int) []*big.Int {
 	return expBatch(selected(), bases, exps, mods)
 }
@@ -44,12 +44,13 @@ func expBatch(e *engine, bases, exps, mods []*big.Int) []*big.Int {
 type class struct {
 	e       *engine
 	digits  int
-	modBits int   // bits of the longest modulus
-	expBits int   // bits of the longest exponent
-	members []int // positions in the batch, ascending
+	modBits int   // bit length of the longest modulus
+	expBits int   // bit length of the longest exponent
+	members []int // batch indices of the class's elements, in ascending order
 }
 
-// classify divides the elements 0..n-1 of a batch into classes, in descending order of digits.
+// classify groups the n elements of a batch by engine and modulus digit count. Classes with more
+// digits come first.
 func classify(e *engine, n int, exps, mods []*big.Int) []*class {
 	var classes []*class
 	for i := range n {
@@ -69,10 +70,11 @@ func classify(e *engine, n int, exps, mods []*big.Int) []*class {
 	return classes
 }
 
-// element returns the arguments for a position in the batch.
+// element returns the base, exponent and modulus at index i of a batch.
 type element func(i int) (base, exp, mod *big.Int)
 
-// exp computes out[i] for all members.
+// exp performs the modular exponentiation for each index i in c.members and stores the result in
+// out[i].
 func (c *class) exp(out []*big.Int, element element) {
 	if c.expBits == 0 {
 		for _, i := range c.members {
@@ -87,9 +89,9 @@ func (c *class) exp(out []*big.Int, element element) {
 	})
 }
 
-// each calls power for all members, a pack at a time. It must raise each lane of z, which is in
-// Montgomery form, to its exponent in x, for which there are expBits bits. It can take the given
-// number of packs.
+// each calls power on the class's elements, one pack at a time, and stores the results in out.
+// power must raise each lane of z, which is in Montgomery form, to its exponent in x. packs is the
+// amount of scratch memory that power may use, and expBits is the width of the exponents in x.
 func (c *class) each(
 	out []*big.Int, element element, packs, expBits int, power func(w *worker, z []uint64, x *secrets),
 ) {

@@ -14,8 +14,8 @@ import (
 // value has no rows.
 type Sums struct {
 	Offsets []int    // rows+1 offsets, ascending from 0 to the number of terms
-	Index   []uint32 // one for each term, below n
-	Weights []uint64 // one for each term
+	Index   []uint32 // vector index of each term; must be below n
+	Weights []uint64 // weight of each term
 }
 
 // Rows returns the number of rows.
@@ -52,14 +52,16 @@ func (s Sums) Validate(n int) error {
 // depend on the weights and the lengths of rows. The weights must therefore be public, or known
 // only to the caller on a machine that nobody else can observe.
 //
-// MultiExp cuts rows into segments, computes the segments, and multiplies the parts of each row.
+// MultiExp splits long rows into segments, computes them in parallel, and multiplies each row's
+// partial results.
 func (v *Vector) MultiExp(s Sums) *Vector {
 	if err := s.Validate(v.n); err != nil {
 		panic(err.Error())
 	}
 	c := v.ring.context
 	segments := s.segments(c.e.lanes * runtime.GOMAXPROCS(0))
-	order := make([]int, len(segments)) // the longest first, so that all lanes finish at about the same time
+	// Start the longest segments first, so that all lanes finish at about the same time.
+	order := make([]int, len(segments))
 	for k := range order {
 		order[k] = k
 	}
@@ -74,7 +76,8 @@ func (v *Vector) MultiExp(s Sums) *Vector {
 		}
 		return i < len(order)
 	}
-	spread(len(segments), c.e.lanes, func(iter.Seq2[int, int]) { // lanes take segments, not chunks
+	// The chunk iterator is unused, because each lane claims its next segment by calling start.
+	spread(len(segments), c.e.lanes, func(iter.Seq2[int, int]) {
 		w := c.worker(2)
 		w.follow(start)
 		c.pool.Put(w)
@@ -85,8 +88,8 @@ func (v *Vector) MultiExp(s Sums) *Vector {
 	return parts.join(segments, s.Rows())
 }
 
-// Limits for the number of terms at which a row is cut. Shorter segments cost more for each term,
-// and longer ones take more working memory.
+// Bounds on the row length, in terms, above which a row is split into segments. Shorter segments
+// cost more per term, and longer ones need more scratch memory.
 const (
 	minSegment = 32
 	maxSegment = 2048
@@ -97,8 +100,8 @@ type segment struct{ row, from, to int }
 
 func (g segment) terms() int { return g.to - g.from }
 
-// segments cuts the rows that have more than their share of the terms, given the number of lanes of
-// all cores together.
+// segments splits long rows so that the terms can be spread evenly over lanes, the total lane count
+// of all cores. Every row yields at least one segment.
 func (s Sums) segments(lanes int) []segment {
 	share := max(minSegment, ceilDiv(len(s.Index), lanes))
 	limit := ceilDiv(share, ceilDiv(share, maxSegment))
@@ -114,10 +117,10 @@ func (s Sums) segments(lanes int) []segment {
 	return segments
 }
 
-// join multiplies the parts of each row. It processes as many rows side by side as there are
-// lanes.
+// join multiplies the per-segment results in v into one residue per row. Each lane processes one
+// row.
 func (v *Vector) join(segments []segment, rows int) *Vector {
-	first := make([]int, rows+1) // index of the first part of each row
+	first := make([]int, rows+1) // index of each row's first segment
 	for _, s := range segments {
 		first[s.row+1]++
 	}

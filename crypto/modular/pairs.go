@@ -2,29 +2,29 @@ package modular
 
 import "math/big"
 
-// A residue x modulo a square N² is stored as a pair (a, b) of numbers modulo N, with
-// x·R ≡ a + b·N. That is Montgomery form to the base N (Dorais and Klyve, "A Wieferich prime search
-// up to 6.7·10^15", 2011). A product takes three products and two reductions of the size of N, where
-// a product of residues of full size takes four of each:
+// A residue x modulo a square N² is stored as a pair (a, b) of numbers modulo N, with x·R ≡ a +
+// b·N. This is the Montgomery form written in base N (Dorais and Klyve, "A Wieferich prime search
+// up to 6.7·10^15", 2011). Multiplying two pairs takes three multiplications and two reductions of
+// N-sized numbers, whereas full-size residues cost the equivalent of four of each:
 //
 //	(a + b·N)·(c + d·N) ≡ a·c + (a·d + b·c)·N
 //	a·c + q·N = z·R                                   q is the quotient of the reduction
 //	(a·c + s·N)/R ≡ z + (s - q)/R·N
 //
-// The reduction of s - q adds a multiple of N that is at least R, so that nothing is negative. It is
-// stored as offset, which is that multiple minus R-1.
+// To keep s - q non-negative, a multiple of N that is at least R-1 is added before the reduction.
+// The offset field stores that multiple minus (R-1).
 //
-// R is at least 16·N, and a and b stay below 2N. Since a is an integer and not a residue, whoever
-// subtracts N from it must add 1 to b.
+// R is at least 16·N, and a and b stay below 2N. The exact value of a matters, not just a mod N, so
+// code that subtracts N from a must add 1 to b.
 
-// spareBits is the length of R beyond that of N.
+// spareBits is the minimum headroom above the bit length of N. It ensures that R >= 16·N.
 const spareBits = 4
 
-// ofPairs returns an engine for residues that are pairs.
+// ofPairs returns a variant of e that stores residues modulo a square as pairs.
 func (e *engine) ofPairs() *engine {
 	p, s := *e, e.steps
 	p.pairs = true
-	p.selectCost = 1.6 * e.selectCost // because products are faster
+	p.selectCost = 1.6 * e.selectCost // the cost is relative to multiplication, which is faster for pairs
 	p.digits = func(bits int) int { return 2 * e.digits(ceilDiv(bits, 2)+spareBits) }
 	p.scratch = func(digits int) int { return (2*s.columns + 4) * digits / 2 * e.lanes }
 	p.mul = func(z, x, y []uint64, o *operands) {
@@ -46,7 +46,7 @@ func (e *engine) ofPairs() *engine {
 	return &p
 }
 
-// memory divides the working memory for pairs into the columns of two numbers and the rest.
+// memory splits o.t into two accumulators, t and sum, and scratch memory for the kernels.
 func (s *steps) memory(o *operands) (t, sum, work []uint64) {
 	size := s.columns * len(o.m)
 	return o.t[:size], o.t[size : 2*size], o.t[2*size:]
@@ -60,7 +60,7 @@ func (s *steps) reducePair(z, t, sum []uint64, shift uint64, o *operands) {
 	s.reduce(z[n:], sum, o)
 }
 
-// split converts numbers below N², one in each lane, to pairs (a, b) with a + b·N ≡ x/R.
+// split converts the number x < N² in each lane of z to a pair (a, b) with a + b·N ≡ x/R.
 func (w *worker) split(z []uint64) {
 	t, sum, _ := w.e.steps.memory(&w.ops)
 	w.e.steps.load(t, z)
@@ -68,12 +68,12 @@ func (w *worker) split(z []uint64) {
 	w.e.steps.reducePair(z, t, sum, 0, &w.ops)
 }
 
-// join converts pairs from Montgomery form to numbers below N². The reductions give at most N and
-// N+2, so a single subtraction is enough.
+// join converts the pair in each lane of z from Montgomery form to a number below N². The two
+// reductions yield at most N and N+2, so each needs only one conditional subtraction.
 func (w *worker) join(z []uint64) {
 	s, n := &w.e.steps, len(z)/2
 	t, sum, work := s.memory(&w.ops)
-	// load sets columns to x + above·R.
+	// load sets the accumulator t to x + above·R.
 	load := func(t, x, above []uint64) {
 		copy(work, x)
 		clear(work[n : 2*n])
@@ -83,7 +83,7 @@ func (w *worker) join(z []uint64) {
 	load(t, z[:n], nil)
 	s.reduce(z[:n], t, &w.ops)
 	over := w.subtractModulus(z[:n])
-	load(sum, z[n:], over[:w.e.lanes]) // R is 1 after the reduction
+	load(sum, z[n:], over[:w.e.lanes]) // add the carry times R, since the reduction divides by R
 	s.subtract(sum, t[:n], w.ops.offset, 0)
 	s.reduce(z[n:], sum, &w.ops)
 	w.subtractModulus(z[n:])
@@ -92,7 +92,7 @@ func (w *worker) join(z []uint64) {
 	s.carry(z, t)
 }
 
-// rootOf returns the root of a square, or nil.
+// rootOf returns the square root of m, or nil if m is not a perfect square.
 func rootOf(m *big.Int) *big.Int {
 	root := new(big.Int).Sqrt(m)
 	if new(big.Int).Mul(root, root).Cmp(m) != 0 {
@@ -114,7 +114,7 @@ func pairContext(e *engine, root *big.Int) *context {
 	r := new(big.Int).Lsh(big.NewInt(1), uint(e.digitBits*c.digits/2))
 	offset := new(big.Int).Sub(big.NewInt(1), r)
 	c.setLane(c.offset, 0, wordsOf(words, offset.Mod(offset, root)))
-	// set sets a pack to R^power, as a pair.
+	// set stores R^power mod N² as a pair in lane 0 of pack.
 	set := func(pack []uint64, power int64) {
 		x := new(big.Int).Exp(r, big.NewInt(power), square)
 		b, a := x.QuoRem(x, root, new(big.Int))

@@ -10,17 +10,16 @@ import (
 	"riskprop/crypto/modular/internal/scalar"
 )
 
-// Path returns the implementation that this program uses: "ifma" (eight residues at once,
-// AVX512-IFMA), "avx2" (four residues at once), "adx" (one residue at a time, MULX, ADCX and ADOX)
-// or "portable" (one residue at a time, in Go). By default it is the first of these that the build
-// and the machine support. It is determined once, when the package is first used. Builds for other
-// processors than amd64, or with the tag purego, support only "portable".
+// Path returns the name of the backend in use: "ifma" (eight residues at once, AVX512-IFMA), "avx2"
+// (four residues at once), "adx" (one residue at a time, MULX, ADCX and ADOX) or "portable" (one
+// residue at a time, in Go). The default is the first of these that the build and the machine
+// support. The backend is chosen once, when the package is first used. Builds for architectures
+// other than amd64, or with the purego tag, support only "portable".
 //
-// The environment variable RISKPROP_MODULAR selects another path: ifma, avx2, adx, portable, or
-// auto for the default. If it has another value, or names a path that this build or machine does
-// not support, Path panics, and so does every function that needs the path. The path affects
-// running times but not results. On a processor that splits 256-bit instructions into halves, adx
-// can be faster than avx2.
+// The environment variable RISKPROP_MODULAR overrides the choice: ifma, avx2, adx, portable, or
+// auto for the default. If it names an unknown or unsupported backend, Path panics, as does every
+// function that needs a backend. The backend affects running times but not results. On a processor
+// that splits 256-bit instructions into halves, adx can be faster than avx2.
 func Path() string { return selected().name }
 
 // CheckPath returns the error with which Path would panic, so that a program can report it when it
@@ -30,7 +29,7 @@ func CheckPath() error {
 	return err
 }
 
-// selected returns the engine of this process.
+// selected returns the engine that this process uses. It panics if RISKPROP_MODULAR is invalid.
 func selected() *engine {
 	e, err := chosen()
 	if err != nil {
@@ -39,7 +38,7 @@ func selected() *engine {
 	return e
 }
 
-// chosen determines the engine once.
+// chosen selects the engine on the first call and caches the result.
 var chosen = sync.OnceValues(func() (*engine, error) { return choose(choice.Value(), supported()) })
 
 // supported returns the engines that this build and machine support, the fastest first.
@@ -58,7 +57,7 @@ func supported() []*engine {
 	return append(list, scalars...)
 }
 
-// choose returns the engine for a value of the environment variable.
+// choose returns the supported engine selected by value, the setting of RISKPROP_MODULAR.
 func choose(value string, supported []*engine) (*engine, error) {
 	if value == "" || value == "auto" {
 		return supported[0], nil

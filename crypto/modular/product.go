@@ -20,7 +20,8 @@ func (v *Vector) Mul(u *Vector) *Vector {
 	})
 }
 
-// scaled returns the residues times the only one of factor, or unchanged if factor is nil.
+// scaled multiplies every residue of v by the single residue in factor. It returns v if factor is
+// nil.
 func (v *Vector) scaled(factor *Vector) *Vector {
 	if factor == nil {
 		return v
@@ -28,8 +29,8 @@ func (v *Vector) scaled(factor *Vector) *Vector {
 	return v.Mul(factor.Select(make([]int, v.n)))
 }
 
-// Product returns the product of all residues in [0, m), or 1 if there are none. It is
-// constant-time.
+// Product returns the product of all residues, reduced to [0, m), or 1 if v is empty. It runs in
+// constant time.
 func (v *Vector) Product() *big.Int {
 	for v.n > 1 {
 		v = v.productOfBlocks(v.ring)
@@ -40,7 +41,8 @@ func (v *Vector) Product() *big.Int {
 	return v.At(0)
 }
 
-// productOfBlocks multiplies runs of productBlock packs, in the vector's ring or that of its root.
+// productOfBlocks splits v into blocks of productBlock packs and returns each block's product in r,
+// which must be v.ring or v.ring.root.
 func (v *Vector) productOfBlocks(r *Ring) *Vector {
 	c := r.context
 	run := productBlock * c.e.lanes

@@ -14,14 +14,16 @@ type Ring struct {
 	words   []uint64 // m as 64-bit words, least significant first
 	width   int
 	context *context
-	root    *Ring // if m is a square: modulo its root, with the first halves of pairs as residues
+	// root is the ring modulo N if m = N², and nil otherwise. The first half of a pair (see
+	// pairs.go) is a valid residue of root.
+	root *Ring
 }
 
 // NewRing returns the ring of integers modulo m. It panics if m is even, below 3 or longer than
 // [MaxBits]. It does not retain m.
 func NewRing(m *big.Int) *Ring { return newRing(m, selected()) }
 
-// newRing returns the ring for an engine.
+// newRing is like NewRing but uses engine e.
 func newRing(m *big.Int, e *engine) *Ring {
 	require(validModulus(m), "modulus must be odd, at least 3 and at most %d bits long", MaxBits)
 	root := rootOf(m)
@@ -50,8 +52,8 @@ func (r *Ring) same(q *Ring) bool {
 	return r == q || (r.m.Cmp(q.m) == 0 && r.context.e.name == q.context.e.name)
 }
 
-// Vector returns the values reduced to [0, m). They can be negative and of any size. It panics if a
-// value is nil.
+// Vector returns a vector of the values reduced modulo m. The values may be negative and of any
+// size. It panics if a value is nil.
 func (r *Ring) Vector(values []*big.Int) *Vector {
 	requireAll(values, present, "value %d is nil")
 	return r.fill(len(values), cheapPacks, 1, func(w *worker, out []uint64, at int) {
@@ -73,7 +75,7 @@ func (r *Ring) Decode(blob []byte) (*Vector, error) {
 		return nil, fmt.Errorf("modular: decode %d bytes with residues of %d: %w", len(blob), r.width, ErrLength)
 	}
 	n := len(blob) / r.width
-	var bad atomic.Int64 // the first position whose residue is not below m
+	var bad atomic.Int64 // lowest index of an out-of-range residue, or n if there is none
 	bad.Store(int64(n))
 	v := r.fill(n, cheapPacks, 1, func(w *worker, out []uint64, at int) {
 		z := w.take(1)
@@ -94,7 +96,7 @@ func (r *Ring) Decode(blob []byte) (*Vector, error) {
 	return v, nil
 }
 
-// storeMin sets x to the smaller of x and value.
+// storeMin atomically sets x to the smaller of x and value.
 func storeMin(x *atomic.Int64, value int64) {
 	for old := x.Load(); value < old; old = x.Load() {
 		if x.CompareAndSwap(old, value) {
@@ -103,8 +105,8 @@ func storeMin(x *atomic.Int64, value int64) {
 	}
 }
 
-// setBytes sets words, least significant first, to a big-endian number that is no longer than
-// words.
+// setBytes converts the big-endian number in bytes to words, least significant word first. The
+// number must fit.
 func setBytes(words []uint64, bytes []byte) {
 	clear(words)
 	for k := 0; len(bytes) > 0; k++ {
