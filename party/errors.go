@@ -12,27 +12,28 @@ import (
 // another session.
 var ErrStale = errors.New("event is stale")
 
-// ErrSplit is wrapped when a member signs another transcript than ours: either the log has shown
-// the parties different records, or the member signs what it has not read.
+// ErrSplit indicates that a member signed a transcript different from this party's. Either the log
+// showed them different records, or the member signed a history it did not read.
 var ErrSplit = errors.New("split view: the parties have different transcripts of the session")
 
-// ErrInput is wrapped when the log holds something of this party that does not follow from what it
-// brings now: it was started again with another input, manifest or identity. With the old input it
-// can go on, so the others are told nothing.
+// ErrInput indicates that this party was restarted with an input, manifest or identity that does
+// not match its records on the log. It can still resume with the original input, so the other
+// members are not told.
 var ErrInput = errors.New("this party has already published different records, based on other input or terms")
 
-// ErrMissing is wrapped when the log does not hold a part as a member's head lists it. Either the
-// log has lost the part, or the member never wrote it.
+// ErrMissing indicates that the log has no record matching a part listed in a member's head. Either
+// the log lost the part, or the member never wrote it.
 var ErrMissing = errors.New("the log does not hold what was signed")
 
-// ErrDeadline is wrapped when the session's deadline has passed. Its text begins that sentence.
+// ErrDeadline indicates that the session's deadline has passed. Its text is a fragment that the
+// wrapping error completes, as in "the deadline ... has passed".
 var ErrDeadline = errors.New("the deadline")
 
-// Blame names the member whose signed data break the protocol.
+// Blame is an error that names a member whose signed data violates the protocol.
 type Blame struct {
 	Party   string
 	Slot    schema.Slot
-	Private bool // only the recipient can see what is wrong
+	Private bool // whether only the recipient can see the violation
 	Err     error
 }
 
@@ -42,12 +43,12 @@ func (b *Blame) Error() string {
 
 func (b *Blame) Unwrap() error { return b.Err }
 
-// Aborted is a member's abort.
+// Aborted is the error reported when a member aborts the session.
 type Aborted struct {
 	By      string
-	Culprit string // the member that it blames, or empty
+	Culprit string // member blamed for the abort, if any
 	Reason  string
-	Code    string // see schema.AbortDeadline; may be empty
+	Code    string // machine-readable cause, such as schema.AbortDeadline; may be empty
 }
 
 func (a *Aborted) Error() string {
@@ -57,8 +58,9 @@ func (a *Aborted) Error() string {
 	return fmt.Sprintf("%s aborted the session and blames %s: %s", a.By, a.Culprit, a.Reason)
 }
 
-// RoundError is an error of the computation in a round. The messages are inconsistent, and it
-// cannot be told whose fault that is. Every honest party comes to the same error.
+// RoundError reports that a round's computation failed without an identifiable culprit, typically
+// because the messages are inconsistent. If the cause is public, every honest party gets the same
+// error.
 type RoundError struct {
 	Round int
 	Name  string
@@ -69,10 +71,10 @@ func (e *RoundError) Error() string { return fmt.Sprintf("round %d (%s): %v", e.
 
 func (e *RoundError) Unwrap() error { return e.Err }
 
-// Fault is an error of Next that names a culprit. The machine turns it into a [Blame].
+// Fault is returned by [Round.Next] to name a culprit. The machine converts it to a [Blame].
 type Fault struct {
-	Member  int  // index in the roster
-	Private bool // only this party can see what is wrong
+	Member  int  // culprit's roster index
+	Private bool // whether only this party can see the violation
 	Err     error
 }
 
@@ -80,18 +82,18 @@ func (f *Fault) Error() string { return f.Err.Error() }
 
 func (f *Fault) Unwrap() error { return f.Err }
 
-// Refusal is an error with which a party ends the session for a reason whose details it keeps to
-// itself.
+// Refusal is an error with which a party ends the session without disclosing the details to the
+// other members.
 type Refusal struct {
-	Reason string // for the other members
-	Err    error  // for this party's operator
+	Reason string // explanation published to the other members
+	Err    error  // full error, shown to this party's operator
 }
 
 func (r *Refusal) Error() string { return r.Err.Error() }
 
 func (r *Refusal) Unwrap() error { return r.Err }
 
-// roundError returns the error that ends the session after an error of Next.
+// roundError converts an error from Round.Next into the error that ends the session.
 func (m *Machine) roundError(err error) error {
 	var fault *Fault
 	if !errors.As(err, &fault) {
@@ -104,9 +106,9 @@ func (m *Machine) roundError(err error) error {
 	return m.blame(Message{From: fault.Member, To: to}, fault.Err)
 }
 
-// blame returns the error for a message that its sender got wrong. A disagreement about the
-// manifest is nobody's fault and stays what it is. A party does not blame itself: what it sent
-// earlier does not fit what it brings now.
+// blame attributes err to the sender of message, normally as a [Blame]. If the sender is this
+// party, its input must have changed, so the result wraps [ErrInput]. A manifest disagreement with
+// another member is nobody's fault and is returned unchanged.
 func (m *Machine) blame(message Message, err error) error {
 	if message.From == m.self {
 		return fmt.Errorf("%w: %w", ErrInput, err)
@@ -115,7 +117,7 @@ func (m *Machine) blame(message Message, err error) error {
 		return err
 	}
 	if errors.Is(err, schema.ErrUntrusted) {
-		err = errors.New(err.Error()) // a member has signed it, so it must not be ignored
+		err = errors.New(err.Error()) // drop ErrUntrusted: signed data must not be ignored
 	}
 	return &Blame{
 		Party:   m.session.Roster.Member(message.From).Name,
@@ -125,8 +127,8 @@ func (m *Machine) blame(message Message, err error) error {
 	}
 }
 
-// errTooFew returns the error for a session that too many members have left, from the reasons of
-// all that have. The last one comes first.
+// errTooFew returns the error that ends a session after too many members have left. It wraps their
+// reasons, most recent first.
 func errTooFew(reasons []error) error {
 	err := reasons[len(reasons)-1]
 	for i := len(reasons) - 2; i >= 0; i-- {
@@ -135,8 +137,8 @@ func errTooFew(reasons []error) error {
 	return err
 }
 
-// blameHead returns the error for a head that its sender got wrong. It is private if the others may
-// not see what is wrong.
+// blameHead attributes err to the sender of the head in event. The private argument indicates that
+// other members may be unable to see the violation.
 func (m *Machine) blameHead(event schema.Event, private bool, err error) error {
 	if event.Sender == m.self {
 		return fmt.Errorf("%w: %w", ErrInput, err)
@@ -144,7 +146,7 @@ func (m *Machine) blameHead(event schema.Event, private bool, err error) error {
 	return &Blame{Party: event.Slot.From, Slot: event.Slot, Private: private, Err: err}
 }
 
-// errOtherProtocol returns the error for a head of a program that speaks another protocol.
+// errOtherProtocol returns the error for a head with a different protocol version.
 func (m *Machine) errOtherProtocol(event schema.Event) error {
 	cause, remedy := "program", "upgrade the older program first"
 	if schema.Speaks(int(event.Head.Protocol)) {
@@ -158,8 +160,8 @@ func (m *Machine) errOtherProtocol(event schema.Event) error {
 		schema.ErrDisagree, event.Slot.From, event.Head.Protocol, m.protocol, remedy)
 }
 
-// errOtherTranscript returns the error for a head that signs another transcript than ours. In round
-// 0 the reason can only be another roster.
+// errOtherTranscript returns the error for a head whose transcript differs from this party's. In
+// round 0 this means that the rosters differ.
 func (m *Machine) errOtherTranscript(event schema.Event) error {
 	ours, theirs := m.heads.transcript, event.Head.Transcript
 	where := fmt.Sprintf("round %d (%s)", m.number, m.plan.Name)
@@ -177,9 +179,9 @@ func (m *Machine) errOtherTranscript(event schema.Event) error {
 	return fmt.Errorf("%w: %s", ErrSplit, text)
 }
 
-// errOutOfOrder returns the error for a head that comes before one that it must follow. Either its
-// sender does not wait, or the log hides a record from this party. That cannot be told apart, so
-// nobody is blamed.
+// errOutOfOrder returns the error for a head that arrives before a record it must follow. Either
+// its sender did not wait, or the log is hiding a record from this party. The two cases are
+// indistinguishable, so nobody is blamed.
 func (m *Machine) errOutOfOrder(event schema.Event, what string) error {
 	err := fmt.Errorf("in round %d a head of %s is there, while here %s: "+
 		"it is too early, or the log hides a record from this party",

@@ -9,8 +9,9 @@ import (
 	"riskprop/crypto/seal"
 )
 
-// NewHybridKeys is [NewSessionKeys] for protocol 6, before the rounds of [Hybrid]. The member's key
-// with itself does not follow from its X25519 key, so it is post-quantum from the beginning.
+// NewHybridKeys is like [NewSessionKeys], but returns the protocol 6 keys used until the [Hybrid]
+// rounds finish. The key for the member's messages to itself is derived from its seed instead of
+// its X25519 key, so it is post-quantum from the start.
 func NewHybridKeys(id *Identity, session Session, input [32]byte) (SessionKeys, error) {
 	keys, err := NewSessionKeys(id, session, input)
 	if self, member := session.Roster.Index(id.name); member && err == nil {
@@ -20,8 +21,8 @@ func NewHybridKeys(id *Identity, session Session, input [32]byte) (SessionKeys, 
 	return keys, err
 }
 
-// Hybrid returns two rounds, and then next. They mix ML-KEM-768 secrets into the key of every two
-// members, and fresh randomness into each party's root; PROTOCOL.md, section 1.9.
+// Hybrid prepends two key exchange rounds to next. They mix ML-KEM-768 secrets into every pairwise
+// key, and fresh randomness into each party's root key. See PROTOCOL.md, section 1.9.
 func Hybrid(members int, next Round) Round { return &sealKeys{members, next} }
 
 // sealKeys is the round in which every member broadcasts its encapsulation key.
@@ -30,7 +31,7 @@ type sealKeys struct {
 	next    Round
 }
 
-// plan returns the plan of one of the two rounds, which is part of the phase of next.
+// plan builds the plan for either key exchange round. Both belong to the same phase as r.next.
 func (r *sealKeys) plan(name string, about About, messages []Message) Plan {
 	next := r.next.Plan()
 	return Plan{Name: name, About: about, Messages: messages, Phase: next.Phase, Search: true, Rest: next.Rest}
@@ -50,7 +51,7 @@ func (k SessionKeys) decapsulationKey(self int) *mlkem.DecapsulationKey768 {
 	d, z := k.pairs[self].Key("ML-KEM d"), k.pairs[self].Key("ML-KEM z")
 	key, err := mlkem.NewDecapsulationKey768(append(d[:], z[:]...))
 	if err != nil {
-		panic("party: " + err.Error()) // only a wrong length is refused
+		panic("party: " + err.Error()) // unreachable: the seed has the right length
 	}
 	return key
 }
@@ -72,14 +73,15 @@ func (r *sealKeys) Next(in Inbox) (Round, error) { return &sealSecrets{r, in.Bro
 
 // sealSecrets is the round in which every member encapsulates a secret to every member.
 //
-// Encapsulation is the only use of the system's randomness in a round. A party sends itself all
-// secrets and ciphertexts first, so a restarted party, a twin and a replay take them from the log.
+// Encapsulation is the only use of system randomness in a round. A party first sends all its
+// secrets and ciphertexts to itself, so that a restart, a second instance or a replay can recover
+// them from the log.
 type sealSecrets struct {
 	*sealKeys
-	keys [][]byte // by member
+	keys [][]byte // encapsulation keys, by roster index
 }
 
-// encapsulationSize is that of a secret and its ciphertext.
+// encapsulationSize is the combined size in bytes of a shared secret and its ciphertext.
 const encapsulationSize = mlkem.SharedKeySize + mlkem.CiphertextSize768
 
 func (r *sealSecrets) Plan() Plan {
@@ -107,7 +109,7 @@ func (r *sealSecrets) Send(s *Secrets) iter.Seq2[Chunk, error] {
 		for member := len(own) / encapsulationSize; member < r.members; member++ {
 			key, err := mlkem.NewEncapsulationKey768(r.keys[member])
 			if err != nil {
-				panic("party: " + err.Error()) // Verify has checked it
+				panic("party: " + err.Error()) // unreachable: sealKeys.Verify accepted the key
 			}
 			secret, ciphertext := key.Encapsulate()
 			own = slices.Concat(own, secret, ciphertext)
@@ -124,12 +126,13 @@ func (r *sealSecrets) Send(s *Secrets) iter.Seq2[Chunk, error] {
 	}
 }
 
-// Verify accepts every ciphertext, as ML-KEM does. After a wrong one its sender's parts do not open.
+// Verify accepts any ciphertext, as ML-KEM does. An invalid one yields a mismatched key, so the
+// sender's later parts fail to decrypt.
 func (r *sealSecrets) Verify(Message, []byte) error { return nil }
 
 func (r *sealSecrets) Next(Inbox) (Round, error) { return r.next, nil }
 
-// hybrid returns a party's keys after the round seal-secrets.
+// hybrid returns k with the secrets exchanged in the "seal-secrets" round mixed in.
 func (k SessionKeys) hybrid(in Inbox) SessionKeys {
 	own, private := in.Private[in.Self], k.decapsulationKey(in.Self)
 	next := SessionKeys{root: seal.Derive(k.root[:], "riskprop/v1 hybrid root", own), pairs: slices.Clone(k.pairs)}
@@ -139,8 +142,9 @@ func (k SessionKeys) hybrid(in Inbox) SessionKeys {
 		}
 		received, err := private.Decapsulate(ciphertext)
 		if err != nil {
-			panic("party: " + err.Error()) // only a wrong length is refused
+			panic("party: " + err.Error()) // unreachable: the plan fixes the ciphertext length
 		}
+		// Order the two secrets by roster index so that both sides derive the same key.
 		fromLow, fromHigh := own[member*encapsulationSize:][:mlkem.SharedKeySize], received
 		if member < in.Self {
 			fromLow, fromHigh = fromHigh, fromLow

@@ -16,7 +16,7 @@ type Identity struct {
 	name string
 	sign ed25519.PrivateKey
 	seal *seal.PrivateKey
-	seed [32]byte // of all randomness; see Secrets
+	seed [32]byte // master seed for the party's randomness; see Secrets
 }
 
 // NewIdentity derives a member's keys from 32 uniformly random secret bytes. The same seed gives the
@@ -34,23 +34,23 @@ func NewIdentity(name string, seed [32]byte) (*Identity, error) {
 	}, nil
 }
 
-// Public returns the member's entry of the roster.
+// Public returns the member's roster entry: its name and public keys.
 func (id *Identity) Public() schema.Member {
 	return schema.Member{Name: id.name, Sign: [32]byte(id.sign.Public().(ed25519.PublicKey)), Seal: id.seal.Public()}
 }
 
-// Format writes the name, whatever the verb, so that printing an Identity shows no secret.
+// Format prints only the member's name for every verb, to avoid leaking keys.
 func (id *Identity) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, id.name) }
 
-// SessionKeys holds everything secret that a party uses in one session, except for its signing key.
-// With the log, it is enough to compute again what the party has sent in that session, and to read what
-// was sealed for it. It is of no use in any other session, and it cannot sign.
+// SessionKeys holds a party's secrets for one session, excluding its signing key. Together with the
+// log, they suffice to recompute the messages the party sent and decrypt those it received. They
+// cannot sign and are useless in other sessions.
 type SessionKeys struct {
-	root  [32]byte     // of the party's randomness and marks; see Secrets
-	pairs []*seal.Pair // shared with each member, the party itself included
+	root  [32]byte     // root key for the party's randomness (see Secrets) and PartBody.Mark
+	pairs []*seal.Pair // keys shared with each member, including the party itself
 }
 
-// NewSessionKeys derives the keys of a member of the session's roster. Input is that of [NewMachine].
+// NewSessionKeys derives id's keys for session. See [NewMachine] for the meaning of input.
 func NewSessionKeys(id *Identity, session Session, input [32]byte) (SessionKeys, error) {
 	proto, name := []byte(session.Proto), []byte(session.ID)
 	keys := SessionKeys{
@@ -67,8 +67,8 @@ func NewSessionKeys(id *Identity, session Session, input [32]byte) (SessionKeys,
 	return keys, nil
 }
 
-// Open returns the content of a part that this member and another one have sealed for each other, or that
-// it has sent itself. The transcript is that before the round of the slot.
+// Open decrypts and decodes a part sent in either direction between this party and member, which
+// may be the party itself. The transcript must be the one at the start of slot's round.
 func (k SessionKeys) Open(member int, slot schema.Slot, transcript [32]byte, record []byte) (schema.PartBody, error) {
 	plain, err := k.pairs[member].Open(record, []byte(slot.Subject()), transcript[:])
 	if err != nil {
@@ -77,7 +77,7 @@ func (k SessionKeys) Open(member int, slot schema.Slot, transcript [32]byte, rec
 	return schema.Decode[schema.PartBody](plain, schema.MaxRecord)
 }
 
-// Bytes returns the keys in the form that [ParseSessionKeys] reads. The caller wipes them.
+// Bytes encodes the keys for [ParseSessionKeys]. The caller must wipe the result after use.
 func (k SessionKeys) Bytes() []byte {
 	data := make([]byte, 0, 32*(1+len(k.pairs)))
 	data = append(data, k.root[:]...)
@@ -88,7 +88,7 @@ func (k SessionKeys) Bytes() []byte {
 	return data
 }
 
-// ParseSessionKeys reads the keys of a member of a roster.
+// ParseSessionKeys decodes the output of [SessionKeys.Bytes] for a session with the given roster.
 func ParseSessionKeys(data []byte, roster *schema.Roster) (SessionKeys, error) {
 	if len(data) != 32*(1+roster.Len()) {
 		return SessionKeys{}, fmt.Errorf("invalid session keys: %d bytes for %d members",
@@ -101,5 +101,5 @@ func ParseSessionKeys(data []byte, roster *schema.Roster) (SessionKeys, error) {
 	return keys, nil
 }
 
-// Format writes the type's name, whatever the verb, so that printing SessionKeys shows none.
+// Format prints only the type name for every verb, to avoid leaking keys.
 func (SessionKeys) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "party.SessionKeys") }

@@ -6,8 +6,8 @@ import (
 	"riskprop/schema"
 )
 
-// SignNote returns the record of a note: a head outside any session, which gets the transcript of
-// the slot's first round.
+// SignNote signs head as a note, a statement made outside any running session, and returns its
+// record. It sets the head's transcript to the initial transcript for slot's session ID.
 func (id *Identity) SignNote(roster *schema.Roster, slot schema.Slot, head schema.Head) ([]byte, error) {
 	self, ok := roster.Index(id.name)
 	if !ok || roster.Member(self) != id.Public() {
@@ -17,9 +17,9 @@ func (id *Identity) SignNote(roster *schema.Roster, slot schema.Slot, head schem
 	return schema.SignHead(slot, head, id.sign), slot.Validate()
 }
 
-// SignAbort returns the record of an abort in protocol 6 that blames nobody, for a member that no
-// longer has the input with which its [Machine] began. The slot follows that of the member's last
-// head, and the transcript is that head's. It is exported for riskprop's own commands.
+// SignAbort returns a signed protocol 6 abort that blames nobody. It lets a member abort when it no
+// longer has the input needed to rebuild its [Machine]. The caller passes the slot after the
+// member's last head, and that head's transcript.
 func (id *Identity) SignAbort(slot schema.Slot, transcript [32]byte, reason, software string) []byte {
 	head := schema.Head{
 		Protocol: schema.Protocol6, Transcript: transcript, Software: schema.Version(software),

@@ -6,76 +6,82 @@ import (
 	"riskprop/schema"
 )
 
-// Round is one step of a protocol, the same for all members. Its methods do not change it.
+// Round is one step of a protocol, common to all members. Its methods must not modify the receiver.
 type Round interface {
 	// Plan returns who sends what to whom. Every member signs a head, even if it sends no message.
 	Plan() Plan
-	// Send yields the messages of this party in chunks of any size. The elements of one message
-	// come in order.
+	// Send yields this party's messages in chunks of any size. Each message's elements must be
+	// yielded in order.
 	Send(*Secrets) iter.Seq2[Chunk, error]
-	// Verify checks one whole message, whose size is as planned. An error is the sender's fault.
+	// Verify checks a complete message whose size already matches the plan. An error is blamed on
+	// the sender.
 	Verify(Message, []byte) error
-	// Next returns the next round, made of the messages that this party can read. It computes only
-	// what the plan of that round depends on. An error is nobody's fault, unless it is a [Fault].
-	// In a round that is decided by votes Next may be called several times, with different absent
-	// members.
+	// Next builds the next round from the messages this party can read. It does only the work
+	// needed to plan that round. An error blames nobody unless it is a [Fault]. In a round decided
+	// by votes, Next may be called several times with different absent members.
 	Next(Inbox) (Round, error)
 }
 
-// Collector takes over the messages of a round part by part, in place of the machine, which would
-// keep them until the round is complete. That saves memory where they are large. Its content counts
-// only when all parts are there; then Next gets it with its Inbox.
+// Collector consumes a round's messages part by part, so that the machine need not buffer large
+// messages until the round ends. Its contents are valid only once all parts have arrived, when it
+// is passed to [Round.Next] in the [Inbox].
 type Collector interface {
-	// Add takes elements of a message, the first of which has the number first. They are within the
-	// plan. An element may come more than once, and with another value if its sender has broken the
-	// rules: the last one counts. An error is the sender's fault.
+	// Add receives consecutive elements of message, starting at index first and within the planned
+	// bounds. An element may be delivered more than once, with different values if the sender
+	// misbehaves; the last value wins. An error is blamed on the sender.
 	Add(message Message, first int, data []byte) error
 }
 
 // Releaser is a Round with data that only Send needs.
 type Releaser interface {
 	Round
-	// Release returns the round without these data. The machine calls it when this party's head is
-	// on the log: Send is not called again.
+	// Release returns the round without the data that only Send needs. The machine calls it once
+	// this party's head is on the log, and does not call Send afterwards.
 	Release() Round
 }
 
-// Plan describes a round. Nothing is awaited from excluded members, whatever is planned for them.
+// Plan describes a round. The machine does not wait for excluded members, even if the plan lists
+// messages from them.
 type Plan struct {
 	Name     string
-	Final    bool // the session has ended with a result, which the round holds
+	Final    bool // whether the session is finished and this round holds its result
 	Messages []Message
-	Collect  func() Collector // makes a collector for all messages but whole ones, which alone are verified; nil: none
+	// Collect, if non-nil, creates a Collector for all messages not marked Whole. Collected
+	// messages bypass Round.Verify.
+	Collect func() Collector
 
-	// Majority is set if the session can go on without some members from this round on, as long as
-	// a majority of the roster is left. Votes decide who they are. All messages of such a round
-	// should be broadcasts, or messages to their own sender, and it has no collector: an error in a
-	// message to another member can be seen by that member alone, for whom the session ends.
+	// Majority indicates that, from this round on, the session can continue without some members as
+	// long as a majority of the roster remains. Votes decide who is omitted. Such a round has no
+	// collector, and should contain only broadcasts and messages from a member to itself: an
+	// invalid private message would be visible only to its recipient, and would end the session for
+	// that member.
 	Majority bool
 
-	// Protocol is that of the session; 0 means schema.Protocol. Only the first round's counts.
+	// Protocol is the session's protocol version; 0 means schema.Protocol. It is read only from the
+	// first round's plan.
 	Protocol uint8
 
-	// For people who follow or measure a session.
+	// The following fields are for progress reports and measurements.
 	About   About
-	Phase   string   // what the round is part of
-	Attempt int      // the attempt that the round belongs to, from 1; 0 if it belongs to none
-	Search  bool     // more attempts may be needed: it is not known how many rounds come before Rest
+	Phase   string   // name of the protocol phase that contains the round
+	Attempt int      // attempt number, starting at 1; 0 if the round is not part of an attempt
+	Search  bool     // whether more attempts may add an unknown number of rounds before Rest
 	Rest    []string // names of the rounds that follow, if all goes well
 
-	hybrid bool // the keys of a party change after this round; see Hybrid
+	hybrid bool // whether the party's keys change after this round; see Hybrid
 }
 
 // About describes a kind of round in plain words. The text may change between releases.
 type About struct {
-	Summary string // what is sent, in a few words; successive rounds with the same one are shown folded
+	Summary string // short label for the data sent; consecutive rounds with equal labels are shown as one
 	Purpose string // what the round does, in a sentence
 
-	// What the messages hold: broadcasts, those to other members, and those of a party to itself.
+	// Public, Sealed and Own describe the contents of broadcasts, messages to other members and a
+	// party's messages to itself, respectively.
 	Public, Sealed, Own string
 }
 
-// Content says what a message holds, by the names of its sender and its recipient.
+// Content returns the description of a message, given the names of its sender and recipient.
 func (a About) Content(from, to string) string {
 	switch to {
 	case schema.All:
@@ -86,8 +92,8 @@ func (a About) Content(from, to string) string {
 	return a.Sealed
 }
 
-// Rounds returns how many rounds the session will have if this is the plan of round number n, or 0 if
-// that is not known.
+// Rounds returns the session's total number of rounds, given that p is the plan for round n. It
+// returns 0 if the total is unknown.
 func (p Plan) Rounds(n int) int {
 	if p.Search {
 		return 0
@@ -95,51 +101,54 @@ func (p Plan) Rounds(n int) int {
 	return n + 1 + len(p.Rest)
 }
 
-// Message is what one member sends to another, or to all, in a round: a list of elements of one
-// width.
+// Message describes a list of fixed-width elements that one member sends to another, or to all, in
+// a round.
 type Message struct {
 	From, To int // indices in the roster; To may be Everybody
-	Width    int // bytes of an element
-	Min, Max int // number of elements
+	Width    int // element size in bytes
+	Min, Max int // inclusive bounds on the number of elements
 
-	// Withheld is set for a broadcast whose parts are written when all heads of the round are on
-	// the log. The heads hold the digests of the parts. So every sender has to choose what it sends
-	// before it knows what the others send. The round must not be a [Releaser].
+	// Withheld marks a broadcast whose parts are written only after all the round's heads are on
+	// the log. Heads contain the parts' digests, so each sender commits to its message before
+	// seeing the others. The round must not be a [Releaser].
 	Withheld bool
-	// Fresh is set for a message of a party to itself with new random data, which another copy of
-	// the party would choose differently. What the log holds counts: [Secrets.Restored] returns it.
+	// Fresh marks a party's message to itself that contains new random data, which another instance
+	// of the party could not reproduce. The copy on the log takes precedence and is returned by
+	// [Secrets.Restored].
 	Fresh bool
-	// Pinned is like Fresh for the first part alone, which has a setting that a restart could change.
-	// The other parts do not depend on it, and so are written concurrently.
+	// Pinned is like Fresh, but applies only to the first part, which holds a setting that could
+	// change across a restart. The other parts do not depend on it and are written concurrently.
 	Pinned bool
-	// Whole keeps a message from the round's [Collector]: it is verified, and is in the [Inbox].
-	// Set it for a party's own message in round 0, or the later randomness does not depend on it.
+	// Whole makes the message bypass the round's [Collector], so that it is verified and delivered
+	// in the [Inbox]. Set it on a party's message to itself in round 0; otherwise a collector would
+	// keep that message from being mixed into later randomness.
 	Whole bool
 }
 
 // Everybody is the recipient of a broadcast.
 const Everybody = -1
 
-// Chunk is any number of whole elements of the message to one recipient. The round does not change
-// the data later.
+// Chunk holds any number of complete elements of the message to one recipient. The round must not
+// modify Data after yielding it.
 type Chunk struct {
 	To   int // index in the roster, or Everybody
 	Data []byte
 }
 
-// Inbox holds the messages of a complete round that a party can read, by sender.
+// Inbox holds the messages a party can read from a completed round, indexed by sender.
 type Inbox struct {
 	Self       int       // index of this party, or -1 for an auditor
-	Transcript [32]byte  // over the rounds before this one
-	Absent     Set       // members without which the session goes on: they have no message
-	Lost       Set       // absent members that have signed another view of the log, which may have lost their heads
-	Left       []error   // why some of these have left: a [Blame], an [Aborted], or an error that wraps [ErrSplit]
+	Transcript [32]byte  // hash chain over all earlier rounds
+	Absent     Set       // members omitted from this round; their messages are nil
+	Lost       Set       // absent members that signed a different view of the log; their heads may have been lost
+	Left       []error   // why members left, such as a [Blame], an [Aborted] or an error wrapping [ErrSplit]
 	Broadcast  [][]byte  // messages to all
 	Private    [][]byte  // messages to this party, its own included
-	Collected  Collector // the plan's collector, if any; Broadcast and Private have only whole messages then
+	Collected  Collector // the plan's collector; if set, Broadcast and Private hold only messages marked Whole
 }
 
-// EachToEach plans the same kind of message from each of the first senders to every member.
+// EachToEach plans a message from each member with an index below senders to every member,
+// including itself. Each message has count elements of width bytes.
 func EachToEach(members, senders, width, count int) []Message {
 	var messages []Message
 	for from := range senders {
@@ -150,7 +159,7 @@ func EachToEach(members, senders, width, count int) []Message {
 	return messages
 }
 
-// EachToAll plans the same kind of broadcast from every member.
+// EachToAll plans one broadcast per member, each with count elements of width bytes.
 func EachToAll(members, width, count int) []Message {
 	messages := make([]Message, members)
 	for from := range messages {
@@ -159,7 +168,7 @@ func EachToAll(members, width, count int) []Message {
 	return messages
 }
 
-// recipient returns the name of a recipient, as slots and refs have it.
+// recipient converts a roster index, or Everybody, to the name used in slots and refs.
 func recipient(roster *schema.Roster, to int) string {
 	if to == Everybody {
 		return schema.All
@@ -167,17 +176,17 @@ func recipient(roster *schema.Roster, to int) string {
 	return roster.Member(to).Name
 }
 
-// Ended is what the final rounds of all protocols have in common.
+// Ended implements [Round] for a finished session. Protocols embed it in their final round.
 type Ended struct{}
 
-// Plan says that the session has ended.
+// Plan returns a plan with Final set.
 func (Ended) Plan() Plan { return Plan{Name: "done", Final: true} }
 
 // Send yields nothing.
 func (Ended) Send(*Secrets) iter.Seq2[Chunk, error] { return func(func(Chunk, error) bool) {} }
 
-// Verify panics: no machine calls it after the end.
+// Verify panics. A machine never calls it on a finished session.
 func (Ended) Verify(Message, []byte) error { panic("party: the session has ended") }
 
-// Next panics: no machine calls it after the end.
+// Next panics. A machine never calls it on a finished session.
 func (Ended) Next(Inbox) (Round, error) { panic("party: the session has ended") }

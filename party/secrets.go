@@ -9,31 +9,30 @@ import (
 	"riskprop/crypto/seal"
 )
 
-// Secrets gives [Round.Send] what a party needs besides the round itself: its randomness, the keys
-// that it shares with each member, the transcript, and what it wrote in this round before a
-// restart.
+// Secrets provides [Round.Send] with the party's randomness, its pairwise keys, the transcript, and
+// any messages it wrote in this round before a restart.
 //
-// Every stream follows from the root of the party's [SessionKeys], the round and the transcript,
-// and from round 1 on also from what the party sent itself in round 0. So a party draws the same
-// values after a restart, and unrelated ones with another input, another transcript or other fresh
-// randomness. No random value ever serves two different messages, unless the log is rolled back in the
-// middle of a session.
+// Random streams are derived from the root key in [SessionKeys], the round number and the
+// transcript. From round 1 on, they also depend on the party's message to itself in round 0. A
+// restarted party therefore draws the same values, while a different input, transcript or fresh
+// randomness gives unrelated ones. No random value is reused for a different message unless the log
+// is rolled back mid-session.
 type Secrets struct {
 	self       int
 	transcript [32]byte
 	keys       SessionKeys
-	number     []byte // of the round
+	number     []byte // round number as a big-endian uint64
 	restored   map[int][]byte
 }
 
-// Format writes the type's name, whatever the verb, so that printing Secrets shows none.
+// Format prints only the type name for every verb, to avoid leaking secrets.
 func (s *Secrets) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "party.Secrets") }
 
 // Self returns the index of the party in the roster.
 func (s *Secrets) Self() int { return s.self }
 
-// Transcript returns the transcript before the round. It is public, the same for all members, and
-// nobody could know it earlier.
+// Transcript returns the transcript at the start of the round. It is public and the same for all
+// members, but could not be predicted before the previous round.
 func (s *Secrets) Transcript() [32]byte { return s.transcript }
 
 // Stream returns the pseudorandom stream with the given label. Each call with a label returns the
@@ -42,20 +41,21 @@ func (s *Secrets) Stream(label string) io.Reader {
 	return sample.Stream(seal.Derive(s.keys.root[:], "riskprop/v1 stream "+label, s.number, s.transcript[:]))
 }
 
-// SessionStream is like [Secrets.Stream], but a label gives the same stream in all rounds after
-// round 0.
+// SessionStream is like [Secrets.Stream], but label gives the same stream in every round once the
+// root key is final, that is, after round 0 and any [Hybrid] rounds.
 func (s *Secrets) SessionStream(label string) io.Reader {
 	return sample.Stream(seal.Derive(s.keys.root[:], "riskprop/v1 session stream "+label))
 }
 
-// Restored returns the beginning of this party's message to a member, as far as the log holds it
-// from before a restart: whole elements, or nothing. Nobody else can have written it.
+// Restored returns the prefix of this party's message to the given member that was recovered from
+// the log after a restart. The prefix has zero or more complete elements and is authenticated as
+// this party's own.
 func (s *Secrets) Restored(to int) []byte { return s.restored[to] }
 
 // Shared returns a key for this session that only this party and the given member can derive.
 func (s *Secrets) Shared(member int, label string) [32]byte { return s.keys.pairs[member].Key(label) }
 
-// secrets returns the randomness of the current round.
+// secrets returns the party's Secrets for the current round.
 func (m *Machine) secrets() *Secrets {
 	return &Secrets{
 		self:       m.self,
@@ -66,8 +66,9 @@ func (m *Machine) secrets() *Secrets {
 	}
 }
 
-// nextKeys returns the party's keys after the current round. The root is a new one after round 0:
-// from then on all randomness also depends on what the party sent itself in that round.
+// nextKeys returns the party's keys for the next round. After round 0 it mixes the party's message
+// to itself into the root key, so that all later randomness depends on that message. The [Hybrid]
+// key exchange also changes the keys.
 func (m *Machine) nextKeys(inbox Inbox) SessionKeys {
 	keys := m.keys
 	switch {

@@ -5,7 +5,7 @@ import "math/bits"
 // Set is a set of members, by their index in the roster. The zero value is the empty set.
 type Set uint32
 
-// SetOf returns the set of some members.
+// SetOf returns the set containing the given roster indices.
 func SetOf(members ...int) Set {
 	var s Set
 	for _, member := range members {

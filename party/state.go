@@ -2,18 +2,18 @@ package party
 
 import "fmt"
 
-// State is where a machine stands, for people who follow a session. It has no secret.
+// State is a snapshot of a machine's progress, for monitoring. It contains no secrets.
 type State struct {
 	Round      int      `json:"round"`
-	Name       string   `json:"name"`            // of the round
-	Heads      []string `json:"heads,omitempty"` // members whose head the round has
-	Votes      []string `json:"votes,omitempty"` // members that have voted to complete it
+	Name       string   `json:"name"`            // name of the current round
+	Heads      []string `json:"heads,omitempty"` // members whose head has arrived in this round
+	Votes      []string `json:"votes,omitempty"` // members that have voted in this round
 	Waiting    []string `json:"waiting,omitempty"`
-	Unread     int      `json:"unread_parts"` // that the heads list, and this reader can read
-	Transcript string   `json:"transcript"`   // the hash over the rounds before, in hex
+	Unread     int      `json:"unread_parts"` // number of listed parts this machine has yet to read
+	Transcript string   `json:"transcript"`   // hash chain over all earlier rounds, in hex
 }
 
-// State returns where the machine stands.
+// State returns a snapshot of the machine's progress.
 func (m *Machine) State() State {
 	var signed, voted Set
 	for member, vote := range m.heads.votes {

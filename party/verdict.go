@@ -6,22 +6,23 @@ import (
 	"riskprop/schema"
 )
 
-// Verdict names how a session has ended for a party.
+// Verdict classifies the outcome of a session for one party.
 type Verdict string
 
-// The verdicts. All but VerdictFailed and VerdictInput are the same at every honest party.
+// Possible verdicts. All except VerdictFailed and VerdictInput mean that the session is over.
+// Honest parties can differ: one party's refusal, for example, reaches the others as an abort.
 const (
-	VerdictDone     Verdict = "done"     // with a result
+	VerdictDone     Verdict = "done"     // the session produced a result
 	VerdictBlame    Verdict = "blame"    // a member broke the protocol; see Blame
-	VerdictAborted  Verdict = "aborted"  // by a member; see Aborted
-	VerdictRefused  Verdict = "refused"  // by this party; see Refusal
-	VerdictSplit    Verdict = "split"    // see ErrSplit
-	VerdictDisagree Verdict = "disagree" // the members brought different manifests
-	VerdictMissing  Verdict = "missing"  // see ErrMissing
-	VerdictUnfit    Verdict = "unfit"    // see RoundError
+	VerdictAborted  Verdict = "aborted"  // a member aborted; see Aborted
+	VerdictRefused  Verdict = "refused"  // this party refused to continue; see Refusal
+	VerdictSplit    Verdict = "split"    // the members' transcripts differ; see ErrSplit
+	VerdictDisagree Verdict = "disagree" // the members' manifests, rosters or protocols differ
+	VerdictMissing  Verdict = "missing"  // a part is missing from the log; see ErrMissing
+	VerdictUnfit    Verdict = "unfit"    // a round's computation failed; see RoundError
 
-	VerdictInput  Verdict = "input"  // not ended: this party's input has changed; see ErrInput
-	VerdictFailed Verdict = "failed" // not ended: this party cannot go on, or was stopped
+	VerdictInput  Verdict = "input"  // this party's input changed (see ErrInput); the session can be resumed
+	VerdictFailed Verdict = "failed" // this party failed or was stopped; the session can be resumed
 )
 
 // VerdictOf returns the verdict of a party whose run ended with err, which may be nil.
@@ -53,7 +54,7 @@ func VerdictOf(err error) Verdict {
 	return VerdictFailed
 }
 
-// Ended reports whether the session is over. If not, the party goes on when it is started again.
+// Ended reports whether the session is over. If it is not, restarting the party resumes it.
 func (v Verdict) Ended() bool { return v != VerdictInput && v != VerdictFailed }
 
 // Culprit returns the member that an error blames, or "".

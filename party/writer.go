@@ -14,11 +14,11 @@ import (
 type writer struct {
 	machine *Machine
 	yield   func(Effect, error) bool
-	pending []pendingMessage // by member; the last one is the broadcast
-	batch   []outgoingPart   // the parts that are sealed next
-	refs    []schema.Ref     // of the parts before these
+	pending []pendingMessage // indexed by recipient, with a final entry for the broadcast
+	batch   []outgoingPart   // parts waiting to be sealed by flush
+	refs    []schema.Ref     // refs of the parts flushed so far
 
-	withheld []Effect // the parts that must wait for all heads
+	withheld []Effect // parts to write once all heads are on the log
 }
 
 // maxBatch is the largest number of parts that are sealed at once.
@@ -31,16 +31,17 @@ type outgoingPart struct {
 	body    schema.PartBody
 }
 
-// pendingMessage is the end of a message, which does not fill a part yet.
+// pendingMessage tracks an outgoing message and buffers trailing data that does not yet fill a
+// part.
 type pendingMessage struct {
 	data     []byte
-	elements int // in the parts before
+	elements int // number of elements already assigned to parts
 	parts    int
 }
 
-// computedParts is what a party keeps of its messages, so that it computes withheld parts once.
+// computedParts caches the output of writer.send so that withheld parts need not be recomputed.
 type computedParts struct {
-	refs     []schema.Ref // of all parts, as the head lists them
+	refs     []schema.Ref // refs of all parts, in the order the head lists them
 	withheld []Effect
 }
 
@@ -48,14 +49,15 @@ func (m *Machine) newWriter(yield func(Effect, error) bool) *writer {
 	return &writer{machine: m, yield: yield, pending: make([]pendingMessage, m.session.Roster.Len()+1)}
 }
 
-// firstWins reports whether a part of the message counts as the log holds it.
+// firstWins reports whether a copy of the given part already on the log takes precedence over a
+// newly computed one.
 func (m Message) firstWins(part int) bool { return m.Fresh || (m.Pinned && part == 0) }
 
-// lookup yields the slots of the party's own sealed parts, and returns false if the caller stops.
-// The caller answers each effect by a call of Restore before it asks for the next one, so
-// m.restored grows while lookup runs. A message ends at the first slot for which it does not.
-// Broadcasts are computed again: they are not sealed, so anybody could have written them. With
-// fresh, it looks only for the parts that it cannot compute.
+// lookup yields Lookup effects for sealed parts this party may already have written. It returns
+// false if the caller stops iterating. The caller handles each effect by calling Restore, which
+// extends m.restored; lookup moves to the next message as soon as a slot adds nothing. Broadcasts
+// are not looked up: they are unsealed, so anyone could have written them. If onlyFirstWins is set,
+// lookup covers only parts that cannot be recomputed.
 func (w *writer) lookup(fresh bool) bool {
 	m := w.machine
 	for _, message := range m.plan.Messages {
@@ -80,8 +82,8 @@ func (w *writer) lookup(fresh bool) bool {
 	return true
 }
 
-// send yields the head, and before it all parts but the withheld ones, and the pages. If the caller
-// stops, it returns nil.
+// send computes this party's messages and yields their parts (except withheld ones), then any
+// pages, then the head. It returns nil if the caller stops iterating.
 func (w *writer) send() error {
 	m := w.machine
 	for chunk, err := range m.round.Send(m.secrets()) {
@@ -103,7 +105,7 @@ func (w *writer) send() error {
 	return nil
 }
 
-// sign yields the head, and before it the pages of a list that is too long for the head.
+// sign yields the signed head, preceded by pages if the part list does not fit in the head.
 func (w *writer) sign() {
 	m := w.machine
 	slot := m.slot(m.self, schema.All, schema.HeadPart)
@@ -145,8 +147,8 @@ func (w *writer) pendingTo(to int) *pendingMessage {
 	return &w.pending[to]
 }
 
-// add yields the parts that a chunk fills, and returns false if the caller stops. It copies the
-// rest, so that the chunk can be freed.
+// add appends data to message and queues each full part. It copies the remainder so that data can
+// be freed. It returns false if the caller stops iterating.
 func (w *writer) add(message Message, data []byte) bool {
 	pending := w.pendingTo(message.To)
 	full := schema.PerPart(message.Width) * message.Width
@@ -165,7 +167,7 @@ func (w *writer) add(message Message, data []byte) bool {
 	return true
 }
 
-// end yields the last parts of a message, and returns false if the caller stops.
+// end flushes the remaining parts of message. It returns false if the caller stops iterating.
 func (w *writer) end(message Message) bool {
 	pending := w.pendingTo(message.To)
 	rest := pending.data
@@ -183,8 +185,8 @@ func (w *writer) end(message Message) bool {
 	return true
 }
 
-// writePart adds a part to the batch, and yields the batch if it is full. Batches grow with the
-// number of parts, so that they delay the upload of a round by a sixteenth at most.
+// writePart adds a part to the batch and flushes the batch when full. The batch size grows with the
+// number of parts already flushed, so batching delays a round's upload by at most a sixteenth.
 func (w *writer) writePart(message Message, data []byte) bool {
 	pending := w.pendingTo(message.To)
 	to := recipient(w.machine.session.Roster, message.To)
@@ -198,8 +200,8 @@ func (w *writer) writePart(message Message, data []byte) bool {
 	return len(w.batch) < min(len(w.refs)/16, maxBatch) || w.flush()
 }
 
-// flush seals the parts of the batch on all processors and yields them. It returns false if the
-// caller stops.
+// flush seals the batched parts in parallel and yields them, holding back withheld parts while the
+// round is open. It returns false if the caller stops iterating.
 func (w *writer) flush() bool {
 	m, batch := w.machine, w.batch
 	records, refs := make([][]byte, len(batch)), make([]schema.Ref, len(batch))
@@ -221,7 +223,7 @@ func (w *writer) flush() bool {
 	return true
 }
 
-// sealPart returns the record of a part.
+// sealPart encodes p as a log record, sealing it unless it is a broadcast.
 func (m *Machine) sealPart(p outgoingPart) []byte {
 	if p.message.To == Everybody {
 		return schema.Encode(p.body)
@@ -230,8 +232,8 @@ func (m *Machine) sealPart(p outgoingPart) []byte {
 	return m.keys.pairs[p.message.To].Seal(schema.Encode(p.body), []byte(p.slot.Subject()), m.heads.transcript[:])
 }
 
-// sendWithheld yields the parts of this party's withheld message, unless they are on the log. It
-// returns false if the caller stops.
+// sendWithheld yields this party's withheld parts unless they are all on the log already. It
+// returns false if the caller stops iterating or an error was yielded.
 func (m *Machine) sendWithheld(yield func(Effect, error) bool) bool {
 	due := false
 	for i := range m.parts {
@@ -258,8 +260,8 @@ func (m *Machine) sendWithheld(yield func(Effect, error) bool) bool {
 	return true
 }
 
-// recomputeWithheld is sendWithheld for a head that this machine has not computed: one from before
-// a restart, or from another copy of the party.
+// recomputeWithheld recomputes and yields the withheld parts when they are not cached, because the
+// head was written before a restart or by another instance of the party.
 func (m *Machine) recomputeWithheld(yield func(Effect, error) bool) bool {
 	w := m.newWriter(yield)
 	for chunk, err := range m.round.Send(m.secrets()) {
@@ -287,7 +289,8 @@ func (m *Machine) recomputeWithheld(yield func(Effect, error) bool) bool {
 	return true
 }
 
-// withholding returns the members whose withheld parts have not been read, if all heads are there.
+// withholding returns the members whose withheld parts are still unread. The set is empty until the
+// round is closed.
 func (m *Machine) withholding() Set {
 	var set Set
 	for _, p := range m.parts {

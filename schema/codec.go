@@ -21,7 +21,7 @@ func Encode[B Body](body B) []byte {
 		out.Grow(len(part.Data) + 64)
 	}
 	if err := encode(&out, &body); err != nil {
-		panic("schema: " + err.Error()) // impossible for these types and a buffer in memory
+		panic("schema: " + err.Error()) // unreachable: encoding these types to memory cannot fail
 	}
 	return out.Bytes()
 }
@@ -33,7 +33,8 @@ func encode[B Body](out io.Writer, body *B) error {
 	return enc.Encode(body)
 }
 
-// expected is a writer that takes only the bytes that it holds, one after another.
+// compareWriter is a writer that checks its input against the expected bytes it holds. A write
+// consumes the matching prefix, or fails on a mismatch.
 type expected []byte
 
 func (e *expected) Write(data []byte) (int, error) {

@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 )
 
-// Digest returns the SHA-256 digest of a label and parts. Each of them follows its length in 8
-// bytes, so that different lists have different inputs.
+// Digest returns the SHA-256 digest of label and parts. Each is prefixed with its 8-byte length, so
+// the encoding is unambiguous.
 func Digest(label string, parts ...[]byte) [32]byte {
 	h := sha256.New()
 	for _, part := range append([][]byte{[]byte(label)}, parts...) {
@@ -25,9 +25,8 @@ func InitialTranscript(proto, session string, roster *Roster) [32]byte {
 	return Digest("riskprop/v1 transcript", []byte(proto), []byte(session), digest[:])
 }
 
-// NextTranscript returns the transcript after a round. It is a hash of the transcript before the
-// round, the number of the round, and the digests of its heads in the order of the roster. The
-// digest of a member without which the round was completed is zero.
+// NextTranscript returns the transcript after a round: a hash of the previous transcript, the round
+// number and the head digests in roster order. Members omitted from the round have a zero digest.
 func NextTranscript(transcript [32]byte, round int, heads [][32]byte) [32]byte {
 	parts := [][]byte{transcript[:], binary.BigEndian.AppendUint64(nil, uint64(round))}
 	for i := range heads {

@@ -7,20 +7,20 @@
 //
 //	risk.<session>.<protocol>.<round>.<to>.<from>.<part>
 //
-// A slot is written at most once. In each round a member writes the parts of its messages, numbered
-// from 0 for each recipient. Then it writes one head, which is always addressed to "all". Withheld
-// parts follow when all heads of the round are on the log (see party.Message). A head that has to
-// list many parts has pages before it, with the round <round>-<page>, counted from 1.
+// A slot is written at most once. In each round a member writes the parts (chunks) of its messages,
+// numbered from 0 for each recipient. It then writes one head, a signed list of those parts
+// addressed to "all". Withheld parts follow once all the round's heads are on the log (see
+// party.Message). A part list too long for the head starts in preceding records called pages, whose
+// round token is <round>-<page>, with pages numbered from 1.
 //
 // # Trust
 //
 // A party checks everything that the log returns before it relies on it:
 //
-//   - A head has an Ed25519 signature of its sender, which covers the subject and the encoded head.
-//     [Open] verifies the signature over the received bytes. It does not encode anything again for
-//     that.
-//   - A part has no signature. The sender's head lists the part's size and SHA-256 digest, and
-//     [Ref.Verify] compares them. So one signature covers megabytes.
+//   - A head carries its sender's Ed25519 signature over the subject and the encoded head. [Open]
+//     verifies it over the bytes received, not over a re-encoding.
+//   - A part is unsigned. The sender's head lists its size and SHA-256 digest, which [Ref.Verify]
+//     checks, so one signature covers megabytes.
 //   - [Decode] checks the size and structure of a record before the msgpack decoder sees it,
 //     without allocating memory. Every declared length must fit into the remaining bytes, and
 //     nesting is limited. Types that this package never writes (maps, floats, extensions) and

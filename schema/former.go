@@ -1,7 +1,8 @@
 package schema
 
-// OpenAny is [Open] for a log that several rosters have used. It prefers a roster under which the
-// contents of a head are valid: one that only has the sender's key yields an empty head.
+// OpenAny is like [Open] for a log that has been used with several rosters. It prefers a roster
+// under which a head is fully valid. Failing that, it may return an empty head from a roster that
+// verifies only the signature.
 func OpenAny(subject string, raw []byte, rosters []*Roster) (Event, error) {
 	var best Event
 	failure := untrusted("no roster verifies the record")

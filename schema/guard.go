@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Limits of a msgpack document. They are checked before it is decoded.
+// Limits on a msgpack document, enforced before decoding.
 const (
 	maxDepth    = 8
 	maxElements = 1 << 16 // number of array elements in the whole document
@@ -34,14 +34,14 @@ func checkShape(raw []byte) error {
 
 func isArray(code byte) bool { return code&0xf0 == 0x90 || code == 0xdc || code == 0xdd }
 
-// walker walks over a msgpack document.
+// walker scans the structure of a msgpack document without decoding it.
 type walker struct {
 	raw      []byte
 	at       int // offset of the next byte
 	elements int // number of array elements so far
 }
 
-// value walks over one value.
+// value checks and skips one value at the given nesting depth.
 func (w *walker) value(depth int) error {
 	if depth > maxDepth {
 		return fmt.Errorf("nested deeper than %d", maxDepth)
@@ -76,7 +76,7 @@ func (w *walker) value(depth int) error {
 	return fmt.Errorf("type %#x is not allowed", code)
 }
 
-// countedArray walks over an array whose length has size bytes.
+// countedArray checks and skips an array whose length prefix is size bytes long.
 func (w *walker) countedArray(size, depth int) error {
 	n, err := w.length(size)
 	if err != nil {
@@ -85,8 +85,8 @@ func (w *walker) countedArray(size, depth int) error {
 	return w.array(n, depth)
 }
 
-// array walks over n elements. Each takes at least one byte, so n cannot exceed the number of
-// remaining bytes.
+// array checks and skips n array elements. Each takes at least one byte, so n cannot exceed the
+// number of remaining bytes.
 func (w *walker) array(n uint64, depth int) error {
 	if n > uint64(len(w.raw)-w.at) {
 		return fmt.Errorf("array of %d elements in %d bytes", n, len(w.raw)-w.at)
@@ -103,7 +103,7 @@ func (w *walker) array(n uint64, depth int) error {
 	return nil
 }
 
-// skipCounted skips a string or byte string whose length has size bytes.
+// skipCounted skips a string or byte string whose length prefix is size bytes long.
 func (w *walker) skipCounted(size int) error {
 	n, err := w.length(size)
 	if err != nil {
@@ -123,7 +123,7 @@ func (w *walker) length(size int) (uint64, error) {
 	return binary.BigEndian.Uint64(wide[:]), nil
 }
 
-// skip skips n bytes.
+// skip advances by n bytes, or fails if fewer remain.
 func (w *walker) skip(n uint64) error {
 	if n > uint64(len(w.raw)-w.at) {
 		return fmt.Errorf("%d bytes declared, %d left", n, len(w.raw)-w.at)

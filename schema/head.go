@@ -13,22 +13,22 @@ import (
 	"unicode/utf8"
 )
 
-// Limits of heads and parts.
+// Size limits for heads and parts.
 const (
-	// MaxHead is the size of a head's record in bytes. A message with a head may have 60,000 bytes
-	// on the log. That leaves 2,656 for its headers, which need a few hundred.
+	// MaxHead is the maximum size of a head record in bytes. The log allows 60,000 bytes for a
+	// message carrying a head, which leaves 2,656 for headers that need only a few hundred.
 	MaxHead     = 56 << 10
-	MaxRecord   = 512 << 10 // size of a part's record in bytes
-	maxReason   = 400       // length of an abort's reason in bytes
-	maxSoftware = 64        // length of the version of a program in bytes
+	MaxRecord   = 512 << 10 // maximum size of a part record in bytes
+	maxReason   = 400       // maximum length of Abort.Reason in bytes
+	maxSoftware = 64        // maximum length of Head.Software in bytes
 )
 
-// PerPage is the number of parts that every page lists. The head lists the rest, up to as many.
-// They fit into MaxHead whatever the recipients are called.
+// PerPage is the number of parts listed in each page, and the most listed in the head itself. That
+// many fit in MaxHead even with the longest recipient names.
 const PerPage = 750
 
-// Protocol is the protocol of sessions with a version 1 manifest; see also [Protocol5]. Every head
-// begins with its session's protocol, so that parties find a difference before anything else.
+// Protocol is the protocol version of sessions with a version 1 manifest; see also [Protocol5].
+// Every head starts with its protocol version, so that a mismatch is detected first.
 const Protocol = 4
 
 // Kind is the kind of a head.
@@ -37,37 +37,37 @@ type Kind uint8
 // The kinds of heads.
 const (
 	Regular Kind = iota // ends the sender's contribution to the round, or aborts the session
-	Vote                // says without which members the round can be completed
-	Page                // lists parts before the head does
+	Vote                // proposes to complete the round without the listed members
+	Page                // precedes a head and lists parts that do not fit in it
 	Noted               // holds a [Note] or a [MonthEvent]; from protocol 6 on
 )
 
-// Head is the signed record with which a member ends its contribution to a round. It lists all
-// parts that the member writes in the round, also those that follow the head. A long list begins in
-// pages, which are on the log before the head. A vote lists members instead.
+// Head is the signed record that ends a member's turn in a round. It lists all parts the member
+// writes in the round, including withheld parts written later. A long list starts in pages that
+// precede the head on the log. A vote lists members instead of parts.
 type Head struct {
-	Transcript [32]byte // the transcript before the round
+	Transcript [32]byte // transcript at the start of the round
 	Kind       Kind
-	Before     [32]byte // SHA-256 of the record of the page before it; zero if there is none
-	First      uint32   // the number of the first part in Parts
-	Parts      []Ref    // sorted by recipient, then by the number of the part
+	Before     [32]byte // SHA-256 of the preceding page's record; zero if there is none
+	First      uint32   // part number of Parts[0] within its message
+	Parts      []Ref    // sorted by recipient, then by part number
 	Abort      *Abort   // set if the member aborts the session instead of taking part in the round
-	Software   string   // the version of the sender's program, as it says itself; at most 64 bytes
-	Absent     []string `msgpack:"-"` // of a vote: the members that are absent for the sender, in the roster's order
-	Protocol   uint8    `msgpack:"-"` // 0 means [Protocol]. Of other heads that Open cannot read, it sets only this
-	Note       *Note    `msgpack:"-"` // of kind Noted; Open also finds it in an abort of an earlier protocol
+	Software   string   // sender's self-reported program version; at most 64 bytes
+	Absent     []string `msgpack:"-"` // members that a vote proposes to omit, in roster order
+	Protocol   uint8    `msgpack:"-"` // version, or 0 for [Protocol]; the only field set if Open cannot read the head
+	Note       *Note    `msgpack:"-"` // content of a Noted head; before protocol 6, Open parses it from an abort
 
-	Month *MonthEvent `msgpack:"-"` // of kind Noted, in place of Note
+	Month *MonthEvent `msgpack:"-"` // set instead of Note if a Noted head carries a month event
 }
 
-// head6 is the encoding of all heads but votes in protocol 6.
+// head6 is the protocol 6 wire format of heads other than votes and month events.
 type head6 struct {
 	Base Head
-	Code string // of the abort
+	Code string // value of Abort.Code, which Base does not encode
 	Note *Note
 }
 
-// vote is the encoding of a head of kind Vote.
+// vote is the wire format of a head of kind Vote.
 type vote struct {
 	Transcript [32]byte
 	Kind       Kind
@@ -84,11 +84,11 @@ type Ref struct {
 // Abort says why a member aborts a session.
 type Abort struct {
 	Culprit string // the member that broke the protocol, or empty
-	Reason  string // see Printable
-	Code    string `msgpack:"-"` // see AbortDeadline; may be empty, and before protocol 6 mostly is
+	Reason  string // human-readable explanation, sanitized by Printable
+	Code    string `msgpack:"-"` // optional cause, such as AbortDeadline; usually empty before protocol 6
 }
 
-// envelope is the record of a head. Payload is the encoded Head.
+// envelope is the signed wrapper in which a head is stored on the log. Payload is the encoded Head.
 type envelope struct {
 	Protocol  uint8
 	Payload   []byte
@@ -145,7 +145,8 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	case signed.Protocol == Protocol && err != nil:
 		return Event{}, err
 	case err != nil || !Speaks(int(signed.Protocol)):
-		// Not ignored: in a protocol 4 session, parties that cannot read protocol 5 act on this head.
+		// Return an empty head instead of an error, which would make callers ignore it. In a
+		// protocol 4 session, older parties that cannot decode protocol 5 still act on this head.
 		head = Head{Protocol: signed.Protocol}
 	case !ProtocolFeatures(signed.Protocol).TypedHeads && head.Abort != nil:
 		head.readProse()
@@ -154,8 +155,8 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	return event, nil
 }
 
-// SignHead signs a head and returns its record. It panics if slot is that of a part. Without a key
-// the record has no signature: then it only serves to be compared by [SameHead].
+// SignHead signs head and returns its record. It panics if slot addresses a part. If key is nil,
+// the record is unsigned and useful only for comparison with [SameHead].
 func SignHead(slot Slot, head Head, key ed25519.PrivateKey) []byte {
 	if slot.Part != HeadPart {
 		panic("schema: a head in the slot of a part")
@@ -167,8 +168,9 @@ func SignHead(slot Slot, head Head, key ed25519.PrivateKey) []byte {
 	return Encode(signed)
 }
 
-// SameHead reports whether the records of two heads say the same. Their signatures may differ,
-// hence also the digests of the pages before them, and so may the versions of the programs.
+// SameHead reports whether the head records a and b have the same content. It ignores the
+// signature, the program version and the preceding page's digest, which depends on that page's
+// signature.
 func SameHead(a, b []byte) bool {
 	one, err := DecodeHead(a)
 	if err != nil {
@@ -180,7 +182,7 @@ func SameHead(a, b []byte) bool {
 	return err == nil && one.Protocol == other.Protocol && bytes.Equal(encodeHead(one), encodeHead(other))
 }
 
-// DecodeHead decodes the record of a head without verifying its signature or its fields.
+// DecodeHead decodes a head record without verifying its signature or validating its fields.
 func DecodeHead(raw []byte) (Head, error) {
 	signed, err := Decode[envelope](raw, MaxHead)
 	if err != nil {
@@ -207,7 +209,7 @@ func encodeHead(head Head) []byte {
 	return Encode(wire)
 }
 
-// decodeHead returns the head in a record. With an error, only its protocol is of use.
+// decodeHead decodes the payload of signed. On error, only head.Protocol is meaningful.
 func decodeHead(signed envelope) (head Head, err error) {
 	v, err := Decode[vote](signed.Payload, MaxHead)
 	var wire head6
@@ -233,7 +235,7 @@ func decodeHead(signed envelope) (head Head, err error) {
 	return head, err
 }
 
-// decodeTyped decodes a payload of protocol 6 that is no vote.
+// decodeTyped decodes a protocol 6 payload other than a vote.
 func decodeTyped(payload []byte) (head6, error) {
 	wire, err := Decode[head6](payload, MaxHead)
 	if err == nil {
@@ -245,9 +247,8 @@ func decodeTyped(payload []byte) (head6, error) {
 	return wire, err
 }
 
-// signedText returns the bytes that a signature covers: a label, the number of the protocol, the
-// subject and the payload. Only the payload can contain a line feed, so the text can be split in
-// only one way.
+// signedText returns the bytes a signature covers: a label, the protocol version, the subject and
+// the payload. Only the payload can contain a line feed, so the encoding is unambiguous.
 func signedText(protocol uint8, subject string, payload []byte) []byte {
 	return append(fmt.Appendf(nil, "riskprop head\n%d\n%s\n", protocol, subject), payload...)
 }
@@ -298,15 +299,15 @@ func (h *Head) validate(slot Slot, sender int, roster *Roster) error {
 	return nil
 }
 
-// For returns the refs of the parts for one recipient, in the order of their numbers.
+// For returns the refs of the parts addressed to the given recipient, ordered by part number.
 func (h *Head) For(to string) []Ref {
 	first := sort.Search(len(h.Parts), func(i int) bool { return h.Parts[i].To >= to })
 	count := sort.Search(len(h.Parts)-first, func(i int) bool { return h.Parts[first+i].To > to })
 	return h.Parts[first : first+count]
 }
 
-// Follows returns an error unless the list of a head or a page continues that of the pages before
-// it, which are given as one. The error means that the sender broke the protocol.
+// Follows checks that h's part list continues that of pages, which holds the combined list of all
+// preceding pages. An error means that the sender violated the protocol.
 func (h *Head) Follows(pages *Head) error {
 	if len(h.Parts) == 0 {
 		return nil
@@ -319,8 +320,8 @@ func (h *Head) Follows(pages *Head) error {
 	return nil
 }
 
-// Listed yields the slots of the parts that a head or a page lists itself, in their order, with
-// their refs.
+// Listed yields, in order, the slot and ref of each part listed in e's head or page. It does not
+// include parts listed in earlier pages.
 func (e Event) Listed() iter.Seq2[Slot, Ref] {
 	return func(yield func(Slot, Ref) bool) {
 		slot := e.Slot
@@ -339,13 +340,12 @@ func (e Event) Listed() iter.Seq2[Slot, Ref] {
 	}
 }
 
-// NewRef returns the ref of a part's record.
+// NewRef returns the Ref for the part record raw, addressed to the given recipient.
 func NewRef(to string, raw []byte) Ref {
 	return Ref{To: to, Size: uint32(len(raw)), Digest: sha256.Sum256(raw)}
 }
 
-// Verify returns an error unless raw is the record to which the ref belongs. The error wraps
-// [ErrUntrusted].
+// Verify checks raw against r's size and digest. The error wraps [ErrUntrusted].
 func (r Ref) Verify(raw []byte) error {
 	if NewRef(r.To, raw) != r {
 		return untrusted("part differs from the digest that its sender signed")
@@ -353,7 +353,8 @@ func (r Ref) Verify(raw []byte) error {
 	return nil
 }
 
-// Version returns text as the version of a program in a head: printable, and not too long.
+// Version sanitizes text for use as Head.Software, making it printable and truncating it to 64
+// bytes.
 func Version(text string) string {
 	text = Printable(text)
 	return strings.ToValidUTF8(text[:min(len(text), maxSoftware)], "")

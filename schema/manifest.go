@@ -16,11 +16,11 @@ type KeygenManifest struct {
 	Session   string
 	Roster    [32]byte // digest of the roster
 	KeyBits   uint32   // length of the modulus N in bits
-	Threshold uint32   // t: any t+1 members can decrypt, and t cannot
+	Threshold uint32   // threshold t: any t+1 members can decrypt, but t cannot
 	Kappa     uint32   // statistical security in bits
-	Batch     uint32   // number of candidates in one attempt
+	Batch     uint32   // number of candidate moduli per attempt
 	TrialTo   uint32   // B2, the upper limit of the primes for trial division
-	Deadline  uint64   // Unix time in seconds; after it, nobody waits for missing members; 0 if there is none
+	Deadline  uint64   // Unix time in seconds at which parties stop waiting for missing members; 0 for none
 }
 
 // PropagateManifest holds the parameters of a propagation. All members broadcast the same one in
@@ -35,67 +35,70 @@ type PropagateManifest struct {
 	Delta           []uint64 // δ of each iteration, in units of 2^-WeightBits
 	ScoreBits       uint32   // fractional bits of a score
 	WeightBits      uint32   // fractional bits of a weight
-	OwnFunds        bool     // an account's own funds are income from itself, and without income it keeps its score
-	LeaveOut        []string // kinds of transactions that do not count, in ascending order
-	Outside         bool     // income from banks that do not take part counts, with a score of 0
-	MinSources      uint32   // accounts with fewer foreign sources than this, but not 0, do not learn their scores
-	FailOnMismatch  bool     // abort if an edge is not agreed; otherwise report such edges
-	FullRandomizer  bool     // re-randomise ciphertexts with ρ^N instead of h_s^α
-	LimitDisclosure bool     // MaxSingleSource applies
-	MaxSingleSource uint32   // maximum number of a bank's accounts with a single foreign source; 0 if it does not apply
-	Covers          string   // what the data are about, such as 2026-Q4; may be empty
-	MaxRuns         uint32   // maximum number of sessions with the same Covers that open scores; 0: any number
-	MaxAccounts     uint32   // maximum number of accounts of one bank; 0: as many as it announces in round 0
+	OwnFunds        bool     // treat own funds as income from the account itself; with no income it keeps its score
+	LeaveOut        []string // transaction kinds to exclude, in ascending order
+	Outside         bool     // include income from non-member banks, with a score of 0
+	MinSources      uint32   // withhold scores of accounts with at least one, but fewer than this many, foreign sources
+	FailOnMismatch  bool     // abort if two banks disagree on an edge, instead of just reporting it
+	FullRandomizer  bool     // re-randomize ciphertexts with ρ^N instead of h_s^α
+	LimitDisclosure bool     // whether MaxSingleSource is enforced
+	MaxSingleSource uint32   // maximum accounts per bank with exactly one foreign source; 0 unless LimitDisclosure
+	Covers          string   // label for the data the session covers, such as 2026-Q4; may be empty
+	MaxRuns         uint32   // maximum number of sessions with the same Covers that may open scores; 0 sets no limit
+	MaxAccounts     uint32   // maximum accounts per bank; if 0, the number the bank announces in round 0
 	MaxEdges        uint32   // maximum number of edges between two banks
-	Grace           uint32   // seconds that the opening of the scores waits for missing members
+	Grace           uint32   // seconds to wait for missing members when decrypting the scores
 	Deadline        uint64   // as in KeygenManifest
 
-	// Fields of version 2, zero in version 1. The tag keeps them out of protocol 4; see manifest5.
-	LimitUnmatched bool   `msgpack:"-"` // MaxUnmatched applies
-	MaxUnmatched   uint32 `msgpack:"-"` // largest unmatched share with a peer; see ShareUnit
-	Neighbourhood  bool   `msgpack:"-"` // the method; it has one period and no Delta
-	MinAmount      uint64 `msgpack:"-"` // smaller edges are left out; in units of 10^-4
-	Noise          uint32 `msgpack:"-"` // σ of the noise on the scores that leave a bank; see ShareUnit
-	OpenShare      uint32 `msgpack:"-"` // share of each bank's accounts that is opened; 0: all
+	// Fields added in version 2; zero in version 1. The struct tag omits them from the protocol 4
+	// encoding; see manifest5.
+	LimitUnmatched bool   `msgpack:"-"` // whether MaxUnmatched is enforced
+	MaxUnmatched   uint32 `msgpack:"-"` // maximum fraction of edges or money unmatched with a peer; see ShareUnit
+	Neighbourhood  bool   `msgpack:"-"` // use the neighbourhood method, which has one period and no Delta
+	MinAmount      uint64 `msgpack:"-"` // edges below this amount, in units of 10^-4, are omitted
+	Noise          uint32 `msgpack:"-"` // standard deviation of the noise added to outgoing scores; see ShareUnit
+	OpenShare      uint32 `msgpack:"-"` // fraction of each bank's scores to decrypt; 0 means all
 
-	// Fields of version 3, in which the session generates its own key: Key and KeySession are zero.
+	// Fields added in version 3, where the session generates its own key and Key and KeySession are
+	// zero.
 	KeyBits    uint32 `msgpack:"-"` // as in KeygenManifest
 	Threshold  uint32 `msgpack:"-"` // as in KeygenManifest
-	AlertShare uint32 `msgpack:"-"` // share of each bank's accounts that can become alerts; 0: no such limit
+	AlertShare uint32 `msgpack:"-"` // fraction of each bank's accounts that can become alerts; 0 means no limit
 }
 
 // Announcement is a member's broadcast in round 0 of a propagation.
 type Announcement struct {
 	Manifest   PropagateManifest
-	Accounts   uint32   // number of the member's accounts; no more scores are opened for it
+	Accounts   uint32   // member's account count, which caps the number of scores decrypted for it
 	Commitment [32]byte // hiding commitment to the member's data
 }
 
 // ManifestVersion is the version of both manifests in protocol 4. See also [ManifestVersion2].
 const ManifestVersion = 1
 
-// ShareUnit represents 100 % in the fields of a manifest that hold a share.
+// ShareUnit represents 100 % in manifest fields that hold a fraction.
 const ShareUnit = 1_000_000
 
-// MaxAccounts is the largest number of accounts of a bank.
+// MaxAccounts is the maximum number of accounts per bank.
 const MaxAccounts = 1 << 24
 
 // MaxEdges is the largest number of edges between two banks in a manifest of version 1.
 const MaxEdges = 1 << 27
 
-// MaxEdges2 is that in a manifest of version 2: half of a country's 500 million payments.
+// MaxEdges2 replaces [MaxEdges] from manifest version 2 on. It allows for half of a country's 500
+// million payments.
 const MaxEdges2 = 1 << 28
 
 // MaxIterations is the largest number of iterations in a period.
 const MaxIterations = 1000
 
-// MaxKinds is the largest number of kinds of transactions that a session leaves out.
+// MaxKinds is the maximum number of transaction kinds a session can exclude.
 const MaxKinds = 50
 
-// maxKind is the length of the longest name of such a kind, in bytes.
+// maxKind is the maximum length in bytes of a transaction kind, and of PropagateManifest.Covers.
 const maxKind = 64
 
-// maxGrace is a week, in seconds.
+// maxGrace is the longest allowed grace period in seconds: one week.
 const maxGrace = 7 * 24 * 3600
 
 // MaxDeadline is the last second of the year 9999, in Unix time.
@@ -142,14 +145,14 @@ func (m PropagateManifest) Fields() []Field {
 	if !m.extended() {
 		return fields
 	}
-	if m.OwnKey() { // in the places of key and key_session, since Compare goes by position
+	if m.OwnKey() { // replace key and key_session in place, since Compare matches fields by position
 		fields[3], fields[4] = Field{"key_bits", decimal(m.KeyBits)}, Field{"threshold", decimal(m.Threshold)}
 	}
 	fields = append(fields, Field{"max_unmatched", limitText(m.LimitUnmatched, shareText(m.MaxUnmatched))})
 	return append(fields, m.methodFields()...)
 }
 
-// either returns the text of a field that has two values.
+// either returns yes if set is true, and no otherwise.
 func either(set bool, yes, no string) string {
 	if set {
 		return yes
@@ -162,7 +165,7 @@ func limitText(applies bool, limit string) string {
 	switch {
 	case applies:
 		return limit
-	case limit != "0": // Validate refuses this, but another member may send it
+	case limit != "0": // invalid, but can occur in another member's manifest
 		return "none (" + limit + ")"
 	}
 	return "none"
@@ -178,7 +181,7 @@ func fraction(d uint64, bits uint32) string {
 	for digits, power := 0, big.NewInt(1); ; digits, power = digits+1, power.Mul(power, big.NewInt(10)) {
 		value := nearest(new(big.Int).Mul(number, power), unit)
 		if nearest(new(big.Int).Mul(value, unit), power).Cmp(number) != 0 {
-			continue // ends once 10^digits exceeds 2^bits
+			continue // the loop ends at the latest when 10^digits exceeds 2^bits
 		}
 		text := value.String()
 		text = strings.Repeat("0", max(0, digits+1-len(text))) + text
@@ -189,7 +192,8 @@ func fraction(d uint64, bits uint32) string {
 	}
 }
 
-// nearest returns a/b, rounded to the nearest integer. Halves are rounded up. It changes a.
+// roundedQuotient returns a/b rounded to the nearest integer, with halves rounded up. It overwrites
+// a.
 func nearest(a, b *big.Int) *big.Int {
 	twice := new(big.Int).Lsh(b, 1)
 	return a.Div(a.Lsh(a, 1).Add(a, b), twice)
@@ -198,8 +202,8 @@ func nearest(a, b *big.Int) *big.Int {
 // keySizes returns the valid values of KeyBits. Those below 2048 are for tests.
 func keySizes() []uint32 { return []uint32{256, 512, 1024, 2048, 3072, 4096} }
 
-// Validate returns an error if a field is out of range. members is the number of members. Validate
-// does not check the digest of the roster.
+// Validate returns an error if a field is out of range for the given number of members. It does not
+// check the roster digest.
 func (m KeygenManifest) Validate(members int) error {
 	switch {
 	case m.Protocol() == 0:
@@ -275,7 +279,7 @@ func (m PropagateManifest) Validate() error {
 	return m.validateKey()
 }
 
-// validateKinds checks a list of kinds of transactions.
+// validateKinds checks that kinds holds at most MaxKinds valid names in strictly ascending order.
 func validateKinds(kinds []string) error {
 	if len(kinds) > MaxKinds {
 		return fmt.Errorf("too many transaction kinds: %d, the maximum is %d", len(kinds), MaxKinds)
@@ -291,7 +295,7 @@ func validateKinds(kinds []string) error {
 	return nil
 }
 
-// ValidateKind checks the name of a kind of transactions.
+// ValidateKind checks that a transaction kind is 1 to 64 bytes of printable text.
 func ValidateKind(kind string) error {
 	if kind == "" || len(kind) > maxKind || kind != Printable(kind) {
 		return fmt.Errorf("transaction kind %.40q must be 1 to %d bytes of printable text", kind, maxKind)
@@ -301,7 +305,7 @@ func ValidateKind(kind string) error {
 
 // ValidateThreshold returns an error unless t >= 1 and members >= 2t+1.
 func ValidateThreshold(t, members int) error {
-	if t < 1 || t > (members-1)/2 { // 2t+1 may overflow
+	if t < 1 || t > (members-1)/2 { // divide, because 2t+1 could overflow
 		return fmt.Errorf("threshold %d with %d members: it must be at least 1 and at most %d "+
 			"(members >= 2·threshold+1)",
 			t, members, (members-1)/2)
@@ -309,8 +313,8 @@ func ValidateThreshold(t, members int) error {
 	return nil
 }
 
-// ErrDisagree means that members have different manifests. It is a mistake in a configuration file,
-// and not a breach of the protocol.
+// ErrDisagree indicates that members have different manifests, rosters or protocol versions. This
+// is a configuration mistake, not a protocol violation.
 var ErrDisagree = errors.New("the parties describe the session differently")
 
 // Disagreement lists the differences between this party's manifest and those of others. It wraps
@@ -327,12 +331,12 @@ func (d *Disagreement) Unwrap() error { return ErrDisagree }
 // from our own, or nil if there are none.
 func Compare(own []Field, theirs []Field, member string) error {
 	var texts []string
-	for i := range min(len(own), len(theirs)) { // lists of different lengths differ in the version
+	for i := range min(len(own), len(theirs)) { // if the lengths differ, so do the version fields
 		if own[i] != theirs[i] {
 			value := fmt.Sprintf("%.80s", Printable(theirs[i].Value))
 			free := slices.Contains([]string{"session", "key_session", "covers"}, own[i].Name)
 			if free && ValidateSession(value) != nil {
-				value = strconv.Quote(value) // or it could read as our own words
+				value = strconv.Quote(value) // so a peer's text cannot pass for part of our message
 			}
 			texts = append(texts, fmt.Sprintf("%s is %s here and %s at %s", own[i].Name, own[i].Value, value, member))
 		}
@@ -343,7 +347,7 @@ func Compare(own []Field, theirs []Field, member string) error {
 	return &Disagreement{texts}
 }
 
-// deadlineText returns a deadline as text, such that different deadlines have different texts.
+// deadlineText formats deadline. Distinct deadlines give distinct strings, as Compare requires.
 func deadlineText(deadline uint64) string {
 	return either(deadline == 0, "none", fmt.Sprint(deadline, " (Unix time)"))
 }

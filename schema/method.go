@@ -7,20 +7,21 @@ import (
 	"strings"
 )
 
-// The methods of a propagation; docs/model.md.
+// Propagation methods; see docs/model.md.
 const (
 	Flow          = "flow"          // risk follows the money, from payer to payee
 	Neighbourhood = "neighbourhood" // risk spreads to payers and payees alike
 )
 
-// The neighbourhood method divides scores by the root of an account's weighted degree, which makes
-// them small. With fewer bits than these they would be rounded away.
+// Minimum precision for the neighbourhood method. It divides scores by the square root of an
+// account's weighted degree, and with fewer bits the small results would be lost to rounding.
 const (
 	minNeighbourhoodScoreBits  = 40
 	minNeighbourhoodWeightBits = 32
 )
 
-// With alert_share and fewer bits than these, rounding would decide which accounts are alerts.
+// minAlertBits is the minimum score and weight precision with alert_share. With fewer bits,
+// rounding would decide which accounts become alerts.
 const minAlertBits = 24
 
 // Method returns [Flow] or [Neighbourhood].
@@ -36,8 +37,9 @@ func (m PropagateManifest) Iterations() int {
 	return len(m.Delta)
 }
 
-// Opened returns how many of a bank's accounts are opened: OpenShare of them, rounded up. With
-// AlertShare, that many take part in the comparison; see [PropagateManifest.Budget].
+// Opened returns how many of a bank's accounts have their scores decrypted: the fraction OpenShare,
+// rounded up, or all if OpenShare is 0. If AlertShare is set, it is instead the number of scores
+// compared to select the alerts; see [PropagateManifest.Budget].
 func (m PropagateManifest) Opened(accounts int) int {
 	if m.OpenShare == 0 {
 		return accounts
@@ -45,7 +47,8 @@ func (m PropagateManifest) Opened(accounts int) int {
 	return shareOf(accounts, m.OpenShare)
 }
 
-// Budget returns how many of a bank's accounts can become alerts: AlertShare of them, rounded up.
+// Budget returns how many of a bank's accounts can become alerts: the fraction AlertShare, rounded
+// up.
 func (m PropagateManifest) Budget(accounts int) int { return shareOf(accounts, m.AlertShare) }
 
 func shareOf(accounts int, share uint32) int {
@@ -64,10 +67,11 @@ func (m PropagateManifest) methodFields() []Field {
 	return fields
 }
 
-// validateMethod checks these fields.
+// validateMethod checks the fields that select the method and limit disclosure.
 func (m PropagateManifest) validateMethod() error {
+	needsVersion2 := m.Neighbourhood || m.MinAmount > 0 || m.Noise > 0 || m.OpenShare > 0
 	switch {
-	case !m.extended() && (m.Neighbourhood || m.MinAmount > 0 || m.Noise > 0 || m.OpenShare > 0):
+	case !m.extended() && needsVersion2:
 		return errors.New("method, min_amount, noise and open_share need version: 2")
 	case m.AlertShare > 0 && !m.OwnKey():
 		return errors.New("alert_share needs version: 3")

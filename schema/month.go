@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// MonthEvent is what a bank states about its part in a month. Its record has the slot of a [Note].
-// It is exported for riskprop's own commands.
+// MonthEvent is a bank's announcement of its status in a monthly run. It is stored in the same kind
+// of slot as a [Note].
 type MonthEvent struct {
-	Month   string // such as 2026-11
+	Month   string // month as YYYY-MM, such as 2026-11
 	State   MonthState
-	Session string   // the attempt that the state concerns
+	Session string   // session ID of the attempt that State refers to
 	Edition uint32   // number of editions in the bank's invitation
-	Terms   [32]byte // digest of all terms of the month in that invitation
+	Terms   [32]byte // digest of the month's terms in the bank's invitation
 	Time    int64    // Unix time, by the bank's clock
-	Absent  Members  // of MonthStarting: the members of Terms without which the bank would begin
+	Absent  Members  // members the bank proposes to start without; MonthStarting only
 }
 
 // MonthState is a bank's state in a [MonthEvent].
@@ -23,18 +23,18 @@ type MonthState string
 
 // The states of a bank in a month.
 const (
-	MonthChecked  MonthState = "checked"  // a dry run has passed, which is not readiness
-	MonthReady    MonthState = "ready"    // a call waits with prepared data
-	MonthStarting MonthState = "starting" // it has seen that all others are ready too
-	MonthPaused   MonthState = "paused"   // it waits before another attempt
-	MonthExport   MonthState = "export"   // it awaits its export again
-	MonthAlarm    MonthState = "alarm"    // a person must look at its export
-	MonthFailed   MonthState = "failed"   // its call has ended with an error
-	MonthStopped  MonthState = "stopped"  // its call has ended, and another would go on
-	MonthSent     MonthState = "sent"     // it sends scores in the attempt, and so in no other
-	MonthDone     MonthState = "done"     // it has its results
-	MonthSpent    MonthState = "spent"    // it has no results, and the terms allow it no further attempt
-	MonthAbsent   MonthState = "absent"   // the others have sent their scores without it
+	MonthChecked  MonthState = "checked"  // a dry run passed; this does not mean that the bank is ready
+	MonthReady    MonthState = "ready"    // the bank has prepared its data and is waiting to start
+	MonthStarting MonthState = "starting" // the bank has seen that all others, except those in Absent, are ready
+	MonthPaused   MonthState = "paused"   // the bank is waiting before another attempt
+	MonthExport   MonthState = "export"   // the bank is waiting for its data export again
+	MonthAlarm    MonthState = "alarm"    // a person must review the bank's export
+	MonthFailed   MonthState = "failed"   // the bank's invocation ended with an error
+	MonthStopped  MonthState = "stopped"  // the bank's invocation ended; a new one would resume the month
+	MonthSent     MonthState = "sent"     // the bank is sending scores in this attempt, and so in no other
+	MonthDone     MonthState = "done"     // the bank has its results
+	MonthSpent    MonthState = "spent"    // the bank has no results, and the terms allow it no further attempt
+	MonthAbsent   MonthState = "absent"   // the other banks sent their scores without this one
 
 	// MonthAlive is a heartbeat, and leaves the bank's state as it is.
 	MonthAlive MonthState = "alive"
@@ -49,7 +49,7 @@ type monthHead struct {
 	Event      MonthEvent
 }
 
-// maxEdition is more than the editions that fit into an invitation.
+// maxEdition bounds MonthEvent.Edition. It exceeds the number of editions an invitation can hold.
 const maxEdition = 1 << 20
 
 func isMonth(text string) bool {
@@ -61,10 +61,12 @@ func isMonth(text string) bool {
 func (e MonthEvent) validate(slot Slot) error {
 	states := []MonthState{MonthChecked, MonthReady, MonthStarting, MonthPaused, MonthExport, MonthAlarm,
 		MonthFailed, MonthStopped, MonthSent, MonthDone, MonthSpent, MonthAbsent, MonthAlive}
-	if slot.Proto != Keygen || slot.Round > 0 || !isMonth(e.Month) ||
-		!slices.Contains(states, e.State) || e.Edition < 1 || e.Edition > maxEdition ||
-		e.Time < 1 || e.Time > MaxDeadline ||
-		!e.Absent.Within(MaxMembers) || (e.Absent != 0 && e.State != MonthStarting) {
+	validSlot := slot.Proto == Keygen && slot.Round <= 0
+	validEdition := e.Edition >= 1 && e.Edition <= maxEdition
+	validTime := e.Time >= 1 && e.Time <= MaxDeadline
+	validAbsent := e.Absent.Within(MaxMembers) && (e.Absent == 0 || e.State == MonthStarting)
+	if !validSlot || !isMonth(e.Month) || !slices.Contains(states, e.State) ||
+		!validEdition || !validTime || !validAbsent {
 		return errors.New("an invalid event of a month")
 	}
 	return ValidateSession(e.Session)

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Note is what a member states outside any session. Its record is a head of kind Noted, in round 0
-// of a key generation that nobody joins. Releases before protocol 6 read and write only its
-// [Note.Text], as the reason of an abort in that slot.
+// Note is a statement a member makes outside any session. It is stored as a head of kind Noted in
+// round 0 of a placeholder key generation that nobody joins. Releases before protocol 6 instead
+// store [Note.Text] as the reason of an abort in that slot.
 type Note struct {
 	Topic  string
 	Name   string
@@ -17,13 +17,13 @@ type Note struct {
 
 // The topics of notes.
 const (
-	NoteReady  = "ready"  // for the session Name, with a manifest whose outline is Digest
-	NoteProbe  = "probe"  // a test of the log, by a member whose consortium has the fingerprint Digest
-	NoteRetire = "retire" // the log Name may be deleted
+	NoteReady  = "ready"  // the member is ready for session Name; Digest holds short hashes of the manifest fields
+	NoteProbe  = "probe"  // a test write to the log; Digest is the sender's consortium fingerprint
+	NoteRetire = "retire" // the log identified by Name may be deleted
 )
 
-// AbortDeadline is the code of an abort after the deadline. The other codes are the verdicts of
-// package party that an aborting member can have.
+// AbortDeadline is the Abort.Code used when the session's deadline has passed. The other codes are
+// the party.Verdict values that can cause an abort.
 const AbortDeadline = "deadline"
 
 // noteWords returns the words before Name and before Digest in the text of a note. They are empty
@@ -46,7 +46,8 @@ func (n Note) Text() string {
 	return first + n.Name + second + n.Digest
 }
 
-// readProse fills in the code and the note of an abort of protocol 4 or 5, which has only a text.
+// parseLegacyAbort derives h.Abort.Code and h.Note from the abort's reason text, since protocols 4
+// and 5 have no fields for them.
 func (h *Head) readProse() {
 	if strings.Contains(h.Abort.Reason, "the deadline ") {
 		h.Abort.Code = AbortDeadline
@@ -60,7 +61,7 @@ func (h *Head) readProse() {
 	}
 }
 
-// validateTyped checks the note and the code of a head of protocol 6.
+// validateTyped checks the fields added in protocol 6: the abort code, note and month event.
 func (h *Head) validateTyped(slot Slot) error {
 	codes := []string{"", AbortDeadline, "blame", "refused", "split", "disagree", "missing", "unfit", "failed"}
 	switch {

@@ -21,7 +21,8 @@ func AppendUint(dst []byte, x *big.Int, width int) []byte {
 	return dst
 }
 
-// fill does what x.FillBytes(out) does, a word at a time.
+// fill is like x.FillBytes(out), but copies a word at a time. The buffer must be zeroed and large
+// enough.
 func fill(out []byte, x *big.Int) {
 	var word [8]byte
 	for _, w := range x.Bits() {
@@ -32,8 +33,8 @@ func fill(out []byte, x *big.Int) {
 	}
 }
 
-// Uints splits data into big-endian integers of width bytes. Each must be less than bound. If one
-// is not, the error names its index. The integers share their memory.
+// Uints splits data into big-endian integers of width bytes. Each must be less than bound;
+// otherwise the error gives its index. The integers share one backing array.
 func Uints(data []byte, width int, bound *big.Int) ([]*big.Int, error) {
 	if err := checkList(data, width); err != nil {
 		return nil, err
@@ -51,7 +52,8 @@ func Uints(data []byte, width int, bound *big.Int) ([]*big.Int, error) {
 	return out, nil
 }
 
-// CheckUints returns the error that Uints would return, for a bound of at most width bytes.
+// CheckUints validates data like [Uints] without decoding the integers. The bound must fit in width
+// bytes.
 func CheckUints(data []byte, width int, bound *big.Int) error {
 	if err := checkList(data, width); err != nil {
 		return err
@@ -65,7 +67,7 @@ func CheckUints(data []byte, width int, bound *big.Int) error {
 	return nil
 }
 
-// checkList checks that data are whole integers of width bytes.
+// checkList checks that width is positive and divides len(data).
 func checkList(data []byte, width int) error {
 	if width <= 0 || len(data)%width != 0 {
 		return fmt.Errorf("%d bytes are not a list of integers of %d bytes", len(data), width)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// The parameters of the key generation in protocol 6, which its manifest does not state.
+// Key generation parameters that are fixed in protocol 6 and so do not appear in the manifest.
 const (
 	ownKappa   = 80
 	ownBatch   = 384

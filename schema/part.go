@@ -2,19 +2,19 @@ package schema
 
 import "fmt"
 
-// maxPartBody is the maximum size of a part's elements in bytes. The rest of the record is for its
-// encoding and its seal.
+// maxPartBody is the maximum size of a part's data in bytes. The rest of MaxRecord is reserved for
+// encoding and encryption overhead.
 const maxPartBody = MaxRecord - 256
 
 // PartBody is the content of a part: consecutive elements of a message. All elements have the same
 // width. They are numbered from 0 across all parts of the message.
 type PartBody struct {
-	First uint32 // number of the first element in Data
+	First uint32 // index within the message of the first element in Data
 	Width uint32 // size of an element in bytes
 	Data  []byte
-	// Mark lets a restarted party recognise the sealed parts that it wrote itself. The seal cannot
-	// show that, because the recipient has the same key. Mark is zero in a broadcast, and is
-	// meaningless to others.
+	// Mark is a tag that lets a restarted party recognize sealed parts as its own. The seal cannot
+	// prove this, because the recipient has the same key. Mark is zero in a broadcast and
+	// meaningless to other members.
 	Mark [16]byte
 }
 
@@ -37,8 +37,8 @@ func Join(data []byte, part PartBody, width int) ([]byte, error) {
 	return append(data, part.Data...), nil
 }
 
-// Count returns the number of elements of a part. If their width is not the given one, or the data
-// end within an element, the sender broke the protocol and Count returns an error.
+// Count returns the number of elements in b. It returns an error, meaning that the sender violated
+// the protocol, if b.Width differs from width or the data is empty or ends mid-element.
 func (b PartBody) Count(width int) (int, error) {
 	if int64(b.Width) != int64(width) {
 		return 0, fmt.Errorf("elements of %d bytes instead of %d", b.Width, width)
@@ -49,8 +49,8 @@ func (b PartBody) Count(width int) (int, error) {
 	return len(b.Data) / width, nil
 }
 
-// Follows returns an error unless the part continues a message of which the given number of
-// elements is already known. The error means that the sender broke the protocol.
+// Follows checks that b starts directly after the given number of elements of its message. An error
+// means that the sender violated the protocol.
 func (b PartBody) Follows(elements int) error {
 	if int64(b.First) != int64(elements) {
 		return fmt.Errorf("part starts at element %d instead of %d", b.First, elements)
