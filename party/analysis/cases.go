@@ -109,8 +109,8 @@ func (r *Result) Summary() string {
 
 // Warnings name the lines of the data that the cases show only in part.
 func (r *Result) Warnings() []string {
-	r.prepareFacts()
-	if _, err := r.causes(); err != nil {
+	r.factCache.prepareFacts()
+	if _, err := r.factCache.causes(); err != nil {
 		return append(slices.Clip(r.ledger.Payments.Warnings), err.Error())
 	}
 	return r.ledger.Payments.Warnings
@@ -136,7 +136,7 @@ func newCasework(r *Result) *casework {
 	var groups []cases.Case
 	all := make([]*grounds, len(alerts))
 	parallel.Do(
-		func() { parallel.For(len(alerts), func(i int) { all[i] = r.grounds(alerts[i].Account) }) },
+		func() { parallel.For(len(alerts), func(i int) { all[i] = r.explainer().grounds(alerts[i].Account) }) },
 		func() { groups = cases.Find(r.ledger.Payments, indices, w.Suspects...) })
 	for i, found := range groups {
 		c := Case{Number: i + 1, Money: found, Statuses: make(map[Status]int), bank: r.Run.Bank}

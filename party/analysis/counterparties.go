@@ -102,8 +102,8 @@ func contribution(c Counterparty) string {
 }
 
 // explainNeighbourhood says who is around an account, and how much of g the bank can explain.
-func (r *Result) explainNeighbourhood(a Account) string {
-	list := r.Counterparties(a.ID, 10)
+func (x explainer) explainNeighbourhood(a Account) string {
+	list := x.Counterparties(a.ID, 10)
 	if len(list) == 0 {
 		return "No counterparty is included in its score, so g is 0.\n"
 	}
@@ -119,18 +119,18 @@ func (r *Result) explainNeighbourhood(a Account) string {
 	inside := *cmp.Or(others(list).Contribution, new(0.0))
 	text := t.String() + fmt.Sprintf("\nA weight grows with the square root of the amount. "+
 		"Scores that never left %s add %.4f to g.",
-		r.Run.Bank, inside)
+		x.Run.Bank, inside)
 	rest := "comes through other banks"
 	switch {
 	case a.Withheld || math.Abs(a.G-inside) < 0.00005:
 		return text + "\n"
 	case a.Local:
-		rest = "comes from " + r.Run.Bank + "'s own scores that pass through accounts at other banks"
-	case r.Run.Noise > 0:
+		rest = "comes from " + x.Run.Bank + "'s own scores that pass through accounts at other banks"
+	case x.Run.Noise > 0:
 		rest += " and their noise"
 	}
-	if !a.Local && r.Run.Data.Private > 0 {
-		rest += ", or from private scores that " + r.Run.Bank + " has traced through their accounts"
+	if !a.Local && x.Run.Data.Private > 0 {
+		rest += ", or from private scores that " + x.Run.Bank + " has traced through their accounts"
 	}
 	return text + fmt.Sprintf(" The rest, %.4f, %s.\n", a.G-inside, rest)
 }

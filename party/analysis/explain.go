@@ -24,33 +24,34 @@ func (r *Result) Find(id string) (Account, bool) {
 
 // Explain says in words what has raised a score, and what the score consists of.
 func (r *Result) Explain(a Account) string {
-	text := r.rankLine(a) + "\n" + r.mainSource(a) + "\n"
+	x := r.explainer()
+	text := x.rankLine(a) + "\n" + x.mainSource(a) + "\n"
 	for _, reason := range r.Reasons(a) {
 		text += "- " + reason + "\n"
 	}
-	text += r.explainScore(a)
-	for _, remark := range r.remarks(a) {
+	text += x.explainScore(a)
+	for _, remark := range x.remarks(a) {
 		text += "\n" + remark + "\n"
 	}
 	if a.neighbourhood {
-		return text + "\n" + r.explainNeighbourhood(a) + "\n" + r.explainPayments(a)
+		return text + "\n" + x.explainNeighbourhood(a) + "\n" + x.explainPayments(a)
 	}
-	return text + "\n" + r.explainIncome(a) + "\n" + r.explainPayments(a)
+	return text + "\n" + x.explainIncome(a) + "\n" + x.explainPayments(a)
 }
 
 // rankLine gives the score and the rank of an account.
-func (r *Result) rankLine(a Account) string {
+func (x explainer) rankLine(a Account) string {
 	text := fmt.Sprintf("%s: %.4f before", human.Printable(a.ID), a.Initial)
 	if a.Withheld {
 		return text + fmt.Sprintf(". The final score is withheld, "+
 			"since it could reveal that of an account at another bank. "+
-			"Alone, it ranks %s of %d with %.4f.\n", ordinal(a.RankAlone, len(r.Accounts)), len(r.Accounts), a.Alone())
+			"Alone, it ranks %s of %d with %.4f.\n", ordinal(a.RankAlone, len(x.Accounts)), len(x.Accounts), a.Alone())
 	}
-	return text + fmt.Sprintf(", %.4f after. It %s.\n", a.Final, r.ranks(a))
+	return text + fmt.Sprintf(", %.4f after. It %s.\n", a.Final, x.ranks(a))
 }
 
 // explainScore gives the formula and the parts of a score, unless it is withheld.
-func (r *Result) explainScore(a Account) (text string) {
+func (x explainer) explainScore(a Account) (text string) {
 	if a.Withheld {
 		return ""
 	}
@@ -58,8 +59,8 @@ func (r *Result) explainScore(a Account) (text string) {
 	if a.neighbourhood {
 		text += fmt.Sprintf("\nIts initial score q = %.4f and the risk of its neighbourhood g = %.4f "+
 			"give the priority %s. A higher priority means a higher score and rank.\n", a.Initial, a.G, priority(a))
-		if r.hubReason(a) != "" {
-			factor := r.network.hubs.Factor(int(a.number))
+		if x.hubReason(a) != "" {
+			factor := x.network.hubs.Factor(int(a.number))
 			text += fmt.Sprintf("Without the hub limit, g would be %.4f. All parts of g include the factor %.4g.\n",
 				a.G/factor, factor)
 		}
@@ -67,48 +68,48 @@ func (r *Result) explainScore(a Account) (text string) {
 	}
 	t, parts := &human.Table{Left: []int{1, 2}}, apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks)
 	t.Add(parts[0], self)
-	t.Add(parts[1], own+r.Run.Bank)
+	t.Add(parts[1], own+x.Run.Bank)
 	switch {
 	case a.Local:
 	case a.neighbourhood && a.aloneRest >= 0.00005:
-		t.Add(parts[2], "through other banks, including risk of "+r.Run.Bank+"'s customers that comes back")
+		t.Add(parts[2], "through other banks, including risk of "+x.Run.Bank+"'s customers that comes back")
 	default:
-		t.Add(parts[2], "from other banks, directly or through accounts of "+r.Run.Bank)
+		t.Add(parts[2], "from other banks, directly or through accounts of "+x.Run.Bank)
 	}
 	t.Add(number(a.Final, 4), "total")
 	return text + "\n" + t.String()
 }
 
 // remarks say what limits the meaning of an account's score, and what it may reveal.
-func (r *Result) remarks(a Account) (list []string) {
-	if date := r.alert(a).ClearedEarlier; date != "" {
+func (x explainer) remarks(a Account) (list []string) {
+	if date := x.alert(a).ClearedEarlier; date != "" {
 		list = append(list, "It was cleared earlier ("+date+"), and has no outcome for this month.")
 	}
-	if len(r.Run.Absent) > 0 {
+	if len(x.Run.Absent) > 0 {
 		list = append(list, fmt.Sprintf("The month ran without %s. Payments with an absent bank are treated as "+
-			"payments with an outside bank.", schema.Printable(human.List(r.Run.Absent))))
+			"payments with an outside bank.", schema.Printable(human.List(x.Run.Absent))))
 	}
 	if a.Unconfirmed > 0 && !a.neighbourhood {
 		list = append(list, a.unconfirmedText())
 	}
-	if at, _ := r.ledger.Index(a.ID); r.ledger.Accounts[at].Private > 0 {
+	if at, _ := x.ledger.Index(a.ID); x.ledger.Accounts[at].Private > 0 {
 		list = append(list, fmt.Sprintf("Only %.4f of its initial score can reach other banks; the rest stays at %s.",
-			r.ledger.Accounts[at].Sent(), r.Run.Bank))
+			x.ledger.Accounts[at].Sent(), x.Run.Bank))
 	}
 	switch {
 	case a.Local && a.limited:
-		why := "scores are released for at most the " + r.Run.openShare() + " of accounts that rank highest jointly, " +
-			r.Run.exceptions()
+		why := "scores are released for at most the " + x.Run.openShare() + " of accounts that rank highest jointly, " +
+			x.Run.exceptions()
 		if a.Initial == 1 {
 			why = "alert_share skips accounts with an initial score of 1"
 		}
 		list = append(list, fmt.Sprintf("Its joint score was not released: %s. "+
-			"The figures are from %s's data alone, with all scores at other banks set to 0.", why, r.Run.Bank))
-	case a.Local && r.Run.Session != "":
+			"The figures are from %s's data alone, with all scores at other banks set to 0.", why, x.Run.Bank))
+	case a.Local && x.Run.Session != "":
 		list = append(list, fmt.Sprintf("Its joint score was not released: "+
 			"scores are released only for the %s of accounts that rank highest alone, and it ranks %s. "+
 			"The figures are from %s's data alone.",
-			r.Run.openShare(), ordinal(a.RankAlone, len(r.Accounts)), r.Run.Bank))
+			x.Run.openShare(), ordinal(a.RankAlone, len(x.Accounts)), x.Run.Bank))
 	case a.Local:
 	case a.ForeignSources == 1 && a.neighbourhood:
 		list = append(list,
@@ -116,22 +117,22 @@ func (r *Result) remarks(a Account) (list []string) {
 	case a.ForeignSources == 1:
 		list = append(list, "Only one account at another bank has paid it, so this score may reveal the payer's score.")
 	}
-	if a.neighbourhood && a.Basis() == ledger.BasisJoint && r.Run.Noise == 0 && a.aloneRest >= 0.00005 {
+	if a.neighbourhood && a.Basis() == ledger.BasisJoint && x.Run.Noise == 0 && a.aloneRest >= 0.00005 {
 		list = append(list, fmt.Sprintf("Its score alone is %.4f. That includes an estimate, which can be too high, "+
-			"of the risk that comes back to %s through other banks.", a.Alone(), r.Run.Bank))
+			"of the risk that comes back to %s through other banks.", a.Alone(), x.Run.Bank))
 	}
-	if r.Run.Noise > 0 && a.Basis() == ledger.BasisJoint {
+	if x.Run.Noise > 0 && a.Basis() == ledger.BasisJoint {
 		list = append(list, fmt.Sprintf("Noise (σ = %v) blurs whatever comes from other banks, "+
-			"and can raise or lower the score. Alone it is %.4f.", r.Run.Noise, a.Alone()))
+			"and can raise or lower the score. Alone it is %.4f.", x.Run.Noise, a.Alone()))
 	}
 	return list
 }
 
 // explainIncome lists the largest payers of an account in each period.
-func (r *Result) explainIncome(a Account) string {
+func (x explainer) explainIncome(a Account) string {
 	t := &human.Table{Left: []int{0, 1, 2}}
 	t.Add("period", "payer", "bank", "amount", "share of income")
-	for period, payers := range r.Payers(a.ID, 3) {
+	for period, payers := range x.Payers(a.ID, 3) {
 		if payers == nil {
 			t.Add(fmt.Sprint(period), "none")
 		}

@@ -81,7 +81,7 @@ func (r *Result) Members(c *Case) []Member {
 	for _, a := range c.Alerts {
 		g := r.work().grounds[a.ID]
 		if g == nil { // the caller has made the case
-			g = r.grounds(a.Account)
+			g = r.explainer().grounds(a.Account)
 		}
 		add(roleAlert, r.endpoint(a.ID), &a, a.In.Float(), a.Out.Float(), g.when, 0, strings.Join(g.reasons, " "))
 	}

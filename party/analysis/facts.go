@@ -84,24 +84,24 @@ func (k factKind) bars(typical, income, turnover float64) (least, strong float64
 
 // behaviourFacts returns the high figures of an account that the model has weighed or that are
 // rare, in the order of [factKinds], but with the larger of fan-in and fan-out first.
-func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
-	figures := r.book().figures(account, make(figures))
-	causes, _ := r.causes() // Warnings has the error
+func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
+	figures := x.book().figures(account, make(figures))
+	causes, _ := x.causes() // Warnings has the error
 	isRare := func(name string) bool {
-		all := r.distributions()[name]
+		all := x.distributions()[name]
 		below, _ := slices.BinarySearch(all, figures[name].value)
 		return float64(len(all)-below) <= rare*float64(len(all))
 	}
 	var stated, fanIn float64 // the largest sum in a fact so far; the payers, in multiples of a strong count
 	for _, k := range factKinds {
-		f, all := figures[k.behaviour], r.distributions()[k.behaviour]
+		f, all := figures[k.behaviour], x.distributions()[k.behaviour]
 		if all == nil || f.value == 0 {
 			continue
 		}
 		typical := all[(len(all)-1)/2]
 		least, strong := k.bars(typical, a.In.Float(), a.Turnover())
 		weighed := slices.Contains(causes[a.ID], cause{strings.TrimSuffix(k.behaviour, "_period"), behaviour.High})
-		wages := k.unit == "%" && r.book().widelyUsed(f.rows[0].From) // spending them is ordinary
+		wages := k.unit == "%" && x.book().widelyUsed(f.rows[0].From) // spending them is ordinary
 		isStrong := f.value >= strong && !wages
 		unusual := isRare(k.behaviour) || (k.unit == "%" && isStrong && isRare(behaviour.In+behaviour.Sum))
 		knownTotal := k.plainAmount() && f.rows == nil && f.value <= differs*stated
@@ -126,7 +126,7 @@ func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
 		if weighed {
 			start = "It "
 		}
-		sentence := start + claim + " (typical here: " + usual + ")" + r.cite(k, account, f.rows) + "."
+		sentence := start + claim + " (typical here: " + usual + ")" + x.cite(k, account, f.rows) + "."
 		list = slices.Insert(list, at,
 			fact{factKind: k, claim: claim, sentence: sentence, rows: f.rows, strong: isStrong, weighed: weighed})
 	}
@@ -134,42 +134,42 @@ func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
 }
 
 // cite returns the end of a fact's sentence, with the counterparties and times of its rows.
-func (r *Result) cite(k factKind, account uint32, rows []ledger.Payment) string {
+func (x explainer) cite(k factKind, account uint32, rows []ledger.Payment) string {
 	switch {
 	case k.unit == "%":
 		return fmt.Sprintf(". For example, %s came in %s, and %s went out %s",
-			prose.Roughly(rows[0].Amount), r.leg(account, rows[0]),
-			prose.Roughly(rows[1].Amount), r.leg(account, rows[1]))
+			prose.Roughly(rows[0].Amount), x.leg(account, rows[0]),
+			prose.Roughly(rows[1].Amount), x.leg(account, rows[1]))
 	case k.plainAmount() && rows != nil:
-		return ", " + r.leg(account, rows[0])
-	case len(rows) > 2 && !slices.ContainsFunc(rows, r.book().maybeSum): // cash, perhaps structured
+		return ", " + x.leg(account, rows[0])
+	case len(rows) > 2 && !slices.ContainsFunc(rows, x.book().maybeSum): // cash, perhaps structured
 		least, most := slices.MinFunc(rows, byAmount), slices.MaxFunc(rows, byAmount)
 		sizes := strings.Join(slices.Compact([]string{prose.Roughly(least.Amount), prose.Roughly(most.Amount)}), " to ")
-		return r.book().during(rows...) + ", in " + prose.Count(len(rows), "payment") + " of " + sizes
+		return x.book().during(rows...) + ", in " + prose.Count(len(rows), "payment") + " of " + sizes
 	}
-	return r.book().during(rows...)
+	return x.book().during(rows...)
 }
 
 // leg says where a row of an account came from or went, and when.
-func (r *Result) leg(account uint32, row ledger.Payment) string {
-	f, when := r.book().flow(row), r.book().during(row)
+func (x explainer) leg(account uint32, row ledger.Payment) string {
+	f, when := x.book().flow(row), x.book().during(row)
 	switch {
 	case f.OwnFunds():
 		return "from own funds" + when
 	case f.Withdrawal():
 		return "in cash" + when
 	case row.To == account:
-		return "from " + r.name(f.From) + when
+		return "from " + x.name(f.From) + when
 	}
-	return "to " + r.name(f.To) + when
+	return "to " + x.name(f.To) + when
 }
 
 // name returns the id of an account, with its bank if that is another.
-func (r *Result) name(e ledger.Endpoint) string {
+func (x explainer) name(e ledger.Endpoint) string {
 	switch {
 	case e.ID == "":
 		return "an unnamed account"
-	case e.Bank == r.Run.Bank:
+	case e.Bank == x.Run.Bank:
 		return human.Printable(e.ID)
 	}
 	return human.Printable(e.ID) + " at " + human.Printable(e.Bank)

@@ -20,8 +20,8 @@ const (
 )
 
 // sourceOf returns the largest source of the score by which a is listed.
-func (r *Result) sourceOf(a Account) riskSource {
-	if a.Initial >= a.working() && r.gain(a) == 0 { // it stood out before any risk reached it
+func (x explainer) sourceOf(a Account) riskSource {
+	if a.Initial >= a.working() && x.gain(a) == 0 { // it stood out before any risk reached it
 		return fromInitial
 	}
 	added := a.working() - a.Alone()
@@ -31,7 +31,7 @@ func (r *Result) sourceOf(a Account) riskSource {
 		return fromInitial
 	}
 	own, returning := a.OwnBank, a.aloneRest
-	if g := r.network.baselines; a.neighbourhood && a.Local && g.Alone[a.number] > 0 { // OwnBank then has both
+	if g := x.network.baselines; a.neighbourhood && a.Local && g.Alone[a.number] > 0 { // OwnBank then has both
 		own *= g.Inside[a.number] / g.Alone[a.number]
 		returning = a.OwnBank - own
 	}
@@ -40,9 +40,9 @@ func (r *Result) sourceOf(a Account) riskSource {
 }
 
 // mainSource says in a sentence where the largest part of a's score comes from.
-func (r *Result) mainSource(a Account) string {
+func (x explainer) mainSource(a Account) string {
 	const start = "Its score comes mainly from "
-	switch source := r.sourceOf(a); {
+	switch source := x.sourceOf(a); {
 	case source == fromInitial && a.Initial == 0:
 		return "No risk has reached it."
 	case source == fromInitial && a.Initial >= a.working():
@@ -50,10 +50,10 @@ func (r *Result) mainSource(a Account) string {
 	case source == fromInitial:
 		return start + "its own initial score."
 	case source == fromCustomers:
-		return start + "risk passed on by other customers of " + r.Run.Bank + "."
+		return start + "risk passed on by other customers of " + x.Run.Bank + "."
 	case source == fromReturning:
-		return start + "customers of " + r.Run.Bank + " with whom it shares counterparties at other banks."
-	case r.Run.Noise > 0:
+		return start + "customers of " + x.Run.Bank + " with whom it shares counterparties at other banks."
+	case x.Run.Noise > 0:
 		return start + "other banks, or their noise."
 	}
 	return start + "other banks."
@@ -62,23 +62,23 @@ func (r *Result) mainSource(a Account) string {
 // mainFact returns the fact behind the largest part of a's score: the payments along which that
 // risk can have arrived, or else the initial score. customers are the facts about a's payments with
 // the bank's own customers, the largest contributor first.
-func (r *Result) mainFact(a Account, customers []fact) fact {
-	source := r.sourceOf(a)
+func (x explainer) mainFact(a Account, customers []fact) fact {
+	source := x.sourceOf(a)
 	if source == fromInitial {
-		return r.initialFact(a)
+		return x.initialFact(a)
 	}
 	if source == fromCustomers && len(customers) > 0 {
 		return customers[0]
 	}
-	f := r.sendersFact(a, source != fromCustomers)
+	f := x.sendersFact(a, source != fromCustomers)
 	switch {
 	case source == fromOtherBanks && isPetty(a, f) && len(customers) > 0: // it came through that customer
 		f = customers[0]
 	case f.claim == "":
-		f = r.sendersFact(a, false)
+		f = x.sendersFact(a, false)
 	}
 	if f.claim == "" {
-		return r.initialFact(a)
+		return x.initialFact(a)
 	}
 	f.lead = map[riskSource]string{
 		fromCustomers:  "is close to risky customers: ",
@@ -89,11 +89,11 @@ func (r *Result) mainFact(a Account, customers []fact) fact {
 }
 
 // initialFact states the initial score of a, and where it is from.
-func (r *Result) initialFact(a Account) fact {
+func (x explainer) initialFact(a Account) fact {
 	claim := "has an initial score of " + shortScore(a.Initial)
 	origin := "from the bank's data"
-	causes, _ := r.causes() // Warnings has the error
-	if r.scaled() {
+	causes, _ := x.causes() // Warnings has the error
+	if x.scaled() {
 		origin = "after scaling to the banks' common mean"
 	} else if causes[a.ID] != nil {
 		origin = "from the bank's model"

@@ -3,8 +3,8 @@ package analysis
 import "fmt"
 
 // hubReason says that hub_limit has lowered the score of an account, or is empty.
-func (r *Result) hubReason(a Account) string {
-	n, account := r.network, int(a.number)
+func (x explainer) hubReason(a Account) string {
+	n, account := x.network, int(a.number)
 	g := a.G
 	if a.Withheld { // it is listed by its score alone
 		g = n.baselines.Alone[account]
@@ -15,7 +15,7 @@ func (r *Result) hubReason(a Account) string {
 	}
 	return fmt.Sprintf("Its score was lowered: it is based on %d counterparties at member banks, "+
 		"more than the hub limit of %d, so the risk of its neighbourhood was multiplied by %.4g.",
-		k, r.Run.Rules.HubLimit, n.hubs.Factor(account))
+		k, x.Run.Rules.HubLimit, n.hubs.Factor(account))
 }
 
 // hubLimit returns that of a run in words.

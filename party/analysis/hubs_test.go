@@ -27,7 +27,7 @@ func TestWhichCounterpartiesMakeAHub(t *testing.T) {
 			t.Errorf("%+v", hubs)
 		}
 		r := Alone(l, banks, nil)
-		if a, _ := r.Find("a"); r.hubReason(a) != "" {
+		if a, _ := r.Find("a"); r.explainer().hubReason(a) != "" {
 			t.Error("a g of 0 was lowered")
 		}
 		l.Rules.HubLimit = 4
@@ -46,7 +46,7 @@ func TestHubLimitScalesGAndItsParts(t *testing.T) {
 		was, _ := before.Find(a.ID)
 		list := before.Counterparties(a.ID, all)
 		factor := math.Sqrt(limit / float64(max(len(list), limit)))
-		said := slices.Contains(r.Reasons(a), r.hubReason(a))
+		said := slices.Contains(r.Reasons(a), r.explainer().hubReason(a))
 		if !(math.Abs(a.G-factor*was.G) <= 1e-11) || said != (a.Final < was.Final) ||
 			(a.Final > a.Alone()+exactness) != (was.Final > was.Alone()+exactness) {
 			t.Errorf("with %d counterparties: %+v, and before %+v", len(list), a, was)

@@ -78,49 +78,52 @@ type grounds struct {
 	when    cases.Span // of its payments
 }
 
-func (r *Result) grounds(a Account) *grounds {
-	b, facts := r.book(), r.facts(a)
+func (x explainer) grounds(a Account) *grounds {
+	b, facts := x.book(), x.facts(a)
 	var all cases.Flow
 	for _, i := range b.rows.Of(b.number(a.ID)) {
 		all.Add(b.flow(b.List[i]))
 	}
-	return &grounds{claim: headline(facts), others: facts[0].others, reasons: r.reasons(a, facts), when: all.When}
+	return &grounds{claim: headline(facts), others: facts[0].others, reasons: x.reasons(a, facts), when: all.When}
 }
 
 // Reasons says in sentences why an account deserves a look: the main cause of its score, further
 // facts of its payments, and what the other banks have added. Behaviour that the model has not
 // weighed is marked as unusual.
-func (r *Result) Reasons(a Account) []string { return r.reasons(a, r.facts(a)) }
+func (r *Result) Reasons(a Account) []string {
+	x := r.explainer()
+	return x.reasons(a, x.facts(a))
+}
 
-func (r *Result) reasons(a Account, facts []fact) (list []string) {
+func (x explainer) reasons(a Account, facts []fact) (list []string) {
 	weighed := false
 	for _, f := range facts {
 		list = append(list, f.sentence)
 		weighed = weighed || f.weighed
 	}
-	causes, _ := r.causes() // Warnings has the error
+	causes, _ := x.causes() // Warnings has the error
 	switch {
-	case r.Labels.Outcomes[a.ID] == ledger.Reported:
+	case x.Labels.Outcomes[a.ID] == ledger.Reported:
 		list = slices.Insert(list, 0, "It has been reported.")
 	case causes[a.ID] != nil && !weighed:
 		list = append(list, "The bank's model weighed other behaviour, which reasons.csv lists.")
 	case causes[a.ID] == nil && a.Initial > 0 && a.Self >= a.working()/4:
-		if initial := r.initialFact(a).sentence; !slices.Contains(list, initial) {
+		if initial := x.initialFact(a).sentence; !slices.Contains(list, initial) {
 			list = append(list, initial)
 		}
 	}
-	if lowered := r.hubReason(a); lowered != "" {
+	if lowered := x.hubReason(a); lowered != "" {
 		list = append(list, lowered)
 	}
-	return append(list, r.foreignReason(a, facts)...)
+	return append(list, x.foreignReason(a, facts)...)
 }
 
 // facts returns at least one fact about an account. The first is the reason for its score: behaviour
-// that the model has weighed, or else [Result.mainFact]. The strong ones follow.
-func (r *Result) facts(a Account) (list []fact) {
-	r.prepareFacts()
-	account := r.book().number(a.ID)
-	for _, f := range strongFirst(r.behaviourFacts(a, account)) {
+// that the model has weighed, or else [explainer.mainFact]. The strong ones follow.
+func (x explainer) facts(a Account) (list []fact) {
+	x.prepareFacts()
+	account := x.book().number(a.ID)
+	for _, f := range strongFirst(x.behaviourFacts(a, account)) {
 		if len(list) < mostFacts && !slices.ContainsFunc(list, f.repeats) {
 			list = append(list, f)
 		}
@@ -129,13 +132,13 @@ func (r *Result) facts(a Account) (list []fact) {
 	if len(list) > 0 && !list[0].plainAmount() {
 		at = 1
 	}
-	reported, neighbour := r.reportedFact(a, account), r.neighbourFact(a, account)
+	reported, neighbour := x.reportedFact(a, account), x.neighbourFact(a, account)
 	list = slices.Insert(list, at, reported...)
 	list = append(strongFirst(list), neighbour...)
-	if len(list) > 0 && list[0].weighed && (list[0].strong || r.sourceOf(a) == fromInitial) {
+	if len(list) > 0 && list[0].weighed && (list[0].strong || x.sourceOf(a) == fromInitial) {
 		return list
 	}
-	main := r.mainFact(a, slices.Concat(neighbour, reported))
+	main := x.mainFact(a, slices.Concat(neighbour, reported))
 	return append([]fact{main}, without(list, func(f fact) bool { return f.claim == main.claim })...)
 }
 
@@ -165,8 +168,8 @@ type source struct {
 // strongestSource returns the edge from the own account that adds most to g or, with the method
 // flow, about most to the score. It skips an account with less than a quarter of the score, which
 // would explain nothing to a reader.
-func (r *Result) strongestSource(account uint32) (best source) {
-	n, accounts := r.network, r.book().accounts
+func (x explainer) strongestSource(account uint32) (best source) {
+	n, accounts := x.network, x.book().accounts
 	for t := range n.ties(int(account)) {
 		strength := t.amount
 		switch {
@@ -185,17 +188,17 @@ func (r *Result) strongestSource(account uint32) (best source) {
 }
 
 // origin returns the counterparty of a in an entry of the ledger.
-func (r *Result) origin(a Account, entry int) ledger.Endpoint {
-	e := r.ledger.Entry(entry)
-	if e.Source == r.endpoint(a.ID) {
+func (x explainer) origin(a Account, entry int) ledger.Endpoint {
+	e := x.ledger.Entry(entry)
+	if e.Source == x.endpoint(a.ID) {
 		return e.Destination
 	}
 	return e.Source
 }
 
 // dealings returns the fact of an account's payments with some others, whom who names.
-func (r *Result) dealings(a Account, others endpoints, who string) fact {
-	b, account := r.book(), r.book().number(a.ID)
+func (x explainer) dealings(a Account, others endpoints, who string) fact {
+	b, account := x.book(), x.book().number(a.ID)
 	rows := b.inOrder(without(b.rows.Of(account), func(i uint32) bool {
 		return !others[b.Endpoints[otherSide(b.List[i], account)]]
 	}))
@@ -220,31 +223,31 @@ func (r *Result) dealings(a Account, others endpoints, who string) fact {
 }
 
 // neighbour returns the own account that has added most to a score, or the zero value.
-func (r *Result) neighbour(a Account, account uint32) ledger.Endpoint {
-	s := r.strongestSource(account)
-	if r.network.hubs.Damp(int(account), s.strength) <= significant*max(0, cmp.Or(a.G, a.working())) ||
-		r.ledger.Entry(s.entry).Amount.Float() < petty*a.Turnover() {
+func (x explainer) neighbour(a Account, account uint32) ledger.Endpoint {
+	s := x.strongestSource(account)
+	if x.network.hubs.Damp(int(account), s.strength) <= significant*max(0, cmp.Or(a.G, a.working())) ||
+		x.ledger.Entry(s.entry).Amount.Float() < petty*a.Turnover() {
 		return ledger.Endpoint{}
 	}
-	return r.origin(a, s.entry)
+	return x.origin(a, s.entry)
 }
 
 // reportedFact returns an account's dealings with reported customers, if the sum is significant or
 // one of them has added most to its score.
-func (r *Result) reportedFact(a Account, account uint32) []fact {
-	b, reported := r.book(), make(endpoints)
+func (x explainer) reportedFact(a Account, account uint32) []fact {
+	b, reported := x.book(), make(endpoints)
 	who := ""
 	for _, i := range b.rows.Of(account) {
 		e := b.Endpoints[otherSide(b.List[i], account)]
-		if e.Bank == r.Run.Bank && e.ID != a.ID && r.Labels.Outcomes[e.ID] == ledger.Reported {
+		if e.Bank == x.Run.Bank && e.ID != a.ID && x.Labels.Outcomes[e.ID] == ledger.Reported {
 			reported[e] = true
-			who = "the reported customer " + r.name(e)
+			who = "the reported customer " + x.name(e)
 		}
 	}
 	if len(reported) > 1 {
 		who = prose.Count(len(reported), "reported customer")
 	}
-	if f := r.dealings(a, reported, who); (who != "" && f.strong) || reported[r.neighbour(a, account)] {
+	if f := x.dealings(a, reported, who); (who != "" && f.strong) || reported[x.neighbour(a, account)] {
 		f.reported = true
 		return []fact{f}
 	}
@@ -253,19 +256,19 @@ func (r *Result) reportedFact(a Account, account uint32) []fact {
 
 // neighbourFact returns the dealings with the own account that has added most to a score, unless
 // that is reported.
-func (r *Result) neighbourFact(a Account, account uint32) []fact {
-	e := r.neighbour(a, account)
-	if e.ID == "" || r.Labels.Outcomes[e.ID] == ledger.Reported {
+func (x explainer) neighbourFact(a Account, account uint32) []fact {
+	e := x.neighbour(a, account)
+	if e.ID == "" || x.Labels.Outcomes[e.ID] == ledger.Reported {
 		return nil
 	}
-	score := r.book().accounts[r.book().number(e.ID)].working()
-	return []fact{r.dealings(a, endpoints{e: true}, "the customer "+r.name(e)+" (score "+shortScore(score)+")")}
+	score := x.book().accounts[x.book().number(e.ID)].working()
+	return []fact{x.dealings(a, endpoints{e: true}, "the customer "+x.name(e)+" (score "+shortScore(score)+")")}
 }
 
 // foreignReason says what the other banks have added to a score. It is empty without a session.
-func (r *Result) foreignReason(a Account, stated []fact) []string {
+func (x explainer) foreignReason(a Account, stated []fact) []string {
 	switch {
-	case r.Run.Session == "":
+	case x.Run.Session == "":
 		return nil
 	case a.Withheld:
 		return []string{"Its joint score is withheld, since it could reveal that of an account at another bank."}
@@ -273,25 +276,25 @@ func (r *Result) foreignReason(a Account, stated []fact) []string {
 		return []string{"Its joint score was not released, so it is ranked by its score alone."}
 	case !a.raised():
 		text := "Its joint score is no higher than its score alone"
-		if r.placeAlone(a) > a.Rank {
+		if x.placeAlone(a) > a.Rank {
 			text += ", but other accounts fell below it"
 		}
 		return []string{text + "."}
 	}
 	text := "The other banks"
-	if r.Run.Noise > 0 {
+	if x.Run.Noise > 0 {
 		text += ", or their noise,"
 	}
-	alone, joint := ordinal(r.placeAlone(a), r.ranked()), ordinal(a.Rank, r.ranked())
+	alone, joint := ordinal(x.placeAlone(a), x.ranked()), ordinal(a.Rank, x.ranked())
 	switch {
-	case r.placeAlone(a) > a.Rank:
+	case x.placeAlone(a) > a.Rank:
 		text += fmt.Sprintf(" raised it from %s to %s in the ranking.", alone, joint)
-	case r.placeAlone(a) < a.Rank:
+	case x.placeAlone(a) < a.Rank:
 		text += fmt.Sprintf(" raised its score, but others rose more: it fell from %s to %s.", alone, joint)
 	default:
 		text += " raised its score, but not its rank."
 	}
-	f := r.sendersFact(a, true)
+	f := x.sendersFact(a, true)
 	if f.strong && f.claim != stated[0].claim && !slices.ContainsFunc(stated, f.citedBy) {
 		text += " " + f.sentence
 	}

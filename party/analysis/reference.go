@@ -123,7 +123,7 @@ func (r *Result) describe(s scope) string {
 		names = append(names, human.Printable(id))
 	}
 	for _, e := range s.asked {
-		names = append(names, r.name(e))
+		names = append(names, r.explainer().name(e))
 	}
 	if names == nil {
 		names = []string{"only cleared alerts"}

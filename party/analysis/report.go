@@ -217,6 +217,7 @@ func (r *Result) html() []byte {
 }
 
 func (r *Result) render(p reportView) []byte {
+	explain := r.explainer()
 	return htmlreport.Render(p, template.FuncMap{
 		"otherUnit": Match.otherUnit,
 		"statuses":  func() []Status { return []Status{StatusNew, StatusRepeated, StatusReported, StatusCleared} },
@@ -228,7 +229,7 @@ func (r *Result) render(p reportView) []byte {
 		"stem": r.stem, "command": r.requestCommand,
 		"earlierReport": r.earlierReport, "reportedEarlier": r.reportedEarlier,
 		"graph": r.graph, "inBackground": r.inBackground,
-		"mainSource": r.mainSource, "rankLine": r.rankLine, "arithmetic": r.explainScore,
+		"mainSource": explain.mainSource, "rankLine": explain.rankLine, "arithmetic": explain.explainScore,
 		"linked": (*Entry).linked, "outsider": r.Run.outsider,
 		"earned": r.earnedView, "alone": r.placeAlone,
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,

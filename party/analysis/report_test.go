@@ -100,7 +100,7 @@ func TestReasonThroughOwnBank(t *testing.T) {
 func TestArithmeticHasAllParts(t *testing.T) {
 	a := Account{Score: ledger.Score{Initial: 0.3, Final: 1}, Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45}
 	r := sample(t, "")
-	got := regexp.MustCompile(`\d\.\d+`).FindAllString(r.rankLine(a)+r.explainScore(a), -1)
+	got := regexp.MustCompile(`\d\.\d+`).FindAllString(r.explainer().rankLine(a)+r.explainer().explainScore(a), -1)
 	if want := []string{"0.3000", "1.0000", "0.2000", "0.3500", "0.4500", "1.0000"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
@@ -171,7 +171,7 @@ func thirty(t *testing.T, score func(i int) ledger.Score) *Result {
 func TestUnseenAmongZeros(t *testing.T) {
 	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{0: {Initial: 1, Final: 1}, 29: {Final: 0.5}}[i] })
 	if jointOnly(r) != 1 || r.Story() != "a29 rises from last to 2nd of 30 when the banks work together" {
-		t.Errorf("%d unseen; %s", jointOnly(r), r.ranks(r.Accounts[1]))
+		t.Errorf("%d unseen; %s", jointOnly(r), r.explainer().ranks(r.Accounts[1]))
 	}
 }
 

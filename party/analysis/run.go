@@ -16,7 +16,6 @@ import (
 	"riskprop/crypto/fixed"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/parallel"
 	"riskprop/party/plain"
 	"riskprop/schema"
 )
@@ -238,12 +237,10 @@ type Result struct {
 	withheldRanks []int // the ranks alone of the accounts whose scores are withheld, ascending
 
 	// Each of these computes its value once.
-	book          func() *book
-	distributions func() map[string][]float64
-	causes        func() (map[string][]cause, error)
-	scaled        func() bool
-	prepareFacts  func() // causes and distributions, concurrently
-	work          func() *casework
+	book func() *book
+	work func() *casework
+
+	factCache *factCache // shared by the explainers of this result
 }
 
 // Currency returns that of the amounts, as the transactions or prepare have named it, or "".
@@ -294,10 +291,7 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	r := &Result{Run: run, ledger: l, network: newNetwork(l, run)}
 	r.Accounts = table(r.network, scores, run)
 	r.book = sync.OnceValue(func() *book { return newBook(r) })
-	r.distributions = sync.OnceValue(func() map[string][]float64 { return r.book().distributions() })
-	r.causes = sync.OnceValues(r.readCauses)
-	r.scaled = sync.OnceValue(func() bool { return hasScaledScores(r.Folder) })
-	r.prepareFacts = sync.OnceFunc(func() { parallel.Do(func() { r.causes() }, func() { r.distributions() }) })
+	r.factCache = newFactCache(r)
 	r.work = sync.OnceValue(func() *casework { return newCasework(r) })
 	for _, a := range r.Accounts[r.ranked():] {
 		r.withheldRanks = append(r.withheldRanks, a.RankAlone)

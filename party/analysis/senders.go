@@ -18,8 +18,8 @@ const (
 // sendersFact states the payments that can have brought risk to a from other banks, or from its own.
 // It covers all of them, because the largest need not be the risky one. It returns the zero value
 // if there are none.
-func (r *Result) sendersFact(a Account, foreign bool) fact {
-	b, all := r.book(), r.senders(a, foreign)
+func (x explainer) sendersFact(a Account, foreign bool) fact {
+	b, all := x.book(), x.senders(a, foreign)
 	if len(all) == 0 {
 		return fact{}
 	}
@@ -33,12 +33,12 @@ func (r *Result) sendersFact(a Account, foreign bool) fact {
 			others[e] = true
 		}
 	}
-	f := r.sumFact(a, others)
+	f := x.sumFact(a, others)
 	if isPetty(a, f) {
-		f, wide = r.sumFact(a, all), nil
+		f, wide = x.sumFact(a, all), nil
 	}
 	if len(wide) > 0 {
-		f.claim += " (besides " + prose.Roughly(r.dealings(a, wide, "").sum()) + " with " +
+		f.claim += " (besides " + prose.Roughly(x.dealings(a, wide, "").sum()) + " with " +
 			prose.Count(len(wide), "widely used account") + ")"
 	}
 	f.sentence = "It " + f.claim + b.during(f.rows...) + "."
@@ -46,12 +46,12 @@ func (r *Result) sendersFact(a Account, foreign bool) fact {
 }
 
 // sumFact returns the rows and the claim of a's payments with others.
-func (r *Result) sumFact(a Account, others endpoints) fact {
+func (x explainer) sumFact(a Account, others endpoints) fact {
 	if len(others) == 1 {
-		return r.dealings(a, others, r.name(slices.Collect(maps.Keys(others))[0]))
+		return x.dealings(a, others, x.name(slices.Collect(maps.Keys(others))[0]))
 	}
-	f := r.dealings(a, others, "")
-	f.claim = r.itemize(a, f.rows)
+	f := x.dealings(a, others, "")
+	f.claim = x.itemize(a, f.rows)
 	return f
 }
 
@@ -67,37 +67,37 @@ func (f fact) sum() (amount float64) {
 func isPetty(a Account, f fact) bool { return f.sum() <= petty*a.Turnover() }
 
 // senders returns the accounts at other banks, or at a's own, whose scores are part of a's.
-func (r *Result) senders(a Account, foreign bool) endpoints {
+func (x explainer) senders(a Account, foreign bool) endpoints {
 	all := make(endpoints)
-	for t := range r.network.ties(int(a.number)) {
-		isForeign := t.other >= len(r.ledger.Accounts)
-		counts := a.Local || a.Withheld || !r.network.isUnconfirmed(t.edge) // alone, nothing is confirmed
+	for t := range x.network.ties(int(a.number)) {
+		isForeign := t.other >= len(x.ledger.Accounts)
+		counts := a.Local || a.Withheld || !x.network.isUnconfirmed(t.edge) // alone, nothing is confirmed
 		if isForeign == foreign && counts {
-			all[r.origin(a, t.edge)] = true
+			all[x.origin(a, t.edge)] = true
 		}
 	}
 	return all
 }
 
 // itemize says from whom a received money in rows, and to whom it paid, the larger sum first.
-func (r *Result) itemize(a Account, rows []ledger.Payment) string {
+func (x explainer) itemize(a Account, rows []ledger.Payment) string {
 	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)
 	balance := 0.0
 	for _, row := range rows {
 		if row.To == a.number {
 			balance += row.Amount
-			received[r.book().Endpoints[row.From]] += row.Amount
+			received[x.book().Endpoints[row.From]] += row.Amount
 		} else {
 			balance -= row.Amount
-			paid[r.book().Endpoints[row.To]] += row.Amount
+			paid[x.book().Endpoints[row.To]] += row.Amount
 		}
 	}
 	var clauses []string
 	if len(received) > 0 {
-		clauses = append(clauses, "received "+r.amountsWith(" from ", received))
+		clauses = append(clauses, "received "+x.amountsWith(" from ", received))
 	}
 	if len(paid) > 0 {
-		clauses = append(clauses, "paid "+r.amountsWith(" to ", paid))
+		clauses = append(clauses, "paid "+x.amountsWith(" to ", paid))
 	}
 	if balance < 0 {
 		slices.Reverse(clauses)
@@ -106,7 +106,7 @@ func (r *Result) itemize(a Account, rows []ledger.Payment) string {
 }
 
 // amountsWith lists the amounts of a few accounts, or gives the sum and the number of many.
-func (r *Result) amountsWith(preposition string, amounts map[ledger.Endpoint]float64) string {
+func (x explainer) amountsWith(preposition string, amounts map[ledger.Endpoint]float64) string {
 	accounts := slices.SortedFunc(maps.Keys(amounts), ledger.Endpoint.Compare)
 	var items, banks []string
 	total := 0.0
@@ -117,7 +117,7 @@ func (r *Result) amountsWith(preposition string, amounts map[ledger.Endpoint]flo
 	few := len(accounts) <= namedSenders
 	for _, e := range accounts {
 		if few || amounts[e] > nearlyAll*total {
-			items = append(items, prose.Roughly(amounts[e])+preposition+r.name(e))
+			items = append(items, prose.Roughly(amounts[e])+preposition+x.name(e))
 		}
 	}
 	if few {

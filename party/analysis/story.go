@@ -50,21 +50,21 @@ func (r *Result) Story() string {
 	if len(first) == 0 || r.placeAlone(first[0]) <= first[0].Rank {
 		return ""
 	}
-	return human.Printable(first[0].ID) + " " + r.ranks(first[0])
+	return human.Printable(first[0].ID) + " " + r.explainer().ranks(first[0])
 }
 
 // ranks says how an account ranks with the others, and how without.
-func (r *Result) ranks(a Account) string {
-	opened := r.ranked()
-	joint, alone := ordinal(a.Rank, opened), ordinal(r.placeAlone(a), opened)
+func (x explainer) ranks(a Account) string {
+	opened := x.ranked()
+	joint, alone := ordinal(a.Rank, opened), ordinal(x.placeAlone(a), opened)
 	switch {
-	case r.Run.Session == "":
+	case x.Run.Session == "":
 		return fmt.Sprintf("ranks %s of %d", alone, opened)
 	case a.Local:
 		return fmt.Sprintf("ranks %s of %d by its score alone", joint, opened)
-	case a.Rank == r.placeAlone(a):
+	case a.Rank == x.placeAlone(a):
 		return fmt.Sprintf("ranks %s of %d, both jointly and alone", joint, opened)
-	case a.Rank < r.placeAlone(a):
+	case a.Rank < x.placeAlone(a):
 		return fmt.Sprintf("rises from %s to %s of %d when the banks work together", alone, joint, opened)
 	}
 	return fmt.Sprintf("falls from %s to %s of %d when the banks work together", alone, joint, opened)

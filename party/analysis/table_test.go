@@ -155,7 +155,7 @@ func TestReadAgain(t *testing.T) {
 		scores = append(scores, a.Score)
 	}
 	again := newResult(r.Run, r.ledger, scores)
-	if got, want := again.ranks(again.Accounts[0]), r.ranks(r.Accounts[0]); got != want || again.Run.Withheld != 1 {
+	if got, want := again.explainer().ranks(again.Accounts[0]), r.explainer().ranks(r.Accounts[0]); got != want || again.Run.Withheld != 1 {
 		t.Errorf("%s, want %s; %d scores are withheld, not 1", got, want, again.Run.Withheld)
 	}
 }

@@ -74,13 +74,13 @@ func (r *Result) transfer(id string, f cases.Flow) Transfer {
 }
 
 // explainPayments lists the largest payers and payees of an account.
-func (r *Result) explainPayments(a Account) string {
+func (x explainer) explainPayments(a Account) string {
 	text := fmt.Sprintf("In total, it received %.2f and paid %.2f, including any payments excluded from scoring.\n",
 		a.In.Float(), a.Out.Float())
-	if currency := r.Currency(); currency != "" {
+	if currency := x.Currency(); currency != "" {
 		text += "Amounts are in " + human.Printable(currency) + ".\n"
 	}
-	in, out := r.Transfers(a.ID)
+	in, out := x.Transfers(a.ID)
 	if len(in)+len(out) == 0 {
 		return text
 	}

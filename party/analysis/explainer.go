@@ -1,0 +1,35 @@
+package analysis
+
+import (
+	"sync"
+
+	"riskprop/party/parallel"
+)
+
+// explainer puts the scores of a Result into words: the facts, reasons and headlines of alerts, and
+// the sections of [Result.Explain]. It does not modify the Result.
+type explainer struct {
+	*Result
+	*factCache
+}
+
+func (r *Result) explainer() explainer { return explainer{r, r.factCache} }
+
+// factCache holds the bank-wide data that facts depend on. Each function computes its value on
+// first use and is safe for concurrent use.
+type factCache struct {
+	distributions func() map[string][]float64        // sorted values of each behaviour
+	causes        func() (map[string][]cause, error) // contents of reasons.csv, by account id
+	scaled        func() bool                        // whether monthly scaled the initial scores
+	prepareFacts  func()                             // computes causes and distributions concurrently
+}
+
+func newFactCache(r *Result) *factCache {
+	c := &factCache{
+		distributions: sync.OnceValue(func() map[string][]float64 { return r.book().distributions() }),
+		causes:        sync.OnceValues(r.readCauses),
+		scaled:        sync.OnceValue(func() bool { return hasScaledScores(r.Folder) }),
+	}
+	c.prepareFacts = sync.OnceFunc(func() { parallel.Do(func() { c.causes() }, func() { c.distributions() }) })
+	return c
+}
