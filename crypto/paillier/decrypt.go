@@ -8,8 +8,8 @@ import (
 	"riskprop/crypto/modular"
 )
 
-// ErrPartials is returned when partial decryptions do not belong to a ciphertext: one of them was
-// made with a wrong share, or the ciphertext is another one.
+// ErrPartials is returned when partial decryptions do not match a ciphertext, because one of them
+// was computed with the wrong key share or for a different ciphertext.
 var ErrPartials = errors.New("the partial decryptions do not fit the ciphertext")
 
 // Residues returns c mod N for every ciphertext c. Since c = (1+N)^m·r^N mod N², that is r^N mod N,
@@ -36,7 +36,8 @@ func (k *Key) PartialDecrypt(share *big.Int, v *modular.Vector) *modular.Vector 
 	return power(v, share, k.shareBits)
 }
 
-// power returns v^share, where |share| is secret and has at most so many bits.
+// secretPower returns v^share, treating |share| as secret. bits is a public bound on the bit length
+// of share.
 func power(v *modular.Vector, share *big.Int, bits int) *modular.Vector {
 	if share.BitLen() > bits {
 		panic(fmt.Sprintf("paillier: a key share of %d bits exceeds the bound of %d", share.BitLen(), bits))
@@ -51,20 +52,20 @@ func power(v *modular.Vector, share *big.Int, bits int) *modular.Vector {
 	return v.ExpSecret(new(big.Int).Abs(share), bits)
 }
 
-// Decrypt returns the plaintexts of ciphertexts, each in [0, N), from the partial decryptions of
-// their residues by Threshold+1 parties. The batch partials[i] comes from party points[i]. With
-// R = c mod N = r^N,
+// Decrypt returns the plaintexts, each in [0, N), of the ciphertexts in v. It combines partial
+// decryptions of their residues from Threshold+1 parties; partials[i] comes from party points[i].
+// With R = c mod N = r^N, it computes
 //
 //	ρ = R^w·∏ (R^u_j)^λ_j = r^-1 mod N      w = (Δ·(Δ^-1 mod N) - 1)/N < Δ
 //	c·ρ^N = (1+N)^m = 1 + m·N mod N²
 //
-// The result is certain: y → y^N is a bijection of the units of Z_N, so c·ρ^N is 1 modulo N only if
-// ρ = r^-1. In every other case the error wraps ErrPartials, or modular.ErrNotUnit if a partial
-// decryption is not a unit, and a *modular.ElementError with the index of the element. A wrong sign
-// of ρ is mended.
+// Incorrect partial decryptions cannot yield a wrong plaintext: y → y^N is a bijection of the units
+// of Z_N, so c·ρ^N is 1 modulo N only if ρ = r^-1. If just the sign of ρ is wrong, Decrypt corrects
+// it. Otherwise it returns a wrapped *modular.ElementError with the element's index. The cause is
+// ErrPartials, or modular.ErrNotUnit if inverting the partial decryptions fails.
 //
-// Decrypt panics unless points are Threshold+1 different parties and partials are as many batches,
-// all with the length of v.
+// Decrypt panics unless points lists Threshold+1 distinct parties and partials has one batch for
+// each, with the same length as v.
 func (k *Key) Decrypt(v *modular.Vector, points []int, partials []*modular.Vector) ([]*big.Int, error) {
 	k.checkPartials(v, points, partials)
 	root, err := k.interpolate(points, partials)
@@ -79,7 +80,7 @@ func (k *Key) Decrypt(v *modular.Vector, points []int, partials []*modular.Vecto
 	for i, m := range plaintexts {
 		m.QuoRem(m, k.N, rest)
 		switch {
-		case rest.Cmp(last) == 0: // ρ has the wrong sign, and this is -(1 + m·N) mod N²
+		case rest.Cmp(last) == 0: // ρ has the wrong sign, so the product was -(1 + m·N) mod N²
 			m.Sub(last, m)
 		case rest.Cmp(one) != 0:
 			return nil, fmt.Errorf("decrypt: %w", &modular.ElementError{Index: i, Err: ErrPartials})
@@ -100,8 +101,8 @@ func (k *Key) interpolate(points []int, partials []*modular.Vector) (*modular.Ve
 			denominator = times(denominator, power)
 		}
 	}
-	// The λ of neighboring points have opposite signs, so with two or more points both products
-	// are set.
+	// Lagrange coefficients alternate in sign, so with two or more points neither numerator nor
+	// denominator is nil.
 	inverse, err := denominator.Inverse()
 	if err != nil {
 		return nil, fmt.Errorf("combine partial decryptions: %w", err)
@@ -109,7 +110,7 @@ func (k *Key) interpolate(points []int, partials []*modular.Vector) (*modular.Ve
 	return numerator.Mul(inverse), nil
 }
 
-// times returns v·w, where a nil v stands for a vector of ones.
+// times returns v·w, treating a nil v as a vector of ones.
 func times(v, w *modular.Vector) *modular.Vector {
 	if v == nil {
 		return w

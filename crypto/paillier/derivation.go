@@ -16,12 +16,12 @@ var (
 	ErrInconsistent = errors.New("the shares modulo N do not lie on one polynomial of the threshold's degree")
 	// ErrDiscard is returned by Theta if θ and N have a common factor. Except with negligible
 	// probability, N then fails the last biprimality condition of [BF97], gcd(N, p+q-1) = 1. The
-	// search for a modulus must go on.
+	// caller must search for another modulus.
 	ErrDiscard = errors.New("theta shares a factor with N: discard this modulus")
 )
 
-// Derivation is the integer arithmetic by which one party gets from the modulus to its key share
-// [TNO19]. It does not include the messages between parties. The steps are:
+// Derivation implements the integer arithmetic with which a party derives its key share once the
+// modulus is known [TNO19]. The caller exchanges the messages between parties. The steps are:
 //
 //	Phi       returns the party's piece φ_i of φ(N), where Σφ_i = φ(N)
 //	Share     shares φ_i, and a random β_i in [0, N), with every party, with degree t over the
@@ -39,10 +39,10 @@ var (
 // Shares are never reduced. ShareBound, ReshareBound and KeyShareBound are public bounds on their
 // absolute values, which depend on nothing secret.
 //
-// Parties count from 1. The methods panic if Validate returns an error, and on invalid arguments.
+// Parties are numbered from 1. The methods may panic if Validate fails or an argument is invalid.
 type Derivation struct {
-	Parties   int // n
-	Threshold int // t
+	Parties   int // number of parties, n
+	Threshold int // degree t of the sharing; t+1 parties can decrypt
 	Kappa     int // statistical security of the masking, in bits
 	N         *big.Int
 }
@@ -79,8 +79,8 @@ func (d Derivation) Phi(i int, pi, qi *big.Int) *big.Int {
 	return phi
 }
 
-// Share shares a secret with |secret| <= N, which is φ_i or β_i, with every party. The share for
-// party j is at j-1. The coefficients are read from r. Share panics if the secret is too large.
+// Share splits secret, which is φ_i or β_i, into one share per party, with party j's share at index
+// j-1. The polynomial's coefficients are read from r. Share panics if |secret| > N.
 func (d Derivation) Share(r io.Reader, secret *big.Int) []*big.Int {
 	d.mustBeValid()
 	return d.sharing().Share(r, secret, d.N)
@@ -112,8 +112,8 @@ func (d Derivation) ShareBound() *big.Int {
 // ReshareBound returns the largest absolute value that a share from Reshare can have.
 func (d Derivation) ReshareBound() *big.Int { return d.sharing().ShareBound(d.productBound()) }
 
-// KeyShareBound returns a bound on |u_i|, see KeyShare. S_i is the sum of 2t+1 shares from Reshare,
-// and the polynomial P is at most N·2^n in absolute value.
+// KeyShareBound returns a bound on the absolute value of a key share u_i = (S_i - P(i))/N; see
+// KeyShare. The bound holds because S_i is the sum of 2t+1 shares from Reshare and |P(i)| <= N·2^n.
 func (d Derivation) KeyShareBound() *big.Int {
 	bound := d.ReshareBound()
 	bound.Mul(bound, big.NewInt(int64(d.multipliers())))
@@ -164,14 +164,13 @@ func (d Derivation) CheckRescaled(published []*big.Int) error {
 //	u_j = (S_j - P(j))/N.
 //
 // P is the polynomial of degree t that has integer values at all integers, P(0) = Δ^-1 mod N, and
-// P(i) ≡ S_i (mod N) for all parties i. It follows from the values S_i mod N that all parties
-// published, which must have passed CheckRescaled. The u_j lie on a polynomial of degree t, too,
-// and
+// P(i) ≡ S_i (mod N) for all parties i. It is computed from published, the values S_i mod N of all
+// parties, which must have passed CheckRescaled. The u_j also lie on a polynomial of degree t, and
 //
 //	Σ λ_j·u_j = (Δ⁵·φ·β - Δ·P(0))/N        λ_j = Δ·(Lagrange coefficient), for any t+1 parties
 //
-// So if R = r^N mod N, then ∏ (R^u_j)^λ_j = r^(-Δ·P(0)), since φ vanishes in the exponent of r.
-// KeyShare panics if s does not belong to the published values.
+// So if R = r^N mod N, then ∏ (R^u_j)^λ_j = r^(-Δ·P(0)), since φ vanishes in the exponent of r. The
+// argument s is S_j. KeyShare panics if it is inconsistent with published.
 func (d Derivation) KeyShare(j int, s *big.Int, published []*big.Int) *big.Int {
 	d.checkParty(j, d.Parties)
 	u, rest := new(big.Int).QuoRem(new(big.Int).Sub(s, d.public(j, published)), d.N, new(big.Int))
@@ -188,8 +187,9 @@ func (d Derivation) VerificationKey(y, share *big.Int) *big.Int {
 	return power(base, share, d.KeyShareBound().BitLen()).At(0)
 }
 
-// public returns P(j) by Newton's formula, P(x) = Σ b_k·binomial(x, k). The b_k are the differences
-// of order k of P(0), ..., P(t), reduced to [0, N).
+// publicPolynomial evaluates the polynomial P (see KeyShare) at j with Newton's interpolation
+// formula, P(x) = Σ b_k·binomial(x, k). Each b_k is the k-th forward difference of P(0), ..., P(t),
+// reduced to [0, N).
 func (d Derivation) public(j int, published []*big.Int) *big.Int {
 	row := append([]*big.Int{d.unit()}, published[:d.Threshold]...)
 	value := new(big.Int)
@@ -206,7 +206,7 @@ func (d Derivation) public(j int, published []*big.Int) *big.Int {
 	return value
 }
 
-// unit returns Δ^-1 mod N.
+// deltaInverse returns Δ^-1 mod N.
 func (d Derivation) unit() *big.Int {
 	delta := d.sharing().Delta()
 	return delta.ModInverse(delta, d.N)
@@ -218,8 +218,7 @@ func (d Derivation) sumBound() *big.Int {
 	return bound.Mul(bound, big.NewInt(int64(d.Parties)))
 }
 
-// productBound returns the largest |L_j| times the square of sumBound, which bounds the secrets
-// that Reshare shares.
+// productBound returns max|L_j|·sumBound², a bound on the products that Reshare splits into shares.
 func (d Derivation) productBound() *big.Int {
 	largest := new(big.Int)
 	for _, l := range d.lagrange() {
@@ -231,7 +230,7 @@ func (d Derivation) productBound() *big.Int {
 	return largest.Mul(largest, sum.Mul(sum, sum))
 }
 
-// lagrange returns L_1, ..., L_{2t+1}.
+// lagrange returns the integer Lagrange coefficients L_1, ..., L_{2t+1}.
 func (d Derivation) lagrange() []*big.Int {
 	return d.sharing().Lagrange(shamir.Points(d.multipliers()))
 }

@@ -10,10 +10,10 @@
 // adds their plaintexts, and raising a ciphertext to a power multiplies its plaintext. Ciphertexts
 // are processed in batches, as vectors of [Key.Ring]; package modular does the arithmetic.
 //
-// To decrypt c, its owner publishes R = c mod N = r^N alone, which does not depend on m. The
-// parties compute the N-th root r of R together, as in threshold RSA signatures [Sho00] (Shoup,
-// "Practical threshold signatures") with the public exponent N. From c and r anybody can compute m.
-// A proof shows that a partial decryption was made with the right share, see [Key.Prove].
+// To decrypt c, its owner publishes only R = c mod N = r^N, which does not depend on m. The parties
+// jointly compute the N-th root r of R, as in threshold RSA signatures [Sho00] (Shoup, "Practical
+// threshold signatures") with the public exponent N. Anyone who has c and r can compute m.
+// [Key.Prove] proves that a partial decryption used the correct key share.
 //
 // # Rules for callers
 //
@@ -59,24 +59,25 @@ import (
 	"riskprop/crypto/sample"
 )
 
-// Params is a public key.
+// Params holds the values that make up a public key.
 type Params struct {
 	N         *big.Int // the modulus
-	HS        *big.Int // h_s, the base of the randomness, from RandomizerBase
-	Parties   int      // n
-	Threshold int      // t: t parties learn nothing, t+1 can decrypt
+	HS        *big.Int // h_s, the base used for re-randomization; see RandomizerBase
+	Parties   int      // number of parties, n
+	Threshold int      // threshold t: any t+1 parties can decrypt, while t learn nothing
 	Kappa     int      // statistical security of the sharings, in bits
 
-	// The verification keys V_j = v^u_j mod N, by party, with v = y^N mod N. The shares u_j are
-	// those of Derivation.KeyShare. The unit y must be derived from the transcript by hashing.
+	// Verification[j-1] is party j's verification key V_j = v^u_j mod N, where v = Y^N mod N and
+	// u_j is the share from Derivation.KeyShare. Y is a unit that must be derived by hashing the
+	// transcript.
 	Y            *big.Int
 	Verification []*big.Int
 }
 
-// Validate checks what can be checked of a public key: the parameters are in range, n >= 2t+1 and n
-// >= 3, N ≡ 1 (mod 4), N has at most 4096 bits and no prime factor up to n, and h_s, y and the
-// verification keys are units. NewKey also checks that any t+1 verification keys give the root y of
-// v, up to its sign.
+// Validate checks that the public key is well formed: the parameters are in range, n >= 2t+1, n >=
+// 3, N ≡ 1 (mod 4), N has at most 4096 bits and no prime factor up to n, and h_s, y and the
+// verification keys are units. NewKey additionally checks that any t+1 verification keys recover y,
+// the N-th root of v, up to sign.
 func (p Params) Validate() error {
 	if err := p.derivation().Validate(); err != nil {
 		return err
@@ -114,15 +115,16 @@ func isUnit(x, n, below *big.Int) bool {
 type Key struct {
 	Params
 
-	ring       *modular.Ring             // modulo N²
-	residues   *modular.Ring             // modulo N
+	ring       *modular.Ring             // ring of ciphertexts, modulo N²
+	residues   *modular.Ring             // ring of residues and partial decryptions, modulo N
 	randomizer func() *modular.FixedBase // powers of h_s, computed on first use
 	shareBits  int
-	correction *big.Int        // w, see Decrypt
-	base       *modular.Vector // v = y^N mod N
+	correction *big.Int        // the exponent w in Decrypt's formula
+	base       *modular.Vector // base of the verification keys, v = y^N mod N
 }
 
-// NewKey returns the key with copies of these parameters. It returns an error if Validate does.
+// NewKey returns a Key that holds a deep copy of p. It returns an error if p.Validate fails, and
+// ErrVerification if the verification keys are inconsistent.
 func NewKey(p Params) (*Key, error) {
 	if err := p.Validate(); err != nil {
 		return nil, err
@@ -154,8 +156,9 @@ func NewKey(p Params) (*Key, error) {
 // Ring returns the ring of ciphertexts, Z modulo N².
 func (k *Key) Ring() *modular.Ring { return k.ring }
 
-// Embed returns (1+N)^m = 1 + m·N mod N² for every m, which is reduced modulo N. These ciphertexts
-// have no randomness, so anyone can read their plaintexts. Re-randomize them before sending them.
+// Embed returns (1+N)^m = 1 + m·N mod N² for every plaintext m in ms, taken modulo N. These
+// ciphertexts have no randomness, so anyone can read their plaintexts. Re-randomize them before
+// sending them.
 func (k *Key) Embed(ms []*big.Int) *modular.Vector {
 	values := make([]*big.Int, len(ms))
 	for i, m := range ms {
@@ -172,9 +175,8 @@ func (k *Key) Rerandomize(r io.Reader, v *modular.Vector) *modular.Vector {
 	return k.RerandomizeEach(func(int) io.Reader { return r }, v)
 }
 
-// RerandomizeEach is like Rerandomize but reads each α from a separate stream, chosen by the index
-// of the ciphertext. This way the randomness of a single ciphertext can be reproduced without that
-// of the ones before it.
+// RerandomizeEach is like Rerandomize but reads the exponent α for ciphertext i from stream(i), so
+// that each ciphertext's randomness can be reproduced independently.
 func (k *Key) RerandomizeEach(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	exponents := make([]*big.Int, v.Len())
 	for i := range exponents {
@@ -199,10 +201,9 @@ func (k *Key) RerandomizeFullEach(stream func(i int) io.Reader, v *modular.Vecto
 	return v.Mul(k.ring.Vector(units).Exp(k.N))
 }
 
-// Check returns nil if every value is a unit modulo N, which means that it is a valid ciphertext,
-// residue or partial decryption.
-// Otherwise the error wraps modular.ErrNotUnit and a *modular.ElementError with the index of the
-// first invalid value, which is usually zero.
+// Check returns nil if every value in v is a unit modulo N, and thus a valid ciphertext, residue or
+// partial decryption. Otherwise the error wraps modular.ErrNotUnit and a *modular.ElementError with
+// the index of the first invalid value. The typical invalid value is zero.
 func (k *Key) Check(v *modular.Vector) error {
 	if index := v.NonUnit(); index >= 0 {
 		return fmt.Errorf("check ciphertexts: %w", &modular.ElementError{Index: index, Err: modular.ErrNotUnit})
@@ -210,8 +211,8 @@ func (k *Key) Check(v *modular.Vector) error {
 	return nil
 }
 
-// CheckResidues is Check for encoded residues or partial decryptions. It also checks that they are
-// below N.
+// CheckResidues is like Check but takes encoded residues or partial decryptions. It also checks
+// that they are less than N.
 func (k *Key) CheckResidues(data []byte) error {
 	before := 0
 	for piece := range k.pieces(data) {
@@ -230,16 +231,16 @@ func (k *Key) CheckResidues(data []byte) error {
 	return nil
 }
 
-// pieceLength is the number of residues that are decoded at a time. More take memory, and save little
-// time.
+// chunkLength is the number of residues decoded at a time. Larger chunks would use more memory and
+// save little time.
 const pieceLength = 1 << 15
 
-// pieces returns encoded residues piece by piece.
+// chunks splits data into slices of at most chunkLength encoded residues.
 func (k *Key) pieces(data []byte) iter.Seq[[]byte] {
 	return slices.Chunk(data, pieceLength*k.residues.Width())
 }
 
-// RandomizerBits returns the size of the exponent α of a randomizer h_s^α modulo n².
+// RandomizerBits returns the bit length of the exponent α in a randomizer h_s^α mod n².
 func RandomizerBits(n *big.Int) int { return (n.BitLen() + 1) / 2 }
 
 // RandomizerBase returns h_s = (-y² mod n)^n mod n² [DJN10]. The unit y of Z_n must be derived from

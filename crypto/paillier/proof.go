@@ -13,46 +13,47 @@ import (
 )
 
 var (
-	// ErrVerification is returned by NewKey if the verification keys do not belong to one sharing
-	// of the key: some party has published a wrong one, or has a wrong share.
+	// ErrVerification is returned by NewKey if the verification keys are inconsistent, which means
+	// that some party published an incorrect key or holds an incorrect share.
 	ErrVerification = errors.New("the verification keys are inconsistent")
 	// ErrProof is returned by Verify if the partial decryptions do not come from the party's key
 	// share.
 	ErrProof = errors.New("the partial decryptions were not made with the party's share of the key")
 )
 
-// challengeBits is the length of the hashed challenges and of the coefficients that combine a
-// batch.
+// challengeBits is the bit length of a proof's challenge and of the coefficients that combine a
+// batch into one value.
 const challengeBits = 128
 
-// Statement is what a proof is about: party Party has computed Partials from Residues with its
-// share of the key. A proof is valid only with the same context.
+// Statement is the claim that a proof establishes: Party computed Partials from Residues with its
+// key share. A proof is valid only for the Context in which it was created.
 type Statement struct {
-	Context            []byte // the session and the position in it
-	Party              int    // from 1
-	Residues, Partials []byte // encoded, as by modular.Vector.Append
+	Context            []byte // identifies the session and the position within it
+	Party              int    // prover's party number, starting at 1
+	Residues, Partials []byte // encoded with modular.Vector.Append
 }
 
 // ProofSize returns the size of a proof in bytes.
 func (k *Key) ProofSize() int { return challengeBits/8 + k.responseBits()/8 + 1 }
 
-// responseBits is a bound on the length of the response z = ω + e·u.
+// responseBits returns the maximum bit length of a proof's response z = ω + e·u, for nonce ω,
+// challenge e and key share u.
 func (k *Key) responseBits() int { return k.nonceBits() + 1 }
 
 func (k *Key) nonceBits() int { return k.shareBits + 2*challengeBits }
 
-// Prove returns a proof that log_v(V_j) = log_R(ρ) for every residue R and its partial decryption
-// ρ, which is to say that the partial decryptions are right. It is the proof of Chaum and Pedersen
-// in a group of unknown order, as in [Sho00], for a whole batch at once [BGR98] (Bellare, Garay and
-// Rabin, "Fast batch verification for modular exponentiation and digital signatures"). All inputs
-// are squared, so the proof does not cover signs; Decrypt mends them.
+// Prove returns a proof that the partial decryptions in s are correct: log_v(V_j) = log_R(ρ) for
+// every residue R and its partial decryption ρ. It is a Chaum-Pedersen proof in a group of unknown
+// order, as in [Sho00], batched as in [BGR98] (Bellare, Garay and Rabin, "Fast batch verification
+// for modular exponentiation and digital signatures"). All inputs are squared, so the proof does
+// not cover signs; Decrypt corrects a wrong sign.
 //
-// Nobody can make a proof for wrong partial decryptions, unless he can find an element of small
-// order other than ±1 modulo N.
+// Forging a proof for incorrect partial decryptions requires finding an element of small order
+// modulo N other than ±1.
 //
-// The nonce is read from the stream that nonce returns. That stream must be secret, and depend on
-// the whole statement, whose digest is passed: two proofs for different statements with one nonce
-// reveal the key share.
+// Prove calls nonce with the digest of the whole statement and reads its nonce from the returned
+// stream. The stream must be secret and depend on that digest, because reusing a nonce for a
+// different statement reveals the key share.
 func (k *Key) Prove(share *big.Int, s Statement, nonce func(statement [32]byte) io.Reader) []byte {
 	digest := k.digest(s)
 	omega := sample.Bits(nonce(digest), k.nonceBits())
@@ -66,8 +67,8 @@ func (k *Key) Prove(share *big.Int, s Statement, nonce func(statement [32]byte) 
 	return proof
 }
 
-// Verify checks a proof. The residues and partial decryptions must have passed CheckResidues. An
-// error wraps ErrProof.
+// Verify returns an error wrapping ErrProof unless proof is valid for s. The residues and partial
+// decryptions must have passed CheckResidues.
 func (k *Key) Verify(s Statement, proof []byte) error {
 	if len(proof) != k.ProofSize() || len(s.Residues) != len(s.Partials) {
 		return fmt.Errorf("%w: %d bytes for %d bytes of %d", ErrProof, len(proof), len(s.Partials), len(s.Residues))
@@ -88,7 +89,8 @@ func (k *Key) Verify(s Statement, proof []byte) error {
 	return nil
 }
 
-// HasShare reports whether a number is the key share of a party. Parties count from 1.
+// HasShare reports whether share matches the verification key of party. Parties are numbered from
+// 1.
 func (k *Key) HasShare(party int, share *big.Int) bool {
 	if share == nil || share.BitLen() > k.shareBits {
 		return false
@@ -98,19 +100,20 @@ func (k *Key) HasShare(party int, share *big.Int) bool {
 	return k.squares(key).At(0).Cmp(k.squares(want).At(0)) == 0
 }
 
-// bases returns v and the combination of the residues.
+// bases returns the proof's two bases: the verification base v and the combined residues of s.
 func (k *Key) bases(digest [32]byte, s Statement) *modular.Vector {
 	return modular.Concat(k.base, k.combine(digest, s.Residues))
 }
 
-// powers returns V_j and the combination of the partial decryptions.
+// powers returns the claimed powers of the proof's two bases: the verification key V_j and the
+// combined partial decryptions of s.
 func (k *Key) powers(digest [32]byte, s Statement) *modular.Vector {
 	return modular.Concat(k.residues.Vector(k.Verification[s.Party-1:s.Party]), k.combine(digest, s.Partials))
 }
 
 func (k *Key) squares(v *modular.Vector) *modular.Vector { return v.Mul(v) }
 
-// digest returns the digest of the key and the statement.
+// digest hashes s together with N, y and the prover's verification key.
 func (k *Key) digest(s Statement) [32]byte {
 	var digest [32]byte
 	numbers := binary.BigEndian.AppendUint32(nil, uint32(s.Party))
@@ -120,14 +123,15 @@ func (k *Key) digest(s Statement) [32]byte {
 	return digest
 }
 
-// challenge returns the hashed challenge e for the commitments of a proof.
+// challenge derives a proof's challenge e by hashing the statement's digest and the commitments.
 func (k *Key) challenge(digest [32]byte, commitments *modular.Vector) *big.Int {
 	hash := sample.Hash("riskprop/v1 decryption challenge", digest[:], commitments.Append(nil))
 	return sample.Bits(hash, challengeBits)
 }
 
-// combine returns ∏ v_i^e_i for encoded residues v_i, with coefficients e_i of 128 bits that follow
-// from the digest. Their upper and lower halves are separate weights.
+// combine returns ∏ v_i^e_i, where the v_i are the residues encoded in data and the e_i are 128-bit
+// coefficients derived from digest. MultiExp takes 64-bit weights, so the upper and lower halves of
+// the e_i are applied separately.
 func (k *Key) combine(digest [32]byte, data []byte) *modular.Vector {
 	stream := sample.Hash("riskprop/v1 decryption batch", digest[:])
 	halves := k.residues.Vector([]*big.Int{big.NewInt(1), big.NewInt(1)})
@@ -150,9 +154,9 @@ func (k *Key) combine(digest [32]byte, data []byte) *modular.Vector {
 	return halves.Slice(0, 1).Exp(new(big.Int).Lsh(big.NewInt(1), 64)).Mul(halves.Slice(1, 2))
 }
 
-// verificationFits reports whether the first t verification keys, with each of the others, give the
-// root y of v, up to its sign. Of the t+1 keys of honest parties each is right, so all others are,
-// too.
+// hasConsistentVerificationKeys reports whether the first t verification keys, combined with each
+// remaining key in turn, recover y, the N-th root of v, up to sign. At least t+1 keys come from
+// honest parties and are correct, so passing this check implies that the others are correct too.
 func (k *Key) verificationFits() bool {
 	keys, want := k.squares(k.residues.Vector(k.Verification)), k.squares(k.residues.Vector([]*big.Int{k.Y}))
 	correction := k.squares(k.base).Exp(k.correction)

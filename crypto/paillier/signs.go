@@ -8,12 +8,12 @@ import (
 	"riskprop/crypto/sample"
 )
 
-// Signs randomizes the Jacobi symbol of ciphertexts. [Key.Rerandomize] keeps the symbol, so a sender
-// could use it as a mark that anybody can read.
+// Signs randomizes the Jacobi symbol of ciphertexts. [Key.Rerandomize] preserves the symbol, so a
+// sender could otherwise use it to mark a ciphertext in a way that anyone can detect.
 type Signs struct{ table *modular.FixedBase }
 
-// Signs precomputes u^N, an encryption of 0, for the smallest u with Jacobi symbol -1. It panics if
-// there is no small one: N must not be a square.
+// Signs precomputes u^N, an encryption of 0, for the smallest u with Jacobi symbol -1 modulo N. It
+// panics if there is no such u below 2^16, as happens when N is a square.
 func (k *Key) Signs() *Signs {
 	for u := int64(2); u < 1<<16; u++ {
 		if big.Jacobi(big.NewInt(u), k.N) == -1 {
@@ -23,7 +23,8 @@ func (k *Key) Signs() *Signs {
 	panic("paillier: no number has the Jacobi symbol -1")
 }
 
-// Randomize multiplies ciphertext i by u^N if the first bit of stream(i) is set.
+// Randomize reads a random bit from stream(i) for each ciphertext i. If the bit is set, it flips
+// the ciphertext's Jacobi symbol by multiplying by u^N.
 func (s *Signs) Randomize(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	coins := make([]*big.Int, v.Len())
 	for i := range coins {

@@ -5,11 +5,11 @@
 // same integers again. How many bytes a sampler reads, and how it turns them into an integer, is
 // therefore part of its contract. Both are documented for every function and must not change within
 // a protocol version. A reader that fails or ends is a programming error: the sampler panics
-// ("sample: ...") rather than go on with less randomness.
+// ("sample: ...") rather than continue with less randomness.
 //
 // [Stream] is the pseudorandom generator: AES-256 in counter mode under a key that is used once.
-// [Hash] is the public stream of a transcript: anyone who knows the transcript can derive it, and
-// nobody can predict it before the transcript is complete.
+// [Hash] derives a public stream from a transcript: anyone who knows the transcript can compute it,
+// and nobody can predict it before the transcript is complete.
 //
 // Rejection sampling makes the running time depend on the rejected draws. They are independent of
 // the value that is returned, so the time reveals nothing about it.
@@ -36,7 +36,7 @@ func Below(r io.Reader, bound *big.Int) *big.Int {
 	}
 	bits := bound.BitLen()
 	if bound.TrailingZeroBits() == uint(bits-1) {
-		bits-- // bound-1 is shorter
+		bits-- // bound is a power of two, so bound-1 is one bit shorter
 	}
 	x, buf := new(big.Int), make([]byte, (bits+7)/8)
 	for draw(r, buf, bits, x); x.Cmp(bound) >= 0; {
@@ -67,7 +67,8 @@ func Unit(r io.Reader, m *big.Int) *big.Int {
 	}
 }
 
-// draw fills buf, which holds ceil(bits/8) bytes, from r, and sets x to its lowest bits.
+// draw sets x to a value in [0, 2^bits) read from r and returns x. buf is a scratch buffer of
+// ceil(bits/8) bytes.
 func draw(r io.Reader, buf []byte, bits int, x *big.Int) *big.Int {
 	if _, err := io.ReadFull(r, buf); err != nil {
 		panic(fmt.Sprintf("sample: the random stream failed: %v", err))

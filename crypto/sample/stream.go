@@ -21,11 +21,11 @@ func Stream(key [32]byte) io.Reader {
 	return keystream{cipher.NewCTR(block, make([]byte, aes.BlockSize))}
 }
 
-// Hash returns the public stream of a transcript. It is Stream under the SHA-256 digest of domain
-// and parts, each preceded by its length in bytes as a 64-bit big-endian integer. This encoding is
-// injective, so different transcripts have unrelated streams; moving a byte from one part to the
-// next, or adding an empty part, gives another stream. The domain names the purpose, and no two
-// purposes may share one.
+// Hash derives a public pseudorandom stream from a transcript. It returns a Stream keyed with the
+// SHA-256 digest of domain and parts, each preceded by its length in bytes as a 64-bit big-endian
+// integer. This encoding is injective, so different transcripts give unrelated streams, even if a
+// byte merely moves to the next part or an empty part is added. Each purpose must use its own
+// domain.
 func Hash(domain string, parts ...[]byte) io.Reader {
 	h := sha256.New()
 	var length [8]byte

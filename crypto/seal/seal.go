@@ -1,8 +1,9 @@
-// Package seal encrypts what one party sends to another. It also derives every key in the system.
+// Package seal encrypts messages from one party to another. It also provides the system's key
+// derivation function.
 //
-// All messages of a session are on a log whose servers can read every record, so a message for one
-// party is encrypted ("sealed") for that party. A party that crashes replays the log, and that puts
-// two demands on the encryption:
+// All messages of a session are stored on a log whose servers can read every record, so a message
+// for one party is encrypted ("sealed") for that party. The result is called a box. A party
+// recovers from a crash by replaying the log, which places two requirements on the encryption:
 //
 //   - Sealing must be deterministic. After a restart a party must write exactly the bytes it wrote
 //     before; otherwise two versions of one record would compete for the same slot. So there is no
@@ -42,15 +43,15 @@ import (
 // initialization vector and the GCM tag.
 const Overhead = sha256.Size + 16
 
-// ErrOpen is returned for a box that was altered, or that the other end of the pair did not make
-// for this context.
+// ErrOpen is returned for a box that was altered, or was sealed by a different pair or with a
+// different context.
 var ErrOpen = errors.New("seal: box does not open")
 
 // PrivateKey is an X25519 private key.
 type PrivateKey struct{ key *ecdh.PrivateKey }
 
-// NewPrivateKey returns the private key for 32 uniformly random secret bytes (RFC 7748; clamping
-// happens when the key is used).
+// NewPrivateKey returns the private key for seed, which must be secret and uniformly random.
+// Clamping (RFC 7748) is applied when the key is used.
 func NewPrivateKey(seed [32]byte) *PrivateKey {
 	key, err := ecdh.X25519().NewPrivateKey(seed[:])
 	if err != nil {
@@ -91,15 +92,17 @@ func NewPair(own *PrivateKey, peer [32]byte) (*Pair, error) {
 // RestorePair returns the pair with the given secret.
 func RestorePair(secret [32]byte) *Pair { return &Pair{secret} }
 
-// Secret returns what the two parties share. Whoever has it can open and seal in place of either.
+// Secret returns the pair's shared secret. Anyone who has it can open and seal boxes as either
+// party.
 func (p *Pair) Secret() [32]byte { return p.secret }
 
 // Format prints the name of the type instead of the secret, whatever the verb.
 func (Pair) Format(f fmt.State, _ rune) { fmt.Fprint(f, "seal.Pair") }
 
-// Seal encrypts plaintext for the other end. The context binds the box to its place on the log: it
-// is the subject of the slot and the transcript before it. Both ends must pass the same context. A
-// pair has no direction of its own; the subject, which names sender and recipient, provides it.
+// Seal encrypts plaintext for the other party. The context binds the box to its position on the
+// log, and consists of the slot's subject and the preceding transcript. Open must be given the same
+// context. A Pair is symmetric, so it is the subject, which names sender and recipient, that fixes
+// the direction.
 func (p *Pair) Seal(plaintext []byte, context ...[]byte) []byte {
 	vector := p.vector(plaintext, context)
 	out := make([]byte, sha256.Size, len(plaintext)+Overhead)
@@ -107,8 +110,8 @@ func (p *Pair) Seal(plaintext []byte, context ...[]byte) []byte {
 	return p.aead(vector, context).Seal(out, make([]byte, 12), plaintext, nil)
 }
 
-// Open decrypts a box that the other end sealed with the same context. It returns [ErrOpen] for
-// anything else.
+// Open decrypts a box that either party of the pair sealed with the same context. It returns
+// [ErrOpen] for any other input.
 func (p *Pair) Open(box []byte, context ...[]byte) ([]byte, error) {
 	if len(box) < Overhead {
 		return nil, ErrOpen
@@ -125,18 +128,18 @@ func (p *Pair) Open(box []byte, context ...[]byte) ([]byte, error) {
 	return plaintext, nil
 }
 
-// Session returns a pair with a secret of its own for the session that the context names. That
-// secret opens no box of another session.
+// Session derives a Pair for the session identified by context. Its secret cannot open boxes from
+// other sessions.
 func (p *Pair) Session(context ...[]byte) *Pair { return &Pair{p.Key("session", context...)} }
 
-// Key derives a key that both ends share, for a purpose other than boxes. The label names the
+// Key derives a shared key for a purpose other than sealing boxes. The label identifies that
 // purpose.
 func (p *Pair) Key(label string, context ...[]byte) [32]byte {
 	return Derive(p.secret[:], "riskprop/v1 pair key "+label, context...)
 }
 
-// vector returns the synthetic initialization vector: a digest of the plaintext under a secret key,
-// so that it cannot be used to confirm a guess at the plaintext.
+// syntheticIV returns the synthetic initialization vector, an HMAC of plaintext. The HMAC key is
+// secret, so the vector cannot be used to confirm a guess at the plaintext.
 func (p *Pair) vector(plaintext []byte, context [][]byte) [32]byte {
 	key := Derive(p.secret[:], "riskprop/v1 box vector", context...)
 	mac := hmac.New(sha256.New, key[:])
@@ -165,9 +168,10 @@ func (p *Pair) aead(vector [32]byte, context [][]byte) cipher.AEAD {
 func Derive(secret []byte, label string, parts ...[]byte) [32]byte {
 	key, err := hkdf.Extract(sha256.New, secret, nil)
 	if err != nil {
-		panic("seal: " + err.Error()) // cannot happen: any secret will do
+		panic("seal: " + err.Error()) // cannot happen: Extract accepts a secret of any length
 	}
-	// The first block of HKDF-Expand. hkdf.Expand would need copies of a part, which can be gigabytes.
+	// Compute the first block of HKDF-Expand directly. Calling hkdf.Expand would require copying
+	// the parts, which can be gigabytes long.
 	t := NewTagger([32]byte(key))
 	t.write([]byte(label))
 	t.write(parts...)
@@ -179,23 +183,23 @@ func Derive(secret []byte, label string, parts ...[]byte) [32]byte {
 // nothing to anyone without the key.
 func Tag(key [32]byte, parts ...[]byte) [16]byte { return NewTagger(key).Tag(parts...) }
 
-// Tagger makes many tags with one key. It is not safe for concurrent use.
+// Tagger computes multiple tags under the same key. It is not safe for concurrent use.
 type Tagger struct {
 	mac hash.Hash
 	buf [sha256.Size]byte
 }
 
-// NewTagger returns a Tagger for a key.
+// NewTagger returns a Tagger that uses key.
 func NewTagger(key [32]byte) *Tagger { return &Tagger{mac: hmac.New(sha256.New, key[:])} }
 
-// Tag returns the same as the function [Tag], without allocating.
+// Tag is like the package-level function [Tag] but uses t's key and does not allocate.
 func (t *Tagger) Tag(parts ...[]byte) [16]byte {
 	t.mac.Reset()
 	t.write(parts...)
 	return [16]byte(t.mac.Sum(t.buf[:0]))
 }
 
-// write hashes each part after its length.
+// write feeds each part to the MAC, prefixed with its 4-byte length.
 func (t *Tagger) write(parts ...[]byte) {
 	for _, part := range parts {
 		t.mac.Write(binary.BigEndian.AppendUint32(t.buf[:0], uint32(len(part))))

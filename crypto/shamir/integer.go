@@ -11,9 +11,9 @@ import (
 
 // Limits on the parameters of [Integer].
 const (
-	MaxParties = 31  // beyond this, Δ = n! would dominate the size of every share
-	MinKappa   = 40  // bits of statistical security; the customary minimum
-	MaxKappa   = 256 // beyond this, shares would only get longer
+	MaxParties = 31  // with more parties, Δ = n! would dominate the size of every share
+	MinKappa   = 40  // customary minimum for statistical security, in bits
+	MaxKappa   = 256 // more bits would lengthen the shares for no benefit
 )
 
 // Integer is a sharing over the integers among n = Parties parties with threshold t: any t+1 shares
@@ -104,7 +104,7 @@ func (s Integer) Lagrange(points []int) []*big.Int {
 	return coefficients
 }
 
-// maskRange returns 2^Kappa·Δ²·bound.
+// maskRange returns 2^Kappa·Δ²·bound, the exclusive upper limit of the random coefficients.
 func (s Integer) maskRange(bound *big.Int) *big.Int {
 	delta := s.Delta()
 	mask := delta.Mul(delta, delta)

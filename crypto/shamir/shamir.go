@@ -104,7 +104,7 @@ func dot(coefficients, shares []*big.Int, m *big.Int) *big.Int {
 	return sum.Mod(sum, m)
 }
 
-// lagrangeAt returns the Lagrange coefficients modulo m for the value at x.
+// lagrangeAt returns the Lagrange coefficients modulo m for interpolating at x.
 func lagrangeAt(x int, points []int, m *big.Int) []*big.Int {
 	coefficients := make([]*big.Int, len(points))
 	for k := range points {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Points returns 1, ..., count: the points of the first count parties.
+// Points returns 1, ..., count, the evaluation points of the first count parties.
 func Points(count int) []int {
 	list := make([]int, count)
 	for i := range list {

@@ -1,26 +1,28 @@
 // Package audit replays sessions and verifies their records.
 //
-// A party is a fold over the log, so whoever has the log can repeat it. The audit does so with the
-// code that the parties run:
+// A party computes its state deterministically from the log's records, so anyone who has the log
+// can replay a session. The audit does so with the same code that the parties run:
 //
-//   - Without secrets, an auditor's machine folds all heads. It verifies every signature, the chain of
-//     transcripts, the sizes and digests of everything that is for all, the public arithmetic of the key
-//     generation, and the proof of every partial decryption.
-//   - With a member's identity, or with the keys of one session that the member has granted, the member's
-//     party runs again on a [witness], which compares everything that it sends with what it sent then.
+//   - Without secrets, an auditor's state machine processes all heads (the signed records that end
+//     each member's turn in a round). It verifies every signature, the transcript chain, the sizes
+//     and digests of all broadcasts, the public arithmetic of the key generation, and the proof of
+//     every partial decryption.
+//   - With a member's identity, or with session keys that the member has granted, the member's
+//     party is rerun against a [witness], which compares each outgoing message with the one
+//     originally sent.
 //
-// [Verify] reads a log or files, [Export] writes such a file, [Compare] compares two, [List] lists
-// sessions and makes the [Register], [SaveHeads] keeps what that needs of a log, and [Grant] derives
-// the keys for a supervisor. None of them prints anything.
+// [Verify] audits a log or evidence files, [Export] writes an evidence file, and [Compare] compares
+// two. [List] lists sessions and builds the [Register], [SaveHeads] saves the log records that the
+// register needs, and [Grant] derives session keys for a supervisor. None of them prints anything.
 //
 // # What is verified
 //
-// A session holds if the log has everything that its members have signed, from the first round to
-// an end that follows from it. It may have ended without a result: then the audit comes to the same
-// end for the same reason. One member alone can sign such an end, and cut its file there: the
-// report says so, and another copy shows it. A session does not hold if a record is missing or
-// changed, if the members have signed different histories, if it breaks the terms of its month, or
-// if it has not ended.
+// A session passes verification ("holds") if the log contains everything that its members signed,
+// from the first round to an outcome that those records justify. If the session ended without a
+// result, the replay must end the same way for the same reason. A single member can sign such an
+// ending and truncate its file there; the report points this out, and another copy would expose it.
+// A session fails verification if a record is missing or altered, if the members signed different
+// histories, if it violates its month's terms, or if it has not ended.
 //
 // A program needs [Options] and [Report], and [View] to receive the events of a replay. The rest is
 // exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
@@ -46,60 +48,64 @@ import (
 	"riskprop/schema"
 )
 
-// ErrRefuted is wrapped by the error of an audit that has looked at everything and found that it
-// does not hold.
+// ErrRefuted is wrapped by errors that mean the evidence was examined and failed verification.
 var ErrRefuted = errors.New("verification failed")
 
 // ErrUnfinished is returned for a session on a live log that has not ended yet.
 var ErrUnfinished = errors.New("the session has not ended yet: add --follow to wait for it")
 
-// Options say what to audit. Errors name them by the flags of the command audit.
+// Options specifies what to audit. Error messages refer to its fields by the corresponding flags of
+// riskprop audit.
 type Options struct {
-	Files      []string // evidence, read together; empty: the log that Config names
-	Config     string   // configuration of a member or of the auditor
-	Session    string   // its id; empty: all in Files
-	Month      string   // in place of Session, such as 2026-11: its latest attempt that has begun
-	Consortium string   // public file to compare the evidence's keys with; empty: that of Config
-	IgnoreLag  []string // members whose latest heads the log need not deliver
+	Files      []string // evidence files to audit together; if empty, the log named in Config is read
+	Config     string   // path of a member's or the auditor's configuration file
+	Session    string   // ID of the session to audit; by default, all sessions in Files
+	Month      string   // alternative to Session: audit the latest started attempt of a month (YYYY-MM)
+	Consortium string   // consortium file with the trusted public keys; defaults to the one in Config
+	IgnoreLag  []string // members whose latest heads may be missing from the log, with only a warning
 
-	// Agreed is a session file that the signed parameters must match. It may be nil. With Month,
-	// only the attempts at that session count.
+	// Agreed is an optional session file that the signed parameters must match. If Month is also
+	// set, only attempts at that session are considered.
 	Agreed *config.Session
 
-	As     string // member whose side is replayed, with its identity from Config
-	Grant  string // file with which a member's side is replayed, in place of As; see Hooks.Passphrase
-	Data   string // folder with that member's data; empty: that of Config
-	Scores string // file to compare with the scores of that replay
+	As     string // member whose computation is replayed, using the identity in Config
+	Grant  string // alternative to As: grant file with a member's session keys; see Hooks.Passphrase
+	Data   string // data folder of the replayed member; defaults to the one in Config
+	Scores string // scores file to compare with the replayed member's scores
 
-	// Identity is the file of the identity that the member had in the session; empty: that of Config.
+	// Identity is the path of the identity file that the member used in the session. It defaults to
+	// the one in Config.
 	Identity string
 
-	// Evidence names folders of exports and saved heads, which only [List] reads.
+	// Evidence lists folders that contain exported sessions and saved heads. Only [List] uses it.
 	Evidence []string
 
-	// Until is the last month that [List] covers; empty: no limit. It needs an invitation.
+	// Until is the last month that [List] covers, or empty for no limit. It applies only if the
+	// consortium file is an invitation.
 	Until string
 
 	Follow  bool // wait for a session on the log to begin and end
-	Digests bool // fill in Report.Files, which reads each file once more
+	Digests bool // record file digests in Report.Files, at the cost of rereading each file
 
 	Hooks client.Hooks
 	Trace Trace
 }
 
-// Trace has optional callbacks for a program that shows an audit as it happens.
+// Trace holds optional callbacks for displaying an audit's progress.
 type Trace struct {
 	// Replaying is called before a propagation is replayed.
 	Replaying func(*session.Description)
 
-	// Follow must call the tracker's Follow. If it is set, it reports outages of the log itself.
+	// Follow, if set, is called to follow a live session. It must call t.Follow, and is responsible
+	// for reporting log outages.
 	Follow func(ctx context.Context, t *session.Tracker, outage func() (jet.Outage, bool)) error
 
-	// View receives the replay itself. Of a damaged file, it gets what comes before the damage.
+	// View receives the events of the replay. If a file is damaged, it receives the events that
+	// precede the damage.
 	View View
 }
 
-// Validate returns an error if the options do not go together.
+// Validate returns an error if required options are missing or options conflict.
 func (o Options) Validate() error {
 	bank := o.As != "" || o.Grant != ""
 	switch {
@@ -125,9 +131,9 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// Verify audits sessions. If verification fails, the error wraps [ErrRefuted]; if a session on a
-// log has yet to end, it is [ErrUnfinished]. In both cases there is a report, unless a file is
-// damaged.
+// Verify audits the sessions selected by o. The error wraps [ErrRefuted] if verification fails, and
+// is [ErrUnfinished] if a session on a live log has not ended yet. In both cases Verify also
+// returns a report, unless a file is damaged.
 func Verify(ctx context.Context, o Options) (*Report, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
@@ -141,7 +147,8 @@ func Verify(ctx context.Context, o Options) (*Report, error) {
 	return report, report.err()
 }
 
-// markDamaged marks an error that says that a file was read, and is not sound.
+// markDamaged wraps err with ErrRefuted if it reports a damaged file. Other errors are returned
+// unchanged.
 func markDamaged(err error) error {
 	if errors.Is(err, archive.ErrDamaged) {
 		return fmt.Errorf("%w: %w", ErrRefuted, err)
@@ -149,8 +156,8 @@ func markDamaged(err error) error {
 	return err
 }
 
-// err returns the error for a report that does not hold. A session on a live log may have yet to
-// end.
+// err returns nil if verification passed, ErrUnfinished if the only problem is that a session on a
+// live log has not ended, and ErrRefuted otherwise.
 func (r *Report) err() error {
 	switch {
 	case r.Holds:
@@ -161,15 +168,15 @@ func (r *Report) err() error {
 	return ErrRefuted
 }
 
-// audit is one call of this package. It opens what the options name, and chooses the sessions that
-// its replayer and its bank then verify.
+// audit holds the state of one operation, such as Verify or Export. It opens the sources named in
+// Options and selects the sessions to verify.
 type audit struct {
 	Options
-	client   *client.Client // nil unless a log is read
+	client   *client.Client // nil unless reading a live log
 	now      func() time.Time
 	sources  *sourceSet
 	replayer *replayer
-	bank     *bank // nil unless a member's side is replayed
+	bank     *bank // nil unless a member's computation is replayed
 	closers  []func()
 }
 
@@ -191,18 +198,19 @@ func (a *audit) close() {
 	}
 }
 
-// run opens everything, and audits it.
+// run opens the log or evidence files and audits the selected sessions.
 func (a *audit) run(ctx context.Context) (*Report, error) {
 	if err := a.open(ctx); err != nil {
 		return nil, err
 	}
+	// With --follow, a lagging log is not an error, because the audit waits for the missing heads.
 	if err := a.checkLag(ctx, a.Session); err != nil && !(a.Follow && errors.Is(err, client.ErrLagging)) {
-		return nil, err // --follow waits for the missing heads
+		return nil, err
 	}
 	return a.report(ctx)
 }
 
-// report audits all sessions.
+// report audits the selected sessions in every source and builds the report.
 func (a *audit) report(ctx context.Context) (*Report, error) {
 	first := a.sources.first()
 	r := &Report{
@@ -255,7 +263,8 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 	return r, context.Cause(ctx)
 }
 
-// checkAgreed returns an error if a session is not the one that its file describes.
+// checkAgreed returns an error if a.Agreed describes the same session as signed but with different
+// parameters.
 func (a *audit) checkAgreed(s *source, signed *session.Description) error {
 	if a.Agreed == nil || a.Agreed.ID != signed.ID || a.Agreed.Kind != signed.Proto {
 		return nil
@@ -272,9 +281,9 @@ func errNoSession(id, source string) error {
 		"sessions (for an older one, set log in the configuration, or pass --consortium)", id, source)
 }
 
-// checkUse returns an error if the member's side of no session was replayed, or of several
-// propagations with the same data, or if there were no scores to compare with a file: then the
-// report would not be about what was asked.
+// checkReplayOptions returns an error if r does not cover the member replay that the options
+// requested: several propagations were replayed with the same data, the grant's session was not
+// audited, or there are no scores to compare with a.Scores.
 func (a *audit) checkUse(r *Report) error {
 	runs := 0
 	for _, s := range r.Sessions {

@@ -17,9 +17,10 @@ import (
 	"riskprop/party/session"
 )
 
-// Export writes o.Session or o.Month from the log of o.Config to a new file, and with a
-// propagation its key generation unless alone is set. An interrupted export resumes. If the file
-// lacks a part that the session needed, the error wraps [ErrRefuted].
+// Export copies the session selected by o.Session or o.Month from the log named in o.Config to a
+// new file. A propagation's key generation is included unless alone is set. Calling Export again
+// resumes an interrupted export. If the file is missing a part that the session needed, the error
+// wraps [ErrRefuted].
 func Export(ctx context.Context, o Options, file string, alone bool) error {
 	a := newAudit(o.forLog())
 	defer a.close()
@@ -91,7 +92,8 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 	return nil
 }
 
-// warnOfOtherRuns names the runs of a.Month, agreed or not, that the export of a session lacks.
+// warnOfOtherRuns warns if a.Month had runs besides the exported one, whether or not the members
+// agreed to them.
 func (a *audit) warnOfOtherRuns(ctx context.Context, exported *Session) {
 	switch err := a.addDeviations(ctx, []*Session{exported}); {
 	case err != nil:
@@ -102,19 +104,20 @@ func (a *audit) warnOfOtherRuns(ctx context.Context, exported *Session) {
 	}
 }
 
-// checkExport audits a file that lacks signed parts. Only a replay tells a loss from a part that
-// its sender never wrote and nobody needed.
+// checkExport audits an exported file that is missing signed parts. It takes a replay to
+// distinguish a lost part from one that was never published and never needed.
 func (a *audit) checkExport(ctx context.Context, path string) error {
 	file, err := openFile(ctx, path)
 	if err != nil {
 		return err
 	}
-	defer file.log.(io.Closer).Close() // it is only read
+	defer file.log.(io.Closer).Close() // read-only, so a close error loses no data
 
-	sources := newSourceSet(file, a.sources.first()) // the log has the key of a session exported alone
+	// Include the log, which supplies the key generation if the session was exported without it.
+	sources := newSourceSet(file, a.sources.first())
 	replayer := a.replayer.on(sources)
 	replayer.partTimeout = filePartTimeout
-	sessions, err := sources.describe(ctx, file, "") // the key generation too
+	sessions, err := sources.describe(ctx, file, "") // all sessions, including the key generation
 	if err != nil {
 		return err
 	}
@@ -130,8 +133,8 @@ func (a *audit) checkExport(ctx context.Context, path string) error {
 	return nil
 }
 
-// incomplete returns the error of an export that has ended too early. It does not wrap the end
-// of the context, which would mean that nothing was written.
+// errIncompleteExport returns the error for an export that stopped early. It deliberately does not
+// wrap the context's cancellation cause, which callers would take to mean that nothing was written.
 func incomplete(ctx context.Context, err error) error {
 	const text = "the export is incomplete (run the same command to resume): "
 	if cause := context.Cause(ctx); cause != nil {
@@ -144,7 +147,8 @@ func incomplete(ctx context.Context, err error) error {
 	return fmt.Errorf(text+"%w", err)
 }
 
-// sessionsFor returns sessions, each propagation after its key generation unless alone is set.
+// sessionsToExport returns the sessions in found. Unless alone is set, each propagation is preceded
+// by its key generation.
 func sessionsFor(found []*session.Description, alone bool) []party.Session {
 	var sessions []party.Session
 	for _, s := range found {

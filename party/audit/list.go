@@ -15,16 +15,17 @@ import (
 	"riskprop/party/internal/prose"
 )
 
-// Listing has the sessions of a log.
+// Listing holds the sessions found by [List].
 type Listing struct {
-	Sessions []*Session // in the order in which they began
-	Others   []string   // ids of the sessions of an earlier consortium
-	Register *Register  // nil without an invitation
+	Sessions []*Session // ordered by start time
+	Others   []string   // IDs of sessions that belong to an earlier consortium
+	Register *Register  // nil unless the consortium file is an invitation
 
 	sources []string
 }
 
-// add lists a session, unless it is an export's copy of a listed one.
+// add appends s to the listing, unless it comes from an exported file and duplicates a session
+// already listed.
 func (l *Listing) add(s *Session, from *source) {
 	same := func(other *Session) bool {
 		return other.Session == s.Session && other.History == s.History && other.Holds == s.Holds
@@ -38,14 +39,15 @@ func (l *Listing) add(s *Session, from *source) {
 	}
 }
 
-// forLog returns only the options that say how the log is read.
+// forLog returns a copy of o with only the callbacks and the options needed to read the log.
 func (o Options) forLog() Options {
 	return Options{Config: o.Config, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag, Hooks: o.Hooks, Trace: o.Trace}
 }
 
-// List replays the sessions on the log of o.Config that began at or after since. With an invitation
-// it reads all its logs, the party's saved heads and o.Evidence, and adds the register. With
-// o.Evidence and o.Consortium it needs no configuration.
+// List replays the sessions that began at or after since on the log named in o.Config. If the
+// consortium file is an invitation, List reads all of the invitation's logs, the party's saved
+// heads and o.Evidence, and also builds the register. o.Config may be empty if o.Evidence and
+// o.Consortium are set.
 func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 	a := newAudit(o.forLog())
 	defer a.close()
@@ -72,7 +74,7 @@ func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 	return &Listing{Sessions: sessions, Others: others, sources: []string{log.name}}, nil
 }
 
-// openForList returns the trusted consortium, and connects if there is a configuration.
+// openForList loads the trusted consortium file and, if a.Config is set, connects to the log.
 func (a *audit) openForList(ctx context.Context) (*config.Consortium, error) {
 	if a.Config == "" && len(a.Evidence) > 0 {
 		return config.Load(a.Consortium, config.ParseConsortium)
@@ -83,10 +85,11 @@ func (a *audit) openForList(ctx context.Context) (*config.Consortium, error) {
 	return a.sources.first().known, nil
 }
 
-// Text returns a table of the sessions, and with all the parameters, programs and waits of each.
+// Text formats the sessions as a table. If all is set, it adds each session's parameters, software
+// versions, attendance and waiting times.
 func (l *Listing) Text(all bool) string {
 	text := sessionTable(l.sources, l.Sessions)
-	if len(l.Sessions) == 0 && l.Register != nil { // saved heads may have some
+	if len(l.Sessions) == 0 && l.Register != nil { // the register may still list sessions from saved heads
 		text = "There are no sessions to replay.\n"
 	}
 	if len(l.Others) > 0 {
@@ -101,7 +104,8 @@ func (l *Listing) Text(all bool) string {
 	return text
 }
 
-// list replays the sessions that [heads.Sessions] returns.
+// list replays the sessions in log that began at or after since. It also returns the IDs of
+// sessions that belong to other consortia; see [heads.Sessions].
 func (r *replayer) list(
 	ctx context.Context, log *source, since time.Time,
 ) (list []*Session, others []string, err error) {
@@ -124,7 +128,7 @@ func (r *replayer) list(
 	return list, others, nil
 }
 
-// sessionTable shows sessions, one in a row.
+// sessionTable formats list as a table with one row per session.
 func sessionTable(sources []string, list []*Session) string {
 	if len(list) == 0 {
 		return "There are no sessions.\n"

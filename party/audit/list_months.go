@@ -12,7 +12,8 @@ import (
 	"riskprop/party/session"
 )
 
-// listMonths returns the listing of an invitation, with its register.
+// listMonths lists the sessions held under the invitation in known and builds the register of its
+// months.
 func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since time.Time) (*Listing, error) {
 	var p *config.Party
 	if a.client != nil {
@@ -48,11 +49,12 @@ func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since 
 	return listing, nil
 }
 
-// lister replays sessions for the register, and adds the recent ones to a listing.
+// lister replays sessions for the register. It adds each one to listing if it began at or after the
+// since time passed to List.
 type lister struct {
 	sources   map[*register.Source]*source
-	base      *replayer             // whose settings the others copy
-	replayers map[*source]*replayer // by the source of their keys
+	base      *replayer             // template for new replayers
+	replayers map[*source]*replayer // indexed by the source that holds the key generation
 	listing   *Listing
 }
 
@@ -68,7 +70,8 @@ func (l *lister) Replay(ctx context.Context, c register.Copy) (evidence.Replay, 
 	return s.summary(), nil
 }
 
-// session verifies an export in full, and on a live log only the outcome.
+// session replays c. An exported session is verified in full; for a session on a live log, only the
+// outcome is determined.
 func (l *lister) session(ctx context.Context, c register.Copy) (*Session, error) {
 	src, keys := l.sources[c.Source], l.sources[c.KeySource]
 	if l.replayers[keys] == nil {

@@ -17,9 +17,10 @@ import (
 	"riskprop/schema"
 )
 
-// findMonth sets a.Session to the attempt that stands for a.Month: the latest that all members have
-// begun, or else the latest that any has. So a repeat that is still waiting hides no result.
-// A session that the invitation does not name counts only in files that have no other.
+// findMonth sets a.Session to the latest attempt for a.Month that all members have started, so that
+// a repeat still waiting for members does not hide an earlier result. If there is none, or a.Follow
+// is set, it selects the latest attempt. Unless a.Agreed is set, sessions that the invitation does
+// not name are considered only if the evidence files contain no other attempt.
 func (a *audit) findMonth(ctx context.Context) error {
 	if a.Month == "" {
 		return nil
@@ -71,15 +72,17 @@ func (a *audit) findMonth(ctx context.Context) error {
 	return nil
 }
 
-// attemptsOnLog returns the attempts that a member has begun, in all runs, oldest first.
-// With Follow it includes those that nobody has, so that the last is the current one.
+// attemptsOnLog returns the attempts that at least one member has started, across all runs of
+// a.Month, oldest first. If a.Follow is set, it includes attempts that nobody has started, so the
+// last element is the current attempt.
 func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Description, err error) {
-	s := *a.sources.first() // the audit may follow the log beyond the snapshot below
+	s := *a.sources.first() // copy, so that the snapshot below does not stop the audit from following the log
 	if s.known.Invitation == nil {
 		return nil, fmt.Errorf("%s is not an invitation, so it has no months: use --session instead of --month",
 			a.Consortium)
 	}
-	if err := a.checkLag(ctx, client.AnySession); err != nil && !a.Follow { // lagging heads can hide an attempt
+	// An attempt could be overlooked if the log has not delivered its latest heads.
+	if err := a.checkLag(ctx, client.AnySession); err != nil && !a.Follow {
 		return nil, err
 	}
 	runs, err := runsOf(s.known.Invitation, a.Month)
@@ -114,7 +117,8 @@ func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Descript
 	return attempts, nil
 }
 
-// runsOf returns the last terms under each name that a month's session has had, oldest first.
+// runsOf returns the terms of each agreed run of the named month, oldest first. Runs are
+// distinguished by session ID; if several editions use the same ID, the latest terms apply.
 func runsOf(v *config.Invitation, name string) (runs []config.Terms, err error) {
 	if _, err := v.Terms(name); err != nil {
 		return nil, err
@@ -126,19 +130,20 @@ func runsOf(v *config.Invitation, name string) (runs []config.Terms, err error) 
 	return runs, nil
 }
 
-// runOf returns the place of a session's run among the agreed runs of a.Month, or -1.
+// runIndex returns the index of the agreed run of a.Month that s belongs to, or -1 if there is
+// none.
 func (a *audit) runOf(s *session.Description) int {
 	known := a.sources.first().known
 	if known == nil || known.Invitation == nil {
 		return -1
 	}
-	runs, _ := runsOf(known.Invitation, a.Month) // a month without terms has none
+	runs, _ := runsOf(known.Invitation, a.Month) // an error means that the month has no terms, and so no runs
 	return slices.IndexFunc(runs, func(t config.Terms) bool { return client.MonthTerms(t).Owns(s.ID) })
 }
 
-// attemptsInFiles returns the sessions that cover the month. Evidence has no events to fold, so the
-// order comes from any invitation, and then from the manifests: a repeat raises max_runs, and
-// attempts are numbered.
+// attemptsInFiles returns the sessions for a.Month in the evidence files, oldest first. The files
+// do not contain the month's events, so sessions are sorted by the invitation's order of runs, if
+// available, then by max_runs, which a repeat raises, and then by attempt number.
 func (a *audit) attemptsInFiles(ctx context.Context) (attempts []*session.Description, err error) {
 	for _, s := range a.sources.list {
 		sessions, err := a.sessionsOf(ctx, s)

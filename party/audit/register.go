@@ -12,24 +12,26 @@ import (
 	"riskprop/party/internal/evidence"
 )
 
-// Register compares each month of an invitation with the sessions that took place. docs/audit.md
-// describes its JSON. It is exported for riskprop's own commands.
+// Register compares each month of an invitation with the sessions that took place. Its JSON format
+// is described in docs/audit.md.
 type Register struct {
 	Version    int       `json:"version"`
 	Software   string    `json:"software"`
 	Now        time.Time `json:"now"`
-	Invitation string    `json:"invitation"` // its fingerprint
+	Invitation string    `json:"invitation"` // fingerprint of the invitation
 	From       string    `json:"from,omitempty"`
 	Until      string    `json:"until,omitempty"`
-	Omitted    []string  `json:"omitted,omitempty"` // the months between them that --since leaves out
+	Omitted    []string  `json:"omitted,omitempty"` // months between From and Until that --since excludes
 	Sources    []string  `json:"sources"`
-	Deviations texts     `json:"deviations"` // all: of files, months and sessions
+	Deviations texts     `json:"deviations"` // all deviations found in files, months and sessions
 	Notes      texts     `json:"notes"`
 	Months     []*row    `json:"months"`
 	Total      total     `json:"total"`
-	Outside    []*entry  `json:"outside"` // the sessions of no month that has a row
+	Outside    []*entry  `json:"outside"` // sessions that belong to no row of Months
 
-	UncheckedUntil string `json:"unchecked_until,omitempty"` // the last month of a first log that is missing
+	// UncheckedUntil is set if the invitation's first log is unavailable and may never have
+	// existed. It is the last month assigned to that log.
+	UncheckedUntil string `json:"unchecked_until,omitempty"`
 }
 
 // Err returns an error that wraps [ErrRefuted] if there is a deviation.
@@ -40,7 +42,8 @@ func (r *Register) Err() error {
 	return fmt.Errorf("%w: the register has %s", ErrRefuted, human.Count(len(r.Deviations), "deviation"))
 }
 
-// complete adds the months and sessions to a register that has the findings about its files.
+// complete fills in r's months and sessions from built. It keeps the deviations and notes already
+// recorded about the evidence files.
 func (r *Register) complete(built *register.Result) {
 	r.From, r.Until = built.From, built.Until
 	r.Omitted = built.Omitted
@@ -52,8 +55,8 @@ func (r *Register) complete(built *register.Result) {
 	r.Outside = publishEntries(built.Outside)
 }
 
-// row is the published form of a [register.Row]. Programs reach the fields of row and entry through
-// Register, so both types belong to this package's API.
+// row is the public form of a [register.Row]. Although row and entry are unexported, their fields
+// are reachable through Register and so are part of this package's API.
 type row struct {
 	Month      string         `json:"month"`
 	State      string         `json:"state"`
@@ -84,7 +87,7 @@ func publishRows(rows []*register.Row) []*row {
 	return published
 }
 
-// isIncomplete reports whether the month may have released scores that nobody has counted.
+// isIncomplete reports whether the month may have released more scores than r.Released shows.
 func (r *row) isIncomplete() bool {
 	return r.Incomplete || r.State == register.StateUnknown || slices.ContainsFunc(r.Sessions, func(e *entry) bool {
 		return e.Released == nil && e.Deviations != nil &&
@@ -92,7 +95,7 @@ func (r *row) isIncomplete() bool {
 	})
 }
 
-// entry is the published form of a [register.Entry].
+// entry is the public form of a [register.Entry].
 type entry struct {
 	evidence.Replay
 	Log         string    `json:"log,omitempty"`
@@ -119,7 +122,7 @@ func publishEntries(entries []*register.Entry) []*entry {
 	return published
 }
 
-// total is the sum of the rows.
+// total holds the number of released scores per bank, summed over all months of the register.
 type total struct {
 	Released   map[string]int `json:"released"`
 	AtMost     bool           `json:"at_most,omitempty"`

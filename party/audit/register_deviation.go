@@ -11,8 +11,9 @@ import (
 	"riskprop/schema"
 )
 
-// addDeviations compares the audited sessions with the invitation, and with the other sessions of
-// their months. It replays none of those: votes and events show which were runs.
+// addDeviations compares the audited sessions with the invitation and with the other sessions of
+// the same months, and records any deviations. The other sessions are not replayed, because the
+// recorded votes and events show which of them count as runs.
 func (a *audit) addDeviations(ctx context.Context, audited []*Session) error {
 	known := a.sources.first().known
 	if known == nil || known.Invitation == nil {
@@ -31,7 +32,9 @@ func (a *audit) addDeviations(ctx context.Context, audited []*Session) error {
 	return err
 }
 
-// otherLogs opens the logs that a month has in any edition, except for the audited one.
+// otherLogs opens the readable logs named in history, which holds a month's terms from each
+// edition. It skips the audited log and logs whose heads have been saved, and returns nil when
+// auditing files.
 func (a *audit) otherLogs(ctx context.Context, history []config.Terms) ([]*source, error) {
 	own := a.sources.first()
 	if own.live == nil {
@@ -44,7 +47,8 @@ func (a *audit) otherLogs(ctx context.Context, history []config.Terms) ([]*sourc
 	return openLogs(ctx, a.client.Config, own, logs)
 }
 
-// annotate adds to a propagation how it compares with the invitation and the other runs.
+// annotate records in the propagation s its deviations from the invitation, and lists any other
+// runs of its month.
 func (s *Session) annotate(ctx context.Context, v *register.Survey) error {
 	c, err := v.Compare(ctx, s.summary(), config.Month(s.manifest))
 	if err != nil {
@@ -57,7 +61,8 @@ func (s *Session) annotate(ctx context.Context, v *register.Survey) error {
 	return nil
 }
 
-// deviations returns the lines that stand beside the verdict.
+// deviations returns the messages about deviations and additional runs that are shown with the
+// verdict.
 func (r *Report) deviations() (list texts) {
 	for _, s := range r.Sessions {
 		for _, text := range s.Deviations {

@@ -10,9 +10,10 @@ import (
 	"riskprop/party/config"
 )
 
-// Losses names the sessions that a bank's files record, and that its logs lack or have with another
-// transcript, and any such file that is unreadable. It passes over forgotten months and retired
-// logs. The handle is that of p.Log. It is exported for riskprop's own commands.
+// Losses returns a message for each session that is recorded in the bank's local files but is
+// missing from its logs or has a different transcript there. It also reports unreadable local
+// files. Months in p.Forgotten and retired logs are skipped. log must be the open log named by
+// p.Log.
 func Losses(ctx context.Context, p *config.Party, known *config.Consortium, log *jet.Log) ([]string, error) {
 	forgotten, err := p.Forgotten()
 	if err != nil {

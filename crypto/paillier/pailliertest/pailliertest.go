@@ -1,5 +1,5 @@
-// Package pailliertest makes Paillier keys for tests, as a dealer does whom everybody trusts. They
-// have the form of those that parties generate together, and take no time.
+// Package pailliertest generates Paillier keys for tests by acting as a trusted dealer. The keys
+// have the same form as jointly generated ones but are much faster to create.
 //
 // This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package pailliertest
@@ -13,20 +13,21 @@ import (
 	"riskprop/crypto/shamir"
 )
 
-// Deal returns a key with a modulus of so many bits, and the key shares of all parties. It panics
-// if the parameters are not valid.
+// Deal returns a key whose modulus has the given bit length, and the key shares of all parties. It
+// panics if the parameters are invalid.
 func Deal(r io.Reader, bits, parties, threshold int) (*paillier.Key, []*big.Int) {
 	p, q := blum(r, bits/2), blum(r, bits-bits/2)
 	return DealFrom(r, p, q, parties, threshold)
 }
 
-// DealFrom is like Deal with the given prime factors, both 3 modulo 4.
+// DealFrom is like Deal but uses the primes p and q, which must both be 3 modulo 4.
 func DealFrom(r io.Reader, p, q *big.Int, parties, threshold int) (*paillier.Key, []*big.Int) {
 	one, n := big.NewInt(1), new(big.Int).Mul(p, q)
 	d := paillier.Derivation{Parties: parties, Threshold: threshold, Kappa: shamir.MinKappa, N: n}
 	sharing := shamir.Integer{Parties: parties, Threshold: threshold, Kappa: d.Kappa}
 	phi := new(big.Int).Mul(new(big.Int).Sub(p, one), new(big.Int).Sub(q, one))
-	// The sums S_i share Δ times this multiple of φ(N), which is Δ^-1 modulo N.
+	// Share multiplies the secret by Δ, so choose a multiple of φ(N) with Δ·secret ≡ Δ^-1 (mod N),
+	// as KeyShare requires.
 	secret := new(big.Int).Mul(phi, sharing.Delta())
 	secret.Mul(secret, sharing.Delta()).ModInverse(secret, n).Mul(secret, phi)
 	sums := sharing.Share(r, secret, secret)
@@ -48,7 +49,8 @@ func DealFrom(r io.Reader, p, q *big.Int, parties, threshold int) (*paillier.Key
 	return key, shares
 }
 
-// blum returns a prime of so many bits that is 3 modulo 4 and has its two highest bits set.
+// blumPrime returns a random prime of the given bit length that is 3 modulo 4 and has its two
+// highest bits set.
 func blum(r io.Reader, bits int) *big.Int {
 	for {
 		p := sample.Bits(r, bits)

@@ -4,8 +4,8 @@ package scalar
 
 import "golang.org/x/sys/cpu"
 
-// ADX returns the kernel in assembly, or nil if this build does not contain it or the processor
-// does not support its instructions.
+// ADX returns the assembly kernel, or nil if this build does not include it or the processor does
+// not support its instructions.
 //
 // It works on blocks of eight digits. Digits outside a full block cost more, so multiples of eight
 // are the best sizes. From 64 digits on, multiples of sixteen are best, because products are then
@@ -19,10 +19,10 @@ func ADX() *Kernel {
 
 func pickADX(z, table []uint64, index uint64) { selectADX(z, table, len(table)/len(z), index) }
 
-// halved reports whether operands of n digits are split into halves for Karatsuba multiplication,
-// which replaces four products of halves by three. According to measurements this saves a sixth of
-// a product and a twentieth of a square with 64 digits, and it does not pay off below that. The
-// halves should consist of whole blocks of eight digits.
+// usesKaratsuba reports whether n-digit operands are split into halves for Karatsuba
+// multiplication, which needs three half-size products instead of four. At 64 digits, this was
+// measured to save a sixth of the time for a product and a twentieth for a square; smaller sizes
+// gain nothing. Each half should consist of whole eight-digit blocks.
 func halved(n int) bool { return n >= 64 && n%16 == 0 }
 
 func multiplyADX(t, x, y, work []uint64) {
@@ -32,7 +32,8 @@ func multiplyADX(t, x, y, work []uint64) {
 		return
 	}
 	h := n / 2
-	// (x₀-x₁)·(y₀-y₁) = x₀·y₀ + x₁·y₁ - (x₀·y₁ + x₁·y₀). The sign is stored separately.
+	// The middle term comes from (x₀-x₁)·(y₀-y₁) = x₀·y₀ + x₁·y₁ - (x₀·y₁ + x₁·y₀). The magnitude
+	// and sign of this product are stored separately.
 	middle, work := work[:n], work[n:]
 	sign := differenceADX(t[:h], x[:h], x[h:]) ^ differenceADX(t[h:n], y[:h], y[h:])
 	multiplyADX(middle, t[:h], t[h:n], work)

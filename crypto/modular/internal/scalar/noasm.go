@@ -2,5 +2,5 @@
 
 package scalar
 
-// ADX returns nil, because this build does not contain the kernel in assembly.
+// ADX returns nil, because this build does not include the assembly kernel.
 func ADX() *Kernel { return nil }

@@ -2,8 +2,8 @@ package scalar
 
 import "math/bits"
 
-// Portable returns the kernel in Go. It multiplies by rows: the product of one factor with a single
-// digit of the other one is added at the position of that digit.
+// Portable returns the pure Go kernel. It uses schoolbook multiplication: one factor is multiplied
+// by each digit of the other, and the resulting row is added at that digit's position.
 func Portable() *Kernel {
 	return &Kernel{multiply: multiplyPortable, square: squarePortable, reduce: reducePortable, pick: pickPortable}
 }
@@ -24,7 +24,7 @@ func squarePortable(t, x, _ []uint64) {
 	for i, d := range x {
 		t[i+n] = addRow(t[2*i+1:i+n], x[i+1:], d)
 	}
-	var carry, top uint64 // top is the highest bit of the word before, which doubling moves up
+	var carry, top uint64 // top is the bit that doubling shifts out of the previous word
 	for i, d := range x {
 		high, low := bits.Mul64(d, d)
 		even, odd := t[2*i], t[2*i+1]
@@ -89,7 +89,7 @@ func pickPortable(z, table []uint64, index uint64) {
 	clear(z)
 	for e := uint64(0); len(table) > 0; e++ {
 		differ := e ^ index
-		same := -((differ - 1) &^ differ >> 63) // all bits are set if e is the index
+		same := -((differ - 1) &^ differ >> 63) // all ones if e == index, otherwise zero
 		entry := table[:len(z)]
 		i := 0
 		for ; i <= len(entry)-4; i += 4 {

@@ -1,7 +1,7 @@
 // Package scalar implements Montgomery arithmetic on one residue at a time, with 64-bit digits. It
-// has two kernels: [ADX] is assembly for the instructions MULX, ADCX and ADOX, which amd64
-// processors have had since about 2015, and [Portable] is Go for all machines. Their results have
-// the same digits.
+// has two kernels, which give identical results. [ADX] is written in assembly and uses the MULX,
+// ADCX and ADOX instructions, available on amd64 since about 2015. [Portable] is pure Go and runs
+// anywhere.
 //
 // For a modulus of n digits, a residue consists of n words, least significant first, and
 // R = 2^(64n). Any n words are a valid residue: operands and results only have to be below R, not
@@ -21,7 +21,7 @@ import "fmt"
 
 const (
 	DigitBits = 64  // bits in a digit
-	MaxDigits = 128 // digits of the largest modulus, which has 8,192 bits
+	MaxDigits = 128 // number of digits in the largest supported modulus (8,192 bits)
 )
 
 // Digits returns the number of digits of a residue for a modulus of the given bit length.
@@ -30,7 +30,7 @@ func Digits(bits int) int { return (bits + DigitBits - 1) / DigitBits }
 // Scratch returns the number of words of working memory that Mul and Sqr need for n digits.
 func Scratch(n int) int { return 4 * n }
 
-// Kernel is an implementation of the arithmetic.
+// Kernel is an implementation of Montgomery arithmetic, returned by [ADX] or [Portable].
 type Kernel struct {
 	// multiply sets t to x·y, and square sets t to x². The operands have n digits and t has 2n.
 	// work is working memory of 2n words.
@@ -60,7 +60,8 @@ func (k *Kernel) Sqr(z, x, m []uint64, k0 uint64, t []uint64) {
 	k.reduce(z, product, m, k0)
 }
 
-// memory checks the lengths of the operands and returns the two halves of the working memory.
+// splitScratch splits the working memory t into a product buffer and a work area. It panics if t is
+// too short or the operand lengths z, x, y and m are invalid.
 func memory(t []uint64, z, x, y, m int) (product, work []uint64) {
 	if z < 1 || z > MaxDigits || x != z || y != z || m != z {
 		panic(fmt.Sprintf(

@@ -30,7 +30,7 @@ func Shift(z, x, m []uint64, k0, shift uint64) {
 	high, word := bits.Mul64(q, m[0])
 	_, carry := bits.Add64(word, low, 0)
 	above := x[0] >> 1 >> back
-	for i := 1; i < n; i++ { // x·2^shift + q·m without its lowest digit, which is 0
+	for i := 1; i < n; i++ { // compute x·2^shift + q·m and drop its lowest digit, which is 0
 		digit := x[i]
 		up, word := bits.Mul64(q, m[i])
 		word, c := bits.Add64(word, high, 0)
