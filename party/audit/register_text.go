@@ -28,8 +28,8 @@ const (
 		"and ? runs or numbers that are unknown. A month with ! has a deviation."
 )
 
-// Text returns a table of the months, the deviations, and the sessions of each month that has more
-// to say than its row. With all, it has those of every month.
+// Text formats the register for a terminal: a table of months, the deviations, and session details
+// for months that the table does not fully describe. If all is set, it details every month.
 func (r *Register) Text(all bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Register of the invitation %s: %s.\n\n", r.Invitation, r.headline())
@@ -72,7 +72,7 @@ func (r *Register) Text(all bool) string {
 	return b.String()
 }
 
-// HTML returns the register as a page.
+// HTML renders the register as an HTML page.
 func (r *Register) HTML() []byte {
 	const banksPerTable = 6
 	return page.Render(registerText, template.FuncMap{
@@ -113,7 +113,7 @@ func periodText(from, until string) string {
 	return from + " to " + until
 }
 
-// agreedTerms has a line for each stretch of months with the same main terms.
+// agreedTerms returns one line for each range of consecutive months with the same main terms.
 func (r *Register) agreedTerms() (lines texts) {
 	from := ""
 	for i, m := range r.Months {
@@ -144,7 +144,7 @@ func (r *Register) banks() (names []string) {
 	return slices.Compact(names)
 }
 
-// isPlain reports whether the table says all about a month.
+// isPlain reports whether the month needs no details beyond its table row.
 func (r *row) isPlain() bool {
 	if len(r.Sessions) == 0 {
 		return r.Ready == nil
@@ -167,7 +167,7 @@ func (r *row) runs() string {
 	return fmt.Sprintf("%s of %d", count, r.MaxRuns)
 }
 
-// terms returns the worst relation of a session to the terms.
+// terms returns the table's "terms" cell: the least compliant status among the month's sessions.
 func (r *row) terms() string {
 	worstFirst := []string{register.TermsOther, register.TermsUnsigned, register.TermsEarlier, register.TermsAgreed}
 	for _, terms := range worstFirst {
@@ -178,7 +178,8 @@ func (r *row) terms() string {
 	return human.Unknown
 }
 
-// transcript returns the beginning of the last result's hash. It prefers the agreed sessions.
+// transcript returns the abbreviated transcript hash of the month's last successful session,
+// preferring sessions that did not deviate from the terms.
 func (r *row) transcript() string {
 	var agreed, other string
 	for _, e := range r.Sessions {
@@ -216,7 +217,8 @@ func countText(count int, atMost bool) string {
 	return strconv.Itoa(count)
 }
 
-// readiness says who has offered to run a month that has had no run.
+// readiness lists which members did and did not report ready for an open or missed month without
+// runs.
 func (r *row) readiness() (list texts) {
 	if (r.State != register.StateOpen && r.State != register.StateMissed) || r.Runs > 0 ||
 		r.Basis == register.BasisExports {
@@ -230,7 +232,7 @@ func (r *row) readiness() (list texts) {
 	return list
 }
 
-// describe says who took part in a session, and what came of it.
+// describe summarizes the session's outcome, participants and released scores.
 func (e *entry) describe() string {
 	sentences := texts{human.Capitalize(displayOutcome(e.Outcome))}
 	if e.Members != nil {

@@ -12,18 +12,18 @@ import (
 	"riskprop/schema"
 )
 
-// Where an answer comes from.
+// Values of Answer.From, which names the evidence behind an answer.
 const (
 	fromLog  = "from the log"
 	withBank = "with the bank"
 )
 
-// texts collects sentences, or the items of one.
+// texts is a list of sentences or phrases for a report.
 type texts []string
 
 func (t *texts) addf(format string, args ...any) { *t = append(*t, fmt.Sprintf(format, args...)) }
 
-// answers answers the questions of an auditor.
+// answers returns the standard audit questions with their answers.
 func (r *Report) answers() []Answer {
 	bank := r.replayed()
 	return []Answer{
@@ -38,7 +38,7 @@ func (r *Report) answers() []Answer {
 	}
 }
 
-// each collects what is to be said about each session.
+// each calls describe on every session and concatenates the results.
 func (r *Report) each(say func(*Session) []string) []string {
 	var text []string
 	for _, s := range r.Sessions {
@@ -47,7 +47,7 @@ func (r *Report) each(say func(*Session) []string) []string {
 	return text
 }
 
-// described says what a session was.
+// overview describes the session's members, times, outcome, parameters, software and key.
 func (s *Session) described() []string {
 	if s.Began.IsZero() {
 		return []string{fmt.Sprintf("The %s: %s.", s.title(), displayOutcome(s.Outcome))}
@@ -67,7 +67,7 @@ func (s *Session) described() []string {
 		}
 	}
 	signers := "those who took part"
-	if s.status.Round == 0 { // they had yet to agree
+	if s.status.Round == 0 { // the members had not yet agreed on the manifest
 		signers = "at least one member"
 	}
 	list := texts{text, fmt.Sprintf("Parameters, signed by %s: %s.", signers, strings.Join(parameters, ", ")),
@@ -81,7 +81,7 @@ func (s *Session) described() []string {
 	return list
 }
 
-// intact says what was verified, and what was found.
+// integrity describes whether the session's log is complete and unchanged, including any findings.
 func (s *Session) intact() []string {
 	text := fmt.Sprintf("%s: yes. %d records (%s) were read. Every signature, address, size, "+
 		"hash and transcript hash on which the result depends was verified.",
@@ -102,7 +102,7 @@ func (s *Session) intact() []string {
 	return list
 }
 
-// findings lists the records that are not as they should be.
+// findings formats the first ten findings, followed by a count of the rest.
 func (s *Session) findings() []string {
 	const most = 10
 	var list texts
@@ -115,7 +115,7 @@ func (s *Session) findings() []string {
 	return list
 }
 
-// verifiedWith says with which keys the signatures were verified.
+// verifiedWith describes the keys used to verify the signatures.
 func (r *Report) verifiedWith() string {
 	if r.OtherConsortia != nil {
 		return "The signatures of each session were verified with the keys that your own file lists for its members."
@@ -128,7 +128,7 @@ func (r *Report) verifiedWith() string {
 	return text + "These keys come from the evidence itself: compare the fingerprint with one that you trust."
 }
 
-// attendance says who took part, and who was waited for.
+// attendance describes which members took part and which kept the others waiting.
 func (s *Session) attendance() []string { return s.attendanceWith(displayOutcome(s.Outcome)) }
 
 func (s *Session) attendanceWith(outcome string) []string {
@@ -169,7 +169,8 @@ func (s *Session) attendanceWith(outcome string) []string {
 	return []string{text}
 }
 
-// opened says how much was opened for whom, and who could have decrypted.
+// disclosure describes how many scores were released to each member, and who could have decrypted
+// them.
 func (s *Session) opened() []string {
 	if s.KeyBits == 0 && !s.Holds {
 		return []string{s.Session + ": unknown, since no key can be derived from the log."}
@@ -221,7 +222,8 @@ func (s *Session) opened() []string {
 	return append(texts{s.Session + ": " + text + " " + who}, s.announced()...)
 }
 
-// openedShare says what open_share allows, and how much of that the log shows.
+// describeOpenShare states how many scores open_share allows each member, and how far the log
+// proves compliance.
 func (s *Session) openedShare() string {
 	var allowed texts
 	for _, name := range s.members {
@@ -232,7 +234,7 @@ func (s *Session) openedShare() string {
 		"Only a replay of a bank checks their contents."
 }
 
-// scoresAnswer says whether the scores are those of the session. The session may be nil.
+// scoresAnswer describes whether the bank's scores file matches the session's result. s may be nil.
 func (s *Session) scoresAnswer() []string {
 	switch {
 	case s == nil:
@@ -255,7 +257,7 @@ func (s *Session) scoresAnswer() []string {
 		others, s.replayed()}
 }
 
-// replayed says what a replay of a member's side has come to.
+// replaySummary describes the records reproduced by replaying the bank's side of the session.
 func (s *Session) replayed() string {
 	text := fmt.Sprintf("the replay of %s in %s reproduced the %d records (%s) that it sent.",
 		s.Bank.Party, s.Session, s.Bank.Records, human.Size(s.Bank.Bytes))
@@ -265,7 +267,8 @@ func (s *Session) replayed() string {
 	return human.Capitalize(text)
 }
 
-// leftOut says which data did not count. The session may be nil.
+// exclusions describes the bank's transactions and accounts that the session excluded. s may be
+// nil.
 func (s *Session) leftOut() []string {
 	if s == nil || !s.Bank.opened {
 		return []string{"Only the bank can tell, for a session that produced scores."}
@@ -309,7 +312,7 @@ func (s *Session) leftOut() []string {
 	return append(list, "Limits that the members had agreed on: "+s.agreedLimits()+".")
 }
 
-// agreedLimits lists the limits in the manifest of a propagation.
+// agreedLimits describes the agreed limits on a bank's total accounts and single-source accounts.
 func (s *Session) agreedLimits() string {
 	accounts, single := "no limit on", "no limit on"
 	if s.manifest.MaxAccounts > 0 {
@@ -323,7 +326,8 @@ func (s *Session) agreedLimits() string {
 	return accounts + " accounts of a bank, " + single + " accounts with a single foreign source"
 }
 
-// privateDuties are the limits on disclosure that each bank applies under encryption.
+// privateDuties lists the steps that each bank must take to limit disclosure, which encryption
+// hides from an auditor.
 func (s *Session) privateDuties() (list []string) {
 	if s.manifest.MinAmount > 0 {
 		list = append(list, "excluded its small edges")
@@ -340,7 +344,8 @@ func (s *Session) privateDuties() (list []string) {
 	return list
 }
 
-// limits says what was not checked.
+// limits lists the questions that the audit cannot answer. bank is the session replayed as a
+// member, or nil.
 func (r *Report) limits(bank *Session) []string {
 	list := texts{"Whether a bank's data were true.",
 		"Times, and the order within a round, come from the servers. They are not signed, " +

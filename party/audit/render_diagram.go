@@ -11,45 +11,45 @@ import (
 	"riskprop/schema"
 )
 
-// Sizes in a sequence diagram, in the units of its SVG.
+// Dimensions of a sequence diagram, in SVG units.
 const (
 	diagramWidth = 500
-	arrowPitch   = 11 // between the arrows of two senders
-	longestBar   = 30 // of the longest wait
+	arrowPitch   = 11 // vertical distance between two senders' arrows
+	longestBar   = 30 // maximum length of a bar showing waiting time
 	shortestBar  = 3
 )
 
-// longWait is the least number of seconds that the longest bar stands for, so that no bank stands out
-// for a few milliseconds.
+// minWaitScale is the minimum wait, in seconds, that a full-length bar represents. It keeps trivial
+// delays from standing out.
 const longWait = 10.0
 
 // diagram is the sequence diagram of a session: a table with a drawing for each stage, so that it
 // can break across pages.
 type diagram struct {
-	Lanes     []string // the members, and then schema.All
-	Lifelines string   // SVG path, 1 high
+	Lanes     []string // member names, followed by schema.All for broadcasts
+	Lifelines string   // SVG path of the lanes' vertical lines, one unit high
 	Crowded   bool     // the names of the lanes do not fit side by side
 	Rows      []diagramRow
 
-	largest int64 // bytes of the widest arrow
+	largest int64 // size in bytes represented by the widest arrow
 }
 
-// diagramRow is a stage in a diagram.
+// diagramRow is the drawing of one session stage.
 type diagramRow struct {
 	Stage
-	Heading string // of the phase that it begins, if any
+	Heading string // phase heading; set on the first row of each phase
 	Size    string
 	Height  float64
 	Arrows  []arrows
 	Bars    string // SVG path: how long all others waited for each member
-	Waited  string // the longest of these waits in words, if it is notable
+	Waited  string // caption for the longest wait; empty if under a second
 }
 
-// arrows are those of a row that look alike.
+// arrowGroup holds a row's arrows that share a style and width.
 type arrows struct {
 	Public       bool
 	Width        float64
-	Lines, Marks string // SVG paths: the shafts; and the tips, with a dot at each sender
+	Lines, Marks string // SVG paths: Lines draws the shafts, Marks the arrowheads and sender dots
 }
 
 // diagram returns the session's sequence diagram.
@@ -86,10 +86,10 @@ func (s *Session) diagram() diagram {
 	return d
 }
 
-// Largest returns the size that the widest arrow stands for.
+// Largest formats the size represented by the widest arrow.
 func (d diagram) Largest() string { return human.Size(d.largest) }
 
-// waitsIn returns how many seconds all others have waited for each member in a stage.
+// waitsIn returns how many seconds each member kept all others waiting during stage.
 func (s *Session) waitsIn(stage Stage) map[string]float64 {
 	sums := make(map[string]float64)
 	for i, r := range s.Rounds {
@@ -103,15 +103,15 @@ func (s *Session) waitsIn(stage Stage) map[string]float64 {
 	return sums
 }
 
-// x returns the position of a lane.
+// x returns the horizontal centre of lane.
 func (d diagram) x(lane string) float64 {
 	return diagramWidth * (float64(slices.Index(d.Lanes, lane)) + 0.5) / float64(len(d.Lanes))
 }
 
-// drawWaits draws a bar on the lane of each member that was waited for, in proportion to the
-// session's longest wait. It leaves out waits of less than a second.
+// drawWaits draws a bar for each member that kept the others waiting for at least a second. A
+// full-length bar represents longest seconds.
 func (d diagram) drawWaits(row *diagramRow, waits map[string]float64, longest float64) {
-	var most, highest float64 // the longest wait, and its bar
+	var most, highest float64 // longest wait in this row and the length of its bar
 	for _, member := range d.Lanes {
 		if waits[member] < 1 {
 			continue
@@ -126,8 +126,8 @@ func (d diagram) drawWaits(row *diagramRow, waits map[string]float64, longest fl
 	row.Height += highest
 }
 
-// drawMessages draws the broadcasts, or the sealed messages. Each sender has one line, with a tip at
-// every recipient.
+// drawMessages draws the row's broadcasts if public is set, and its sealed messages otherwise. Each
+// sender gets one line, with an arrowhead at every recipient.
 func (d diagram) drawMessages(row *diagramRow, public bool) {
 	for _, from := range row.members {
 		recipients := slices.DeleteFunc(slices.Clone(d.Lanes), func(to string) bool {
@@ -143,13 +143,14 @@ func (d diagram) drawMessages(row *diagramRow, public bool) {
 	}
 }
 
-// arrowWidth is widest for the session's largest message, and 1 thinner for each tenth of that.
+// arrowWidth returns a stroke width that shrinks by one unit for each factor of ten by which bytes
+// is below d.largest.
 func (d diagram) arrowWidth(bytes int64) float64 {
 	const widest, thinnest = 4, 0.5
 	return max(thinnest, widest-math.Floor(math.Log10(float64(d.largest)/float64(bytes))))
 }
 
-// group returns the row's arrows of one look.
+// group returns the arrow group with the given style and width, creating it if necessary.
 func (r *diagramRow) group(public bool, width float64) *arrows {
 	at := slices.IndexFunc(r.Arrows, func(a arrows) bool { return a.Public == public && a.Width == width })
 	if at < 0 {
@@ -159,7 +160,7 @@ func (r *diagramRow) group(public bool, width float64) *arrows {
 	return &r.Arrows[at]
 }
 
-// draw adds an arrow.
+// draw adds a horizontal arrow at height y.
 func (a *arrows) draw(from, to, y float64) {
 	const tip = 7
 	back := math.Copysign(tip, from-to)

@@ -23,7 +23,7 @@ var outcomeWording = []struct {
 		"This replay did not reach the error; a replay with --as $1 can check the claim"},
 }
 
-// displayOutcome returns outcome as it is shown to people.
+// displayOutcome converts a stored outcome to its display wording.
 func displayOutcome(outcome string) string {
 	for _, w := range outcomeWording {
 		outcome = w.stored.ReplaceAllString(outcome, w.shown)
@@ -45,7 +45,7 @@ func (r *Report) failures() (failed []*Session) {
 	return failed
 }
 
-// failure says in one line who ended s, in which round, and why.
+// failure describes in one line who ended s, in which round, and why.
 func (s *Session) failure() string {
 	reason := strings.TrimPrefix(displayOutcome(s.Outcome), "no result: ")
 	if s.State == session.Failed { // the outcome of an abort already names the round
@@ -58,8 +58,8 @@ func (s *Session) failure() string {
 	return fmt.Sprintf("No result from the %s: %s", s.title(), strings.ReplaceAll(reason, "\n", "; "))
 }
 
-// displayVerdict returns the lines of the verdict as it is shown to people. Sessions without a result
-// come first, so that verified evidence of a failure is not mistaken for a success.
+// displayVerdict returns the verdict as lines for display. Sessions without a result come first, so
+// that verified evidence of a failure is not mistaken for a success.
 func (r *Report) displayVerdict() []string {
 	var lines []string
 	for _, s := range r.failures() {
@@ -80,5 +80,5 @@ func (r *Report) displayVerdict() []string {
 	return append(lines, strings.TrimSuffix(verdict, ".")+".")
 }
 
-// verifiedPrefix replaces holdsPrefix on terminals.
+// verifiedPrefix starts a successful verdict on terminals, in place of holdsPrefix.
 const verifiedPrefix = "Verified: "

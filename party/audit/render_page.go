@@ -29,7 +29,7 @@ func (r *Report) HTML() []byte {
 	}, r)
 }
 
-// headline is the verdict in a few words.
+// headline returns a short verdict for the top of the page.
 func (r *Report) headline() string {
 	switch {
 	case r.broken():
@@ -68,14 +68,14 @@ func (r *Report) headline() string {
 	return "The evidence is verified"
 }
 
-// sentences returns the lines of the verdict without what the headline says.
+// sentences returns the verdict's lines without verifiedPrefix, which would repeat the headline.
 func (r *Report) sentences() []string {
 	lines := r.displayVerdict()
 	lines[0] = human.Capitalize(strings.TrimPrefix(lines[0], verifiedPrefix))
 	return lines
 }
 
-// names lists the sessions.
+// names returns the session IDs as an English list.
 func (r *Report) names() string {
 	var names []string
 	for _, s := range r.Sessions {
@@ -84,10 +84,11 @@ func (r *Report) names() string {
 	return human.List(names)
 }
 
-// digest is a number that people compare with what others have.
+// digest is a hash or fingerprint for the reader to check. With explains what to compare it with.
 type digest struct{ Name, Value, With string }
 
-// comparisons returns the digests to be compared, without repetitions.
+// comparisons returns the digests that the reader should check. A key shared by several sessions
+// appears once.
 func (r *Report) comparisons() []digest {
 	var list []digest
 	with := "It matches the auditor's own copy of the consortium file."
@@ -116,14 +117,14 @@ func (r *Report) comparisons() []digest {
 	return list
 }
 
-// lane is the row of a member in the table of waits.
+// lane is one member's row in the table of waiting times.
 type lane struct {
 	Member string
-	Wait   Wait // how long all others waited for it
+	Wait   Wait // how long this member kept all others waiting
 	Notes  []string
 }
 
-// lanes returns the table of waits.
+// lanes returns the table of waiting times, one row per member.
 func (s *Session) lanes() []lane {
 	var list []lane
 	for _, member := range s.members {
@@ -143,14 +144,14 @@ func (s *Session) lanes() []lane {
 	return list
 }
 
-// turn is what a member did in a round.
+// turn describes one member's action in a round.
 type turn struct {
 	Member string
-	After  float64 // seconds from the beginning of the round, or to its end if the member had not sent
-	Note   string  // if it did something else than sending its part
+	After  float64 // seconds from the round's start to the member's head, or to the round's end without one
+	Note   string  // explains an abort, dropout or missing head; otherwise empty
 }
 
-// turns returns what the members did in a round, in the order of time.
+// turns returns the members' turns in r in chronological order.
 func (s *Session) turns(r session.Round) []turn {
 	var list []turn
 	for _, head := range r.Heads {
@@ -165,7 +166,7 @@ func (s *Session) turns(r session.Round) []turn {
 	}
 	slices.SortStableFunc(list, func(a, b turn) int { return cmp.Compare(a.After, b.After) })
 	note := "had not sent"
-	if !s.Holds { // the evidence may lack what it has sent
+	if !s.Holds { // the head may have been sent but be missing from the evidence
 		note = "has no head in the evidence"
 	}
 	for _, member := range slices.Concat(r.Awaited, r.Absent) {
@@ -174,12 +175,13 @@ func (s *Session) turns(r session.Round) []turn {
 	return list
 }
 
-// began returns when a round began: when the one before it was complete.
+// roundStart returns the start time of r, which is when the previous round completed.
 func began(r session.Round) time.Time { return r.Last.Add(-seconds(r.Took)) }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// duration returns seconds in words. Sessions with test data take milliseconds.
+// duration formats s seconds. It uses milliseconds below one second, since test sessions are that
+// fast.
 func duration(s float64) string {
 	if s < 1 {
 		return fmt.Sprintf("%.0f ms", 1000*s)
@@ -187,7 +189,7 @@ func duration(s float64) string {
 	return human.Duration(s)
 }
 
-// brief shortens the digests in a text that the page has in full elsewhere.
+// brief abbreviates key IDs and transcript hashes in text. The page shows them in full elsewhere.
 func (r *Report) brief(text string) string {
 	for _, s := range r.Sessions {
 		for _, digest := range []string{s.Key, s.History} {

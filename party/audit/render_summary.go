@@ -8,7 +8,7 @@ import (
 	"riskprop/schema"
 )
 
-// summary returns what the register needs of a replay.
+// summary condenses the replay's result for the register.
 func (s *Session) summary() evidence.Replay {
 	r := evidence.Replay{Name: evidence.Name{Protocol: s.Protocol, Session: s.Session}, Status: heads.StatusFailed,
 		Outcome: s.Outcome, Transcript: s.History, Without: s.Without,
@@ -34,8 +34,8 @@ func (s *Session) summary() evidence.Replay {
 	return r
 }
 
-// scoreSenders counts the members that have signed a head in the first round of scores. If the replay
-// has stopped in that round, some of those heads may follow the record that stopped it.
+// scoreSenders counts the members that signed a head in the first round that carries scores. If the
+// replay stopped in that round, heads logged after the stopping point are included.
 func (s *Session) scoreSenders() (n int) {
 	if !s.encrypting {
 		return s.status.Senders(propagate.Encryption)

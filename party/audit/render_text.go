@@ -10,7 +10,7 @@ import (
 	"riskprop/schema"
 )
 
-// wording has the terms in which the text reports differ.
+// wording holds the phrases that differ between variants of the text report.
 type wording struct {
 	hash, consortium, hint string
 	outcome                func(stored string) string
@@ -20,7 +20,8 @@ var (
 	currentWording = wording{"Transcript hash", "Consortium fingerprint", "Add --all for the full report.",
 		displayOutcome}
 
-	// releasedWording is that of Text(false), which released fixtures pin and no command prints.
+	// releasedWording is used by Text(false). No command prints it, but the fixtures of past
+	// releases depend on it.
 	releasedWording = wording{"History", "Consortium", "With --all, this answers all questions of an auditor.",
 		func(stored string) string { return stored }}
 )
@@ -34,11 +35,11 @@ func (r *Report) Summary() string {
 	return text + r.notes(currentWording)
 }
 
-// Conclusion returns the verdict in words for people, the deviations and the warnings. If a session
-// has no result or fails verification, the first line says so.
+// Conclusion returns the human-readable verdict, deviations and warnings. If a session has no
+// result or fails verification, the first line says so.
 func (r *Report) Conclusion() string { return r.lead(strings.Join(r.displayVerdict(), "\n")) }
 
-// lead returns a verdict with the deviations and the warnings.
+// lead returns the report's opening lines: verdict, followed by the deviations and warnings.
 func (r *Report) lead(verdict string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s.\n", strings.TrimSuffix(verdict, "."))
@@ -51,9 +52,9 @@ func (r *Report) lead(verdict string) string {
 	return b.String()
 }
 
-// Text returns the report for a terminal: the verdict, warnings, a table of the rounds of each
-// session, and what a person should look at. With all, it has every question with its answer, and a
-// row for every round.
+// Text formats the report for a terminal: the verdict, warnings, a table of each session's rounds,
+// and closing notes. If all is set, the tables list every round, and the audit questions and
+// answers replace the notes.
 func (r *Report) Text(all bool) string {
 	var b strings.Builder
 	words := releasedWording
@@ -93,7 +94,8 @@ func (s *Session) heading(outcome string) string {
 	return fmt.Sprintf("%s, %s: %s", text, prose.Timestamp(s.Began), outcome)
 }
 
-// notes are what a person should look at next.
+// notes returns the short report's closing section: noteworthy session details and the hashes to
+// compare.
 func (r *Report) notes(words wording) string {
 	var list texts
 	for _, s := range r.Sessions {
@@ -125,7 +127,8 @@ func (r *Report) notes(words wording) string {
 	return strings.Join(slices.Concat(list, r.aboutInvitation(), texts{words.hint}), "\n") + "\n"
 }
 
-// aboutInvitation says how the consortium's fingerprint relates to the one that the members know.
+// aboutInvitation returns a note, if needed, that distinguishes the invitation fingerprint from the
+// consortium fingerprint.
 func (r *Report) aboutInvitation() texts {
 	switch {
 	case r.Invitation != "":

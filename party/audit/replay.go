@@ -21,18 +21,18 @@ import (
 	"riskprop/schema"
 )
 
-// replayer replays the public side of sessions, with an auditor's machine. It caches the public
-// keys of the key generations in its sources.
+// replayer replays the public records of sessions through an auditor's state machine. It caches the
+// public keys produced by key generations.
 type replayer struct {
 	sources     *sourceSet
 	partTimeout time.Duration
 	now         func() time.Time
 	hooks       client.Hooks
 	trace       Trace
-	logger      zerolog.Logger // logs ignored records only with --verbose: the report lists them
+	logger      zerolog.Logger // silent without --verbose, since the report already lists ignored records
 
-	keys   map[string]*keygen.Done // by key generation
-	failed map[string]error        // why a key generation led to no key
+	keys   map[string]*keygen.Done // public keys by key generation session ID
+	failed map[string]error        // errors of key generations that produced no key, by session ID
 }
 
 func newReplayer(sources *sourceSet, hooks client.Hooks, trace Trace) *replayer {
@@ -44,8 +44,8 @@ func newReplayer(sources *sourceSet, hooks client.Hooks, trace Trace) *replayer 
 	return r.on(sources)
 }
 
-// on returns a replayer with the same settings for other sources. Its cache starts empty, since
-// another log may use the same ids for other keys.
+// withSources returns a copy of r that reads from sources. Its cache starts empty, since another
+// log may use the same session IDs for different keys.
 func (r *replayer) on(sources *sourceSet) *replayer {
 	other := *r
 	other.sources = sources
@@ -63,7 +63,7 @@ func (r *replayer) verify(ctx context.Context, s *source, described *session.Des
 	log, reader := s.log, s.reader
 	x := s.index
 	if x == nil {
-		x, reader = newIndex(), "" // what is sealed is not read
+		x, reader = newIndex(), "" // read public records only, skipping sealed parts
 		log = indexed{log, x}
 	}
 	trace := newTracer(ctx, view, s, described)
@@ -84,14 +84,15 @@ func (r *replayer) verify(ctx context.Context, s *source, described *session.Des
 		return nil, err
 	}
 	r.assess(one, end)
-	if r.sources.damage == nil { // otherwise the findings may result from the damage
+	if r.sources.damage == nil { // in a damaged file, findings may just reflect the damage
 		trace.markFinding(one)
 	}
 	return one, one.checkTerms(ctx, s, described, agreed)
 }
 
-// outcome is a cheaper verify for lists, which reads only the parts that the replay needs. If a
-// session cannot be replayed, its outcome says why. An error means that the log could not be read.
+// outcome is a cheaper variant of verify for listings: it reads only the parts that the replay
+// needs. If the session cannot be replayed, its Outcome says why. An error means that the log could
+// not be read.
 func (r *replayer) outcome(ctx context.Context, log *source, named party.Session) (*Session, error) {
 	described, err := session.Describe(ctx, log.log, named)
 	if errors.Is(err, bus.ErrNone) {
@@ -116,14 +117,15 @@ func (r *replayer) outcome(ctx context.Context, log *source, named party.Session
 	return one, one.checkTerms(ctx, log, described, nil)
 }
 
-// end is where a replay has come to.
+// replayEnd is the final state of a replay.
 type end struct {
 	machine *party.Machine
-	failure error // that has ended the session
-	alone   bool  // enough is on the log for the result, although the members did not end the session
+	failure error // error that ended the session, if any
+	alone   bool  // the log suffices to compute the result, although the members did not finish the session
 }
 
-// replay replays a session with an auditor's machine. An error means that the session could not be audited.
+// replay runs an auditor's state machine over log and records its status in s. An error means that
+// the session could not be audited.
 func (r *replayer) replay(ctx context.Context, log bus.Log, s *Session, trace *tracer) (*end, error) {
 	machine, err := r.auditor(ctx, trace.session)
 	if err != nil {
@@ -150,7 +152,8 @@ func (r *replayer) replay(ctx context.Context, log bus.Log, s *Session, trace *t
 	return &end{machine, t.Failure(), alone}, err
 }
 
-// unreplayable marks an error that lies in a session, as opposed to a failure to read the log.
+// unreplayable wraps an error caused by the session itself rather than by a failure to read the
+// log.
 type unreplayable struct{ error }
 
 func (e unreplayable) Unwrap() error { return e.error }
@@ -160,14 +163,14 @@ func isUnreplayable(err error) bool {
 	return found
 }
 
-// withoutReplay makes it the session's outcome that it cannot be replayed.
+// markUnreplayable records in s.Outcome why the session cannot be replayed, and returns s.
 func (s *Session) withoutReplay(reason error) *Session {
 	s.Outcome = fmt.Sprintf("cannot be replayed: %v", reason)
 	return s
 }
 
-// auditor returns the machine of an auditor for a session. For a propagation it first replays the key
-// generation.
+// auditor returns an auditor's state machine for s. If s uses the key of a separate key generation,
+// that session is replayed first.
 func (r *replayer) auditor(ctx context.Context, s *session.Description) (*party.Machine, error) {
 	if err := s.CheckRoster(); err != nil {
 		return nil, unreplayable{err}
@@ -193,12 +196,12 @@ func (r *replayer) auditor(ctx context.Context, s *session.Description) (*party.
 	return machine, nil
 }
 
-// errNoKey is wrapped if a propagation cannot be replayed, as its key generation has not led to its
-// key.
+// errNoKey indicates that a propagation cannot be replayed because its key generation did not
+// produce the expected key.
 var errNoKey error = unreplayable{errors.New("without its key, nothing of this session can be replayed")}
 
-// key returns the public key that a session has generated. It is zero for a propagation that has its
-// own key, and so names no session.
+// key returns the public key generated by the named session, replaying it unless cached. An empty
+// session ID, used by propagations that generate their own key, yields a zero value.
 func (r *replayer) key(ctx context.Context, named party.Session) (*keygen.Done, error) {
 	if named.ID == "" {
 		return &keygen.Done{}, nil
@@ -239,9 +242,9 @@ func (r *replayer) key(ctx context.Context, named party.Session) (*keygen.Done, 
 	return key, nil
 }
 
-// finishAlone lets a machine go on at the end of the log as a party does that has read enough for its
-// result and whose session the others do not end. It reports whether there is a result. applied gets
-// the parts that count, and may be nil.
+// finishAlone tries to compute the result from the parts already on the log, as a party does when
+// its peers never finish the session. It reports whether it succeeded. If applied is not nil, it is
+// called for each accepted part.
 func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine,
 	applied func(bus.Record, schema.Event, error)) (bool, error) {
 	if machine.Done() || !machine.Majority() {
@@ -259,7 +262,7 @@ func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine,
 		if err == nil {
 			err = machine.Apply(event)
 		}
-		if err == nil && applied != nil { // a part that is wrong is not counted
+		if err == nil && applied != nil { // invalid parts are ignored
 			applied(bus.Record{Subject: slot.Subject(), Data: data}, event, nil)
 		}
 		return nil
@@ -270,13 +273,14 @@ func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine,
 	return machine.Done() || machine.Hold(), nil
 }
 
-// assess completes a session that was replayed and inspected: its timeline, whether it holds, its
-// key, and how the scores were opened.
+// assess fills in the timeline, verdict, key and score release details of s after it has been
+// replayed and inspected.
 func (r *replayer) assess(s *Session, e *end) {
 	s.timeline()
 	s.judge(e, r.now())
 	key := r.keys[s.manifest.KeySession]
-	s.KeyBits, s.Threshold = int(s.manifest.KeyBits), int(s.manifest.Threshold) // of a session with its own key
+	// The manifest has these values if the session generates its own key.
+	s.KeyBits, s.Threshold = int(s.manifest.KeyBits), int(s.manifest.Threshold)
 	switch done := e.machine.Round().(type) {
 	case *keygen.Done:
 		key = done
@@ -284,13 +288,13 @@ func (r *replayer) assess(s *Session, e *end) {
 	case *propagate.Done:
 		key = cmp.Or(done.Key, key)
 		if s.Outcome == unknownOutcome {
-			break // whoever seems absent may only lack its records
+			break // a member may appear absent only because its records are missing
 		}
 		s.Alerts = done.Report.Alerts
 		s.Without = done.Report.Excluded
 		if len(s.Without) > 0 {
 			s.Outcome += " without " + human.List(s.Without)
-			s.accusation = "" // the outcome no longer ends with it
+			s.accusation = "" // the outcome no longer ends with the accusation
 		}
 		for _, reason := range done.Report.Left {
 			s.Left = append(s.Left, reasonText(reason))
@@ -303,7 +307,7 @@ func (r *replayer) assess(s *Session, e *end) {
 	}
 }
 
-// reasonText returns why a member has left. What it said itself is in quotes.
+// reasonText formats why a member left, quoting any text that the member supplied.
 func reasonText(reason error) string {
 	var aborted *party.Aborted
 	if errors.As(reason, &aborted) {

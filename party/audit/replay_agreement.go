@@ -19,13 +19,13 @@ import (
 	"riskprop/schema"
 )
 
-// agreement is a session under one version of its month's terms.
+// agreement pairs a session with one version of its month's terms, to check compliance.
 type agreement struct {
 	config.Terms
 	attempt *session.Description
 	absent  schema.Members
-	starts  map[string]start // by member: its event for this session, these terms and this roster
-	backers int              // members whose last event before their first head has these terms
+	starts  map[string]start // each member's start event for this session, terms and roster
+	backers int              // number of members whose last start event before joining names these terms
 }
 
 type start struct {
@@ -33,8 +33,8 @@ type start struct {
 	at time.Time
 }
 
-// newAgreement returns nil unless the terms have all members of the session, with their keys.
-// The records are those of [client.Starts].
+// newAgreement pairs s with t, using records from [client.Starts]. It returns nil unless t lists
+// every member of s with the same keys.
 func newAgreement(t config.Terms, s *session.Description, records []bus.Record) *agreement {
 	g := &agreement{Terms: t, attempt: s, starts: make(map[string]start)}
 	roster := t.Consortium.Roster()
@@ -64,13 +64,14 @@ func newAgreement(t config.Terms, s *session.Description, records []bus.Record) 
 	return g
 }
 
-// earliest returns the time from which members may propose to begin without others.
+// earliest returns the time from which members may propose to start without the absent members.
 func (g *agreement) earliest() time.Time { return g.Session.StartBy.Add(g.Session.Grace) }
 
 func (g *agreement) isEarly(s start) bool { return g.absent != 0 && s.at.Before(g.earliest()) }
 
-// isSigned reports whether an honest member has signed the terms. A session of all members cannot
-// require more, since a member may join it without an event.
+// isSigned reports whether more members than the threshold, and hence at least one honest member,
+// signed the terms. Not all need sign, since a member may join a full-roster session without a
+// start event.
 func (g *agreement) isSigned() bool { return len(g.starts) > g.Threshold() }
 
 // differences names the parameters in which the session departs from the terms.
@@ -78,7 +79,7 @@ func (g *agreement) differences() []string {
 	return g.Session.Renamed(g.attempt.ID).Differences(g.Consortium, g.attempt.Fields())
 }
 
-// breach says how the session breaks the terms, or returns "".
+// breach describes how the session violates the terms, or returns "".
 func (g *agreement) breach() string {
 	s := g.attempt
 	if !client.MonthTerms(g.Terms).Owns(s.ID) {
@@ -88,7 +89,7 @@ func (g *agreement) breach() string {
 		return fmt.Sprintf("%d of the %d members are absent, and the terms allow %d",
 			g.absent.Len(), len(g.Consortium.Members), g.Spare())
 	}
-	// Until all have sent a manifest, the prevailing one may be a liar's.
+	// Until every member has sent a manifest, the prevailing one may come from a malicious party.
 	if names := g.differences(); names != nil && s.Signers == s.Roster.Len() {
 		return "its members have signed other parameters than the terms have: " + human.List(names)
 	}
@@ -107,7 +108,8 @@ func (g *agreement) breach() string {
 
 func (g *agreement) absentNames() []string { return g.absent.Names(g.Consortium.Roster().Names()) }
 
-// forEvidence returns nil if a file needs no terms, or could not prove them. g may be nil.
+// forEvidence returns the terms and start events to embed in an evidence file, or nil if the file
+// does not need them or could not prove them. g may be nil.
 func (g *agreement) forEvidence() *evidence.Terms {
 	if g == nil || (g.absent == 0 && (g.Session.Ceilings == nil || !g.isSigned())) {
 		return nil
@@ -119,7 +121,8 @@ func (g *agreement) forEvidence() *evidence.Terms {
 	return terms
 }
 
-// history returns the terms of the trusted invitation for a session, if any go beyond its manifest.
+// termsHistory returns the trusted invitation's versions of the session's terms, newest first. It
+// returns nil unless one sets ceilings or start_by, which manifests do not record.
 func (s *source) history(described *session.Description) []config.Terms {
 	if s.known == nil || described.Proto != schema.Propagate {
 		return nil
@@ -133,9 +136,10 @@ func (s *source) history(described *session.Description) []config.Terms {
 	return nil
 }
 
-// agreement returns the terms that a file states, or else those of the invitation that most members
-// have begun with. If events do not tell, it prefers the newest that the session follows, so that a
-// later edition cannot refute it. It returns nil if no terms apply.
+// agreement selects the terms to check the session against, or returns nil if none apply. Terms
+// embedded in an evidence file take precedence. Otherwise it picks the invitation's version with
+// which most members started. Ties favour the newest version that the session satisfies, so that a
+// later edition cannot invalidate the session.
 func (s *source) agreement(ctx context.Context, described *session.Description) (*agreement, error) {
 	if s.month != nil {
 		return newAgreement(s.month.Terms, described, s.month.Events), nil
@@ -152,7 +156,8 @@ func (s *source) agreement(ctx context.Context, described *session.Description) 
 	for _, t := range history {
 		switch g := newAgreement(t, described, records); {
 		case g == nil, g.absent == 0 && g.differences() != nil:
-		case g.absent != 0 && !g.isSigned() && s.known.WithRoster(described.Roster) != nil: // a former roster
+		case g.absent != 0 && !g.isSigned() && s.known.WithRoster(described.Roster) != nil:
+			// The session used an earlier roster, not a subset of this one.
 		case best == nil, g.backers > best.backers:
 			best = g
 		case g.backers == best.backers && best.breach() != "" && g.breach() == "":
@@ -162,8 +167,8 @@ func (s *source) agreement(ctx context.Context, described *session.Description) 
 	return best, nil
 }
 
-// checkTerms adds to an assessed session what its month's terms say, and refutes it if it breaks
-// them. Without such terms, it uses the ceilings of agreed, an optional session file.
+// checkTerms checks s against its month's terms and fails verification on a breach. It must run
+// after assess. If no terms apply, it checks the ceilings in agreed, an optional session file.
 func (s *Session) checkTerms(
 	ctx context.Context, src *source, described *session.Description, agreed *config.Session,
 ) error {
@@ -193,7 +198,7 @@ func (s *Session) checkTerms(
 	return nil
 }
 
-// doubts says why the terms of a session may not be the agreed ones. g may be nil.
+// doubts returns warnings that the session's terms may not be the agreed ones. g may be nil.
 func (s *source) doubts(g *agreement, described *session.Description) (list texts) {
 	switch history := s.history(described); {
 	case history == nil && g != nil:
@@ -221,7 +226,7 @@ func (s *source) doubts(g *agreement, described *session.Description) (list text
 	return list
 }
 
-// sameLimits reports whether two versions of the terms allow the same subsets and announcements.
+// sameLimits reports whether a and b agree on the roster, threshold, start_by and account ceilings.
 func sameLimits(a, b config.Terms) bool {
 	return a.Consortium.WithRoster(b.Consortium.Roster()) != nil && a.Threshold() == b.Threshold() &&
 		a.Session.StartBy.Equal(b.Session.StartBy) && maps.Equal(a.Session.Ceilings, b.Session.Ceilings)

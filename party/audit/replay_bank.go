@@ -21,14 +21,14 @@ import (
 // and compares the result with the member's data and scores.
 type bank struct {
 	name   string
-	member *party.Identity // nil with a grant
-	client *client.Client  // has that identity
-	grant  *config.Grant   // nil with an identity
-	config *config.Party   // says where each session's data are; nil if the folder is given
-	folder string          // of the data
-	absent []string        // members that the replayed session leaves out
+	member *party.Identity // nil when replaying with a grant
+	client *client.Client  // client that uses the member's identity
+	grant  *config.Grant   // nil when replaying with an identity
+	config *config.Party   // locates each session's data; nil if folder was given explicitly
+	folder string          // directory containing the member's data
+	absent []string        // members absent from the replayed session
 
-	scoresFile string    // to compare with the replayed scores; may be empty
+	scoresFile string    // file to compare with the replayed scores; may be empty
 	public     *replayer // provides the public keys
 	hooks      client.Hooks
 }
@@ -38,7 +38,7 @@ func (b *bank) covers(session party.Session) bool {
 	return b.grant == nil || same(b.grant.Session, session)
 }
 
-// checkKept returns an error if the bank has deleted the data that its configuration has for a month.
+// checkKept returns an error if the bank deleted its data for month with "riskprop forget".
 func (b *bank) checkKept(month string) error {
 	if b.config == nil {
 		return nil
@@ -51,7 +51,8 @@ func (b *bank) checkKept(month string) error {
 	return err
 }
 
-// checkIdentity returns an error unless a session's roster has the member with the loaded keys.
+// checkIdentity verifies that the member is in the roster of s and that the loaded identity or
+// grant matches that roster.
 func (b *bank) checkIdentity(s *session.Description) error {
 	self, member := s.Roster.Index(b.name)
 	switch {
@@ -67,7 +68,7 @@ func (b *bank) checkIdentity(s *session.Description) error {
 	return nil
 }
 
-// replay replays the member's side of a session.
+// replay recomputes the member's side of the session and records the result in s.
 func (b *bank) replay(ctx context.Context, src *source, s *Session, described *session.Description) error {
 	if err := b.checkIdentity(described); err != nil {
 		return err
@@ -81,7 +82,7 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 	}
 	switch {
 	case errors.Is(failure, party.ErrMissing) && s.wentOn(result.Party, machine.Number()):
-		s.refute(failure.Error()) // which is no fault of the member
+		s.refute(failure.Error()) // the log is incomplete; the member is not at fault
 		return nil
 	case errors.Is(failure, propagate.ErrNoShare):
 		return fmt.Errorf("the scores of %s cannot be decrypted with a grant: %w: use --as at the bank",
@@ -113,11 +114,13 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 	return nil
 }
 
-// examineAccusation adds to the outcome which error the replay of an accuser's side has found.
+// examineAccusation updates s.Outcome if the replayed member blamed another member. failure is the
+// error that its replay found.
 func (s *Session) examineAccusation(failure error) {
 	accusation := s.accusation
 	accuser := accusation != "" && s.status.EndedBy == s.Bank.Party
-	if !accuser && s.State == session.Aborted && slices.Contains(s.enders, s.Bank.Party) { // after another member
+	// The member may have aborted too, after another member did.
+	if !accuser && s.State == session.Aborted && slices.Contains(s.enders, s.Bank.Party) {
 		accusation = fmt.Sprintf("%s. %s blames %s. ", s.Outcome, s.Bank.Party, party.Culprit(failure))
 		accuser = true
 	}
@@ -131,8 +134,8 @@ func (s *Session) examineAccusation(failure error) {
 	}
 }
 
-// otherEnd says in what the end of a member's replay differs from that of the session, or returns "". A
-// member that has found an error must not have gone on, and its accusation must be true.
+// endDifference describes how the end of the member's replay contradicts the log, or returns "". A
+// member must stop after detecting an error, and any accusation it made must be reproducible.
 func (s *Session) otherEnd(machine *party.Machine, failure error) string {
 	var aborted *party.Aborted
 	where := fmt.Sprintf("round %d (%s)", machine.Number(), machine.Name())
@@ -147,17 +150,18 @@ func (s *Session) otherEnd(machine *party.Machine, failure error) string {
 	return ""
 }
 
-// wentOn reports whether a member has signed a head after a round.
+// sentAfter reports whether the named member signed a non-abort head later than round.
 func (s *Session) wentOn(name string, round int) bool {
 	return slices.ContainsFunc(s.Rounds, func(r session.Round) bool { return r.Round > round && sentIn(r, name) })
 }
 
-// sentIn reports whether a member has a head in a round that is no abort.
+// sentIn reports whether the named member signed a non-abort head in r.
 func sentIn(r session.Round, name string) bool {
 	return slices.ContainsFunc(r.Heads, func(head session.Head) bool { return head.Member == name && !head.Abort })
 }
 
-// problem says what the difference means.
+// problem explains b.Difference: either the data changed, or the member sent a record inconsistent
+// with them.
 func (b *Bank) problem() string {
 	if b.OtherData {
 		return "the data differ from what " + b.Party + " used in the session: " + b.Difference
@@ -169,8 +173,9 @@ func (b *Bank) problem() string {
 	return text
 }
 
-// run runs the member's party again, up to the first record that differs, or up to the end of
-// the first round only. Failure is why its run ended.
+// run re-executes the member's party, stopping at the first record that differs from the log or, if
+// firstRound is set, after the first round. failure is why the party stopped; err means that the
+// replay itself failed.
 func (b *bank) run(ctx context.Context, src *source, result *Bank, s *session.Description,
 	firstRound bool) (m *party.Machine, failure, err error) {
 	var l *ledger.Ledger
@@ -207,7 +212,7 @@ func (b *bank) run(ctx context.Context, src *source, result *Bank, s *session.De
 	return machine, failure, err
 }
 
-// machine returns the machine of the member's party in a session. A key generation has no ledger.
+// machine returns the member's state machine for s. l is nil for a key generation.
 func (b *bank) machine(ctx context.Context, src *source, s *session.Description,
 	l *ledger.Ledger) (*party.Machine, error) {
 	if s.Proto == schema.Keygen {
@@ -241,16 +246,17 @@ func (b *bank) machine(ctx context.Context, src *source, s *session.Description,
 	return propagate.NewMachine(c, b.member)
 }
 
-// granted returns the machine of a member that has granted the keys of a session.
+// grantMachine builds the member's state machine from the grant's keys. A non-nil err is returned
+// unchanged.
 func (b *bank) granted(s *session.Description, first party.Round, err error) (*party.Machine, error) {
 	if err != nil {
 		return nil, err
 	}
-	self, _ := s.Roster.Index(b.name) // ReadGrant has checked it
+	self, _ := s.Roster.Index(b.name) // ReadGrant verified that the member is in the roster
 	return party.NewReplay(s.Session, self, b.grant.Keys, first)
 }
 
-// readLedger sets the folder to that of a session, and reads the member's data with its rules.
+// readLedger reads the member's data under the rules of s, and sets b.folder to their directory.
 func (b *bank) readLedger(s *session.Description) (*ledger.Ledger, error) {
 	return b.read(s, propagate.Rules(s.Propagate))
 }

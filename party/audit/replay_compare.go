@@ -13,23 +13,23 @@ import (
 	"riskprop/schema"
 )
 
-// Comparison is the JSON object about two copies of a log.
+// Comparison is the JSON result of comparing two copies of a log.
 type Comparison struct {
 	Version int        `json:"version"`
-	Result  comparison `json:"result"` // of the sessions that both have: identical, beginning or different
-	Text    string     `json:"text"`   // the same in sentences, with the first difference
+	Result  comparison `json:"result"` // worst result among shared sessions: identical, beginning or different
+	Text    string     `json:"text"`   // human-readable result, with each session's first difference
 }
 
-// comparison is how two copies differ.
+// comparison classifies how two copies of a log relate.
 type comparison string
 
 const (
 	identical comparison = "identical"
-	beginning comparison = "beginning" // one is the beginning of the other
-	different comparison = "different" // a record is missing, or there are two histories
+	beginning comparison = "beginning" // one copy is a prefix of the other
+	different comparison = "different" // a record is missing, or the copies diverge
 )
 
-// line is a head, as far as two copies are compared.
+// headInfo identifies a head when comparing two copies of a log.
 type line struct {
 	sequence uint64
 	subject  string
@@ -62,7 +62,7 @@ func Compare(ctx context.Context, file1, file2 string, hooks client.Hooks) (*Com
 	return result, nil
 }
 
-// add adds the result of one session. The worst one counts.
+// add appends one session's text and keeps the worst result so far.
 func (c *Comparison) add(result comparison, text string) {
 	order := []comparison{"", identical, beginning, different}
 	if slices.Index(order, result) > slices.Index(order, c.Result) {
@@ -74,7 +74,7 @@ func (c *Comparison) add(result comparison, text string) {
 	c.Text += text
 }
 
-// addRest names the sessions that only one of two files has. They do not count for the result.
+// addUnshared lists the sessions that are in src but not in other. They do not affect c.Result.
 func (c *Comparison) addRest(has, lacks *source) {
 	for _, session := range has.sessions {
 		if !lacks.has(session) {
@@ -83,8 +83,8 @@ func (c *Comparison) addRest(has, lacks *source) {
 	}
 }
 
-// compareSession compares what two files have of a session: the heads, which have an order, and
-// then the parts.
+// compareSession compares the copies of session in a and b: first the heads in log order, then the
+// parts and timestamps.
 func compareSession(ctx context.Context, a, b *source, session party.Session) (comparison, string) {
 	inA, inB := a.index.heads(session), b.index.heads(session)
 	for i := range min(len(inA), len(inB)) {
@@ -113,7 +113,8 @@ func compareSession(ctx context.Context, a, b *source, session party.Session) (c
 		session.ID, shorter.name, longer.name, human.Count(more, "head"))
 }
 
-// otherTime names the first head that has another time in a second copy, or returns "".
+// timeDifference describes the first head in common whose timestamp differs between a and b, or
+// returns "".
 func otherTime(a, b *source, session party.Session, common []line) string {
 	for _, head := range common {
 		if one, other := a.index.records[head.subject].stored, b.index.records[head.subject].stored; !one.Equal(other) {
@@ -126,10 +127,10 @@ func otherTime(a, b *source, session party.Session, common []line) string {
 	return ""
 }
 
-// compareParts compares the parts in two copies that have some heads in common. It returns the
-// number of those for all that are the same, and a text about the first difference. If the longer
-// copy goes on, the shorter one lacks what was written later: parts whose heads it lacks, and
-// perhaps parts of its last round.
+// compareParts compares the parts of two copies that share the heads in common. It returns the
+// number of identical broadcast parts and describes the first difference, if any. If isCut is set,
+// shorter ends early, so it may be missing parts from its last round onwards and parts whose heads
+// it does not contain.
 func compareParts(shorter, longer *source, session party.Session, common []line, goesOn bool) (same int, text string) {
 	var last schema.Slot
 	if len(common) > 0 {
@@ -153,7 +154,7 @@ func compareParts(shorter, longer *source, session party.Session, common []line,
 		case one != other && one != record{} && other != record{}:
 			return same, fmt.Sprintf("%s: %s is not the same in %s and %s.",
 				session.ID, subject, shorter.name, longer.name)
-		case slot.To != schema.All: // not every copy has it
+		case slot.To != schema.All: // sealed parts are not included in every copy
 		case one == other:
 			same++
 		case one != record{}:
@@ -165,7 +166,8 @@ func compareParts(shorter, longer *source, session party.Session, common []line,
 	return same, ""
 }
 
-// difference describes the first difference of two copies.
+// headDifference describes the mismatch between inA and inB, the first heads at which a and b
+// differ.
 func difference(ctx context.Context, a, b *source, session party.Session, inA, inB line) string {
 	switch {
 	case inA.sequence < inB.sequence:
@@ -196,7 +198,7 @@ func (x *index) heads(session party.Session) []line {
 	return lines
 }
 
-// signedHead reports whether a source has a head with a valid signature under a subject.
+// hasSignedHead reports whether s holds a validly signed head under subject.
 func (s *source) signedHead(ctx context.Context, subject string) bool {
 	raw, err := s.log.Get(ctx, subject)
 	if err != nil {

@@ -23,13 +23,13 @@ import (
 	"riskprop/schema"
 )
 
-// dataDifference finds the first difference between the member's data and those with which it has
-// taken part, or returns "". These are on the log, sealed by the member for itself: the digest of
-// its data and the tags of its edges in the first round, and its initial scores later on. own
-// is what it would have sent itself in the first round with its data of now.
+// dataDifference describes the first difference between the member's current data and the data it
+// used in s, or returns "". It relies on the sealed messages that the member sent to itself: a data
+// digest and edge tags in the first round, and its initial scores later. own is that first-round
+// message recomputed from the current data.
 func (b *bank) dataDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger,
 	own []bus.Record) (string, error) {
-	keys, err := b.sessionKeys(s, [32]byte{}) // the input has no part in sealing
+	keys, err := b.sessionKeys(s, [32]byte{}) // sealing keys do not depend on the input digest
 	if err != nil {
 		return "", err
 	}
@@ -81,7 +81,7 @@ func (b *bank) sessionKeys(s *session.Description, input [32]byte) (party.Sessio
 	return party.NewSessionKeys(b.member, s.Session, input)
 }
 
-// message returns what the member has sent to itself in a round.
+// ownMessage reads and decrypts the message that the member sent to itself in round.
 func (b *bank) message(ctx context.Context, log bus.Log, keys party.SessionKeys, s *session.Description,
 	round int) ([]byte, error) {
 	event, err := node.ReadHead(ctx, log, s.Roster, s.HeadSlot(round, b.name))
@@ -106,7 +106,8 @@ func (b *bank) message(ctx context.Context, log bus.Log, keys party.SessionKeys,
 	return message, nil
 }
 
-// describeEdge says which transactions have changed.
+// describeEdge describes the transactions that changed since the session, with their location if
+// known.
 func (b *bank) describeEdge(change propagate.Change, edge ledger.Edge, rules ledger.Rules) (string, error) {
 	if change == propagate.Removed && rules.Reconcile {
 		return config.TransactionsFile + " or " + config.MarginFile +
@@ -133,8 +134,8 @@ func (b *bank) describeEdge(change propagate.Change, edge ledger.Edge, rules led
 	return text + "has been added since the session", err
 }
 
-// accountDifference compares the member's accounts with the initial scores that it has sent itself.
-// Tags are its first message to itself with its data of now.
+// accountDifference describes how the member's current accounts differ from own, the initial scores
+// that it logged. tags is its first-round message to itself, recomputed from the current data.
 func (b *bank) accountDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger,
 	tags, own []byte) (string, error) {
 	key, err := b.public.key(ctx, s.KeySession())
@@ -171,8 +172,8 @@ func (b *bank) accountDifference(ctx context.Context, log bus.Log, s *session.De
 		"the log does not show which", nil
 }
 
-// initialScores decodes a member's message to itself in the first round of scores; PROTOCOL.md,
-// section 3.2.
+// initialScores decodes the initial scores that a member sent to itself. See PROTOCOL.md, section
+// 3.2.
 func initialScores(m schema.PropagateManifest, key *keygen.Done, own []byte) (scores []*big.Int) {
 	if !schema.VersionFeatures(m.Version).PlainInitial {
 		return propagate.InitialScores(key.Key, own)
@@ -183,8 +184,8 @@ func initialScores(m schema.PropagateManifest, key *keygen.Done, own []byte) (sc
 	return scores
 }
 
-// lineOf returns the first place in a file of the member's data whose row has these values, by
-// column. A column that the file does not have does not count.
+// lineOf returns "path:line" for the first row of the named data file that matches values, or just
+// the path if none does. values is keyed by column name; columns missing from the file are ignored.
 func (b *bank) lineOf(name string, values map[string]string) (string, error) {
 	input, err := config.ReadBank(b.folder)
 	if err != nil {
@@ -199,18 +200,22 @@ func (b *bank) lineOf(name string, values map[string]string) (string, error) {
 	if err != nil {
 		return path, nil
 	}
-	wanted := make(map[int]string) // by field
+	wanted := make(map[int]string) // expected values by column index
 	for column, value := range values {
 		if at := tabular.Column(rows.Header, column); at >= 0 {
 			wanted[at] = value
 		}
 	}
 	period := tabular.Column(rows.Header, "period")
+	matches := func(at int, value string) bool {
+		cell := rows.Row[at]
+		sameText := cell == value || ledger.NormalizeID(cell) == value
+		return sameText || (at == period && sameValue(cell, value))
+	}
 	for err := rows.Next(); err != io.EOF; err = rows.Next() {
 		same := err == nil
 		for at, value := range wanted {
-			same = same && (rows.Row[at] == value || ledger.NormalizeID(rows.Row[at]) == value ||
-				(at == period && sameValue(rows.Row[at], value)))
+			same = same && matches(at, value)
 		}
 		if same {
 			return fmt.Sprintf("%s:%d", path, rows.Line), nil

@@ -13,27 +13,28 @@ import (
 	"riskprop/schema"
 )
 
-// maxFindings is how many records are listed that count for nothing. Any member can write such
-// records.
+// maxFindings caps the number of non-serious findings listed, since any member can write records
+// that cause them.
 const maxFindings = 1000
 
-// signed is what the members have signed besides what counts for the result.
+// signed summarizes a session's validly signed heads, including those that did not affect the
+// result.
 type signed struct {
 	aborts      []schema.Event
-	transcripts map[int][][32]byte   // that heads have, by round
-	heads       map[schema.Slot]bool // all that are valid
-	reached     map[string]int       // by member: its last round, without votes and aborts
+	transcripts map[int][][32]byte   // distinct transcript hashes in heads, by round
+	heads       map[schema.Slot]bool // slots of all valid heads
+	reached     map[string]int       // last round signed by each member, ignoring votes and aborts
 	votes       []vote
 }
 
-// vote is when a member has voted, under which number, and without whom.
+// vote records a vote's round number, its time and the members it lists as absent.
 type vote struct {
 	number int
 	at     time.Time
 	absent []string
 }
 
-// add notes a head.
+// add records a validly signed head stored at the given time.
 func (s *signed) add(event schema.Event, at time.Time) {
 	round := event.Slot.Round
 	s.heads[event.Slot] = true
@@ -50,8 +51,8 @@ func (s *signed) add(event schema.Event, at time.Time) {
 	}
 }
 
-// unfit returns the members that have aborted because the messages of a round do not fit together.
-// Every reader of the same records finds that too.
+// unfitReporters returns the members that aborted because a round's messages were inconsistent.
+// Anyone reading the same records would detect the same inconsistency.
 func (s *signed) unfit() (members []string) {
 	for _, event := range s.aborts {
 		if event.Head.Abort.Code == string(party.VerdictUnfit) && !slices.Contains(members, event.Slot.From) {
@@ -61,8 +62,8 @@ func (s *signed) unfit() (members []string) {
 	return members
 }
 
-// votedAbsent reports whether the replay has stopped in a round that votes decide, and one of that
-// round's votes lists a member as absent. They have the numbers after it, one for each member.
+// votedAbsent reports whether the replay stopped in a round decided by votes, one of which lists
+// member as absent. With n members, votes on round r are numbered r+1 to r+n.
 func (s *Session) votedAbsent(member string) bool {
 	round := s.status.Round
 	return s.voting && slices.ContainsFunc(s.signed.votes, func(v vote) bool {
@@ -70,17 +71,17 @@ func (s *Session) votedAbsent(member string) bool {
 	})
 }
 
-// isLatePage reports whether a slot is that of a page whose head has been noted already.
+// isLatePage reports whether slot is a page that arrived after the head it should precede.
 func (s *signed) isLatePage(slot schema.Slot) bool {
 	head := slot
 	head.Page = 0
 	return slot.Page > 0 && s.heads[head]
 }
 
-// inspect reads all heads of a session that was replayed, and compares the parts in the index with
-// them. The reader could read what is sealed for it. Without an index, only the heads are looked
-// at. Parts that no member has signed are only found in a file: on a log, there is no way to come
-// to them.
+// inspect reads all heads of a replayed session and checks the parts in x against them. If x is
+// nil, it checks only the heads. reader names the member whose sealed parts should be present.
+// Unsigned parts are detected only in files, since parts on a live log are located through their
+// heads.
 func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Session, x *index, reader string) error {
 	listed := make(map[string]bool)
 	s.signed = signed{transcripts: make(map[int][][32]byte), heads: make(map[schema.Slot]bool),
@@ -98,7 +99,7 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 			return nil
 		}
 		s.signed.add(event, r.Time)
-		if x != nil && x.Has(r.Subject) { // a log may have grown since
+		if x != nil && x.Has(r.Subject) { // a live log may have grown since it was indexed
 			s.inspectParts(event, x, reader, listed)
 		}
 		return nil
@@ -117,22 +118,24 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 	return nil
 }
 
-// findUnlisted adds the finding for a part that no head lists. An export finds parts through their
-// heads, so a part without any head shows that the file has lost one. Nothing signed may show that,
-// if the sender left after its head, or the session ended in its round.
+// reportUnlisted adds a finding for a part that no head lists. Exports locate parts through their
+// heads, so a part without a head shows that the file lost that head. This may be the only sign of
+// the loss if the sender then left, or the session ended in that round.
 func (s *Session) findUnlisted(named party.Session, subject string) {
 	f := Finding{Subject: subject, Text: "is ignored: no member has signed it", unsigned: true}
 	slot, err := schema.ParseSubject(subject)
 	head := named.HeadSlot(slot.Round, slot.From)
 	reached := slot.Round <= s.status.Round && slices.Contains(s.members, slot.From)
-	if err == nil && reached && !s.signed.heads[head] && (s.State != session.Running || s.opening) {
+	headMissing := err == nil && reached && !s.signed.heads[head]
+	if headMissing && (s.State != session.Running || s.opening) {
 		f.Text += ", since " + head.Subject() + " is missing or changed"
 		f.Serious = true
 	}
 	s.find(f)
 }
 
-// inspectParts compares the parts that a head lists with those that are there.
+// inspectParts checks the parts listed by event against x, and records in listed whether each is
+// present.
 func (s *Session) inspectParts(event schema.Event, x *index, reader string, listed map[string]bool) {
 	for slot, ref := range event.Listed() {
 		_, there := x.records[slot.Subject()]
@@ -150,7 +153,8 @@ func (s *Session) inspectParts(event schema.Event, x *index, reader string, list
 	}
 }
 
-// flaw says what is wrong with the reader's copy of a part that a head lists, or returns "".
+// flaw describes how the part in slot is missing or differs from its signed ref, or returns "".
+// Parts that reader cannot read may be absent.
 func (x *index) flaw(slot schema.Slot, ref schema.Ref, reader string) string {
 	record, there := x.records[slot.Subject()]
 	switch {
@@ -162,7 +166,7 @@ func (x *index) flaw(slot schema.Slot, ref schema.Ref, reader string) string {
 	return ""
 }
 
-// find adds a finding. Those that are not serious are listed up to a number.
+// addFinding records f. Beyond maxFindings, non-serious findings are only counted.
 func (s *Session) find(f Finding) {
 	if !f.Serious && len(s.Findings) >= maxFindings {
 		s.MoreFindings++
@@ -174,10 +178,11 @@ func (s *Session) find(f Finding) {
 	s.Findings = append(s.Findings, f)
 }
 
-// counts reports whether it matters that a part is missing or wrong: if the session went on with a
-// sealed one, or has ended without a result for want of a broadcast that no vote reports as missing.
-// An auditor's machine reads all other parts that count itself. A member whose head came too late,
-// or after it had left, may have written anything.
+// isRequired reports whether a missing or altered part in slot is a serious finding. For a sealed
+// part, it is if the session completed that round. For a broadcast, it is if the session failed in
+// that round, votes decide the round, and no vote lists the sender as absent. The auditor's state
+// machine checks the other required parts itself. Parts from a member that was too late or had left
+// are never required.
 func (s *Session) counts(slot schema.Slot) bool {
 	at := slices.IndexFunc(s.Rounds, func(r session.Round) bool { return r.Round == slot.Round })
 	if at < 0 || !sentIn(s.Rounds[at], slot.From) {
@@ -189,8 +194,8 @@ func (s *Session) counts(slot schema.Slot) bool {
 	return slot.Round < s.status.Round || s.State == session.Ended
 }
 
-// tolerate finds nothing serious in a part of the last complete round whose recipient has ended the
-// session: it may have done so because the part is missing.
+// downgradeFindings marks findings in the last complete round as not serious if the part's
+// recipient aborted the session, since the missing part may have caused the abort.
 func (s *Session) tolerate() {
 	for i := range s.Findings {
 		slot, err := schema.ParseSubject(s.Findings[i].Subject)
@@ -202,7 +207,7 @@ func (s *Session) tolerate() {
 	}
 }
 
-// where says in words which record is meant, and names it.
+// where returns a human-readable description of the affected record, including its subject.
 func (f *Finding) where() string {
 	slot, err := schema.ParseSubject(f.Subject)
 	if err != nil {

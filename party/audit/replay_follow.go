@@ -8,10 +8,10 @@ import (
 	"riskprop/party/session"
 )
 
-// beginEvery is how often the log is asked whether a session has begun.
+// startPollInterval is how often follow checks whether the session has begun.
 const beginEvery = time.Second
 
-// follow waits until a session has begun, and shows what happens until it has ended.
+// follow waits for session id to begin, then displays its progress until it ends.
 func (r *replayer) follow(ctx context.Context, s *source, id string) ([]*session.Description, error) {
 	ticks := time.Tick(beginEvery)
 	for told := false; ; told = true {
@@ -24,7 +24,7 @@ func (r *replayer) follow(ctx context.Context, s *source, id string) ([]*session
 				return nil, err
 			}
 		}
-		if len(sessions) > 0 { // read it again, since more members may have sent their manifests
+		if len(sessions) > 0 { // search again, since more members may have sent their manifests
 			latest, err := s.search(ctx, id)
 			if err != nil || s.consortium.Roster().Digest() == sessions[0].Roster.Digest() {
 				return latest, err
@@ -43,7 +43,7 @@ func (r *replayer) follow(ctx context.Context, s *source, id string) ([]*session
 	}
 }
 
-// followSession shows a session that has begun, until it has ended.
+// followSession displays the progress of a started session until it ends.
 func (r *replayer) followSession(ctx context.Context, s *source, named *session.Description) error {
 	machine, err := r.auditor(ctx, named)
 	if err != nil {

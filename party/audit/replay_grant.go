@@ -13,9 +13,10 @@ import (
 	"riskprop/schema"
 )
 
-// Grant returns the keys of the member of o.Config for o.Session or o.Month, to be written with
-// [config.WriteGrant]. With the member's evidence and data, they let a supervisor replay its side.
-// A grant for a key generation, or for a session of version 3, includes the member's share of the key.
+// Grant derives the session keys of the member configured in o.Config for o.Session or o.Month.
+// Save them with [config.WriteGrant]. Together with the member's evidence and data, they let a
+// supervisor replay the member's side. A grant for a key generation, or for a version 3 session,
+// which generates its own key, includes the member's key share.
 func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	p, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
@@ -36,7 +37,7 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 		return config.Grant{}, fmt.Errorf("there are %d sessions named %s in %s", len(found), a.Session, log.name)
 	}
 	grant, err := a.bank.deriveGrant(ctx, log, found[0])
-	if s := found[0]; err == nil && s.KeySession().ID == "" { // it has generated a key
+	if s := found[0]; err == nil && s.KeySession().ID == "" { // the session generated its own key
 		a.Hooks.Notify(client.Warning, "the grant includes the key share of %s: "+
 			"whoever gets grants for %s from %d members can decrypt all scores",
 			grant.Name, a.Session, max(s.Keygen.Threshold, s.Propagate.Threshold)+1)

@@ -14,21 +14,21 @@ import (
 	"riskprop/schema"
 )
 
-// index has the digest of every record of a file, or of what members have signed of a session on a
-// log. It computes them while the next records are read.
+// index holds the digests of all records in a file, or of one session's signed records on a live
+// log. Records are hashed in the background while reading continues.
 type index struct {
-	buffers chan []byte // for the records that are being hashed
+	buffers chan []byte // pool of record buffers; limits concurrent hashing
 	hashing sync.WaitGroup
 
 	mu      sync.Mutex
-	records map[string]record // by subject; complete after wait
+	records map[string]record // keyed by subject; complete once wait returns
 }
 
-// record is what the index knows of a record.
+// record is the index entry for one log record.
 type record struct {
-	sequence uint64     // 0 for a part
-	stored   time.Time  // of a head
-	ref      schema.Ref // without the recipient
+	sequence uint64     // log sequence number of a head; 0 for a part
+	stored   time.Time  // when the server stored a head
+	ref      schema.Ref // digest and size; the recipient is unset
 }
 
 func newIndex() *index {
@@ -39,8 +39,7 @@ func newIndex() *index {
 	return x
 }
 
-// indexed is a log that adds the parts that are read from it to an index, so that nobody has to
-// read them again.
+// indexingLog wraps a log and indexes each part as it is read, to avoid fetching it twice.
 type indexed struct {
 	bus.Log
 	index *index
@@ -58,8 +57,7 @@ func (l indexed) Get(ctx context.Context, subject string) ([]byte, error) {
 	return data, err
 }
 
-// readRest reads the heads of a session, and those parts for all that they list and the index
-// lacks.
+// readRest indexes the heads of session and any broadcast parts they list that are not yet indexed.
 func (x *index) readRest(ctx context.Context, log bus.Log, session party.Session, patience time.Duration) error {
 	x.wait()
 	defer x.wait()
@@ -90,10 +88,10 @@ func (x *index) Add(r bus.Record) error {
 	return nil
 }
 
-// wait returns when all records are hashed.
+// wait blocks until all added records have been hashed.
 func (x *index) wait() { x.hashing.Wait() }
 
-// belongs reports whether a subject is that of a session.
+// inSession reports whether subject belongs to session.
 func belongs(subject string, session party.Session) bool {
 	return strings.HasPrefix(subject, schema.Prefix(session.ID, session.Proto))
 }
@@ -110,7 +108,7 @@ func (x *index) subjects(session party.Session) []string {
 	return list
 }
 
-// foreign returns a subject that belongs to none of some sessions, or "".
+// foreignSubject returns an indexed subject that belongs to none of the given sessions, or "".
 func (x *index) foreign(sessions []party.Session) string {
 	for subject := range x.records {
 		known := false
