@@ -10,14 +10,14 @@ import (
 	"github.com/nats-io/nkeys"
 )
 
-// Public is the public file of a party.
+// Public holds the contents of a party's public file: its name, role and public keys.
 type Public struct {
 	Version int
 	Name    string
 	Role    Role
 	Sign    Hex32  // Ed25519 key with which a member signs; zero for other roles
-	Seal    Hex32  // X25519 key for which messages to a member are sealed; zero for other roles
-	NKey    string // with which the party logs in at the servers
+	Seal    Hex32  // X25519 key for encrypting messages to a member; zero for other roles
+	NKey    string // public nkey of the party's NATS login
 }
 
 // ParsePublic parses the public file of a party.
@@ -44,13 +44,13 @@ func (m *mapping) public(p *Public) {
 	m.check("nkey", checkNKey(p.NKey))
 }
 
-// role is a field with a role.
+// role reads the required field key as a Role.
 func (m *mapping) role(key string) Role {
 	m.require(key)
 	return Role(m.choice(key, string(Member), string(Auditor), string(Operator)))
 }
 
-// checkNKey returns an error if a text is not the public nkey of a user.
+// checkNKey returns an error unless nkey is a valid public NATS user key.
 func checkNKey(nkey string) error {
 	if len(nkey) != 56 || !nkeys.IsValidPublicUserKey(nkey) {
 		return errors.New("this must be a user nkey: U followed by 55 capital letters and digits")
@@ -67,7 +67,7 @@ func (p Public) Marshal() []byte {
 	return fmt.Appendf(text, "nkey: %s\n", p.NKey)
 }
 
-// quoted returns a name in quotes if a reader of YAML could take it for anything but text.
+// quoted returns name, in quotes if a YAML parser could mistake it for a non-string value.
 func quoted(name string) string {
 	if token.IsNeedQuoted(name) || !unicode.IsLetter(rune(name[0])) || strings.EqualFold(name, "null") {
 		return `"` + name + `"`

@@ -10,7 +10,7 @@ import (
 // Threshold returns the month's agreed threshold. The terms must have a consortium.
 func (t Terms) Threshold() int { return int(t.Session.withThreshold(t.Consortium).Threshold) }
 
-// Spare returns the number of members without which the month may run.
+// Spare returns how many members may be absent from the month's run.
 func (t Terms) Spare() int {
 	if t.Consortium == nil || t.Version < 2 || t.Session.StartBy.IsZero() {
 		return 0
@@ -19,8 +19,8 @@ func (t Terms) Spare() int {
 	return n - schema.Quorum(n, t.Threshold())
 }
 
-// Without returns the consortium of an attempt that leaves out some members, with the agreed
-// threshold. It returns an error unless the terms allow so many to be absent.
+// Without returns the consortium minus the absent members, keeping the agreed threshold. It returns
+// an error if the terms do not allow that many absences.
 func (t Terms) Without(absent schema.Members) (*Consortium, error) {
 	if absent == 0 {
 		return t.Consortium, nil
@@ -33,8 +33,9 @@ func (t Terms) Without(absent schema.Members) (*Consortium, error) {
 	return t.Subset(absent)
 }
 
-// Subset is [Terms.Without] for reading an attempt that may have broken the terms. If too few
-// members remain for the agreed threshold, it has the highest one that they can have.
+// Subset is like [Terms.Without] but does not limit absences, so that an attempt that broke the
+// terms can be read. If too few members remain for the agreed threshold, it uses the highest valid
+// one.
 func (t Terms) Subset(absent schema.Members) (*Consortium, error) {
 	c := *t.Consortium
 	c.Threshold = min(t.Threshold(), (len(c.Members)-absent.Len()-1)/2)

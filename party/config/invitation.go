@@ -20,15 +20,15 @@ import (
 	"riskprop/schema"
 )
 
-// Limits of an invitation. Checking one takes time for each pair of an edition and a section.
+// Size limits for an invitation. Validation time grows with editions times sections.
 const (
 	maxInvitation = 4 << 20 // bytes
 	maxEditions   = 1000
 	maxSections   = 5000
 )
 
-// An invitation is a txtar archive. Each edition begins with an empty section "from MONTH", and has
-// the sections that it replaces from that month on.
+// An invitation is a txtar archive. Each edition is an empty section named "from MONTH", followed
+// by sections that override earlier ones from that month on.
 const (
 	invitationKind   = "riskprop invitation"
 	newestInvitation = 2
@@ -41,7 +41,7 @@ const (
 	earlierSection    = "earlier.yaml" // a consortium from before the first invitation; may be repeated
 	serversSection    = "servers.yaml"
 	logSection        = "log.yaml" // overrides the log in serversSection, which applies to all months
-	caSection         = "ca.pem"   // empty: the system's roots
+	caSection         = "ca.pem"   // if empty, the system's root CAs are used
 	sessionSection    = "session.yaml"
 	codesSection      = "codes.yaml"
 	version2Section   = "version 2" // empty; upgrades an invitation that began with version 1
@@ -54,23 +54,23 @@ func invitationHead(version int) string {
 var version2Summary = []string{"a failed attempt is retried automatically, " +
 	"max_runs is 1 unless the template sets it, and riskprop 0.3.0 cannot take part"}
 
-// Invitation has everything that the parties of a consortium share, and has shared. It only grows:
-// a change appends an edition. The zero value has none yet, and serves for [Invitation.Amend].
+// Invitation holds a consortium's shared configuration and its history. It is append-only: each
+// change adds an edition. The zero value is empty and ready for [Invitation.Amend].
 type Invitation struct {
 	text     []byte
 	sections []section
-	months   []string // with which editions begin, sorted; the first is "" if it applies to any
+	months   []string // first month of each edition, sorted; "" means from the start
 
-	suppliedLog string // the Log that it has given the Party that holds it, if any
+	suppliedLog string // value that this invitation supplied for its owner's Party.Log, if any
 }
 
-// section is a part of an edition. Its name says which of the fields after summary are set.
+// section is one file of an edition. Its name determines which of the fields after summary are set.
 type section struct {
 	name    string
-	from    string // "" for any month: servers, CA and earlier consortia have no first month
-	edition int    // counted from 1
+	from    string // first month in effect; "" means all, as for servers, CA and earlier consortia
+	edition int    // edition number, starting at 1
 	data    []byte
-	summary []string // what it says, for people
+	summary []string // human-readable description of the contents
 
 	consortium    *Consortium
 	servers       []string
@@ -78,10 +78,10 @@ type section struct {
 	allowNonTLS   bool
 	log           string
 	codes         codes
-	session       string // the template's name for it, with the word MONTH
+	session       string // session name in the template, with MONTH unexpanded
 }
 
-// terms are the sections that apply to a month, by name.
+// terms holds the sections in effect for one month, keyed by section name.
 type terms map[string]section
 
 func (v *Invitation) terms(month string) terms {
@@ -98,8 +98,8 @@ func isInvitation(data []byte) bool {
 	return bytes.HasPrefix(bytes.TrimLeft(data, "\ufeff \t\r\n"), []byte(invitationKind))
 }
 
-// LoadInvitation reads an invitation that must have a fingerprint or a full digest, in either case
-// and with any dashes or spaces. It parses nothing of a file that has another.
+// LoadInvitation reads the invitation at path, and parses it only if it matches fingerprint, which
+// may also be the full digest. Case, dashes and spaces in fingerprint are ignored.
 func LoadInvitation(path, fingerprint string) (*Invitation, error) {
 	separates := func(r rune) bool { return unicode.In(r, unicode.Dash, unicode.White_Space) }
 	groups := strings.FieldsFunc(fingerprint, separates)
@@ -121,14 +121,15 @@ func LoadInvitation(path, fingerprint string) (*Invitation, error) {
 			return ParseInvitation(path, candidate)
 		}
 	}
-	// The error does not show the right one, which would only be copied.
+	// Omit the file's fingerprint from the error, or users would copy it without verifying it.
 	return nil, fmt.Errorf("%s does not match this fingerprint: check with the operator that the %d digits are "+
 		"the invitation fingerprint from riskprop invite, not the consortium fingerprint; "+
 		"if so, the file is another edition or was modified, so ask for it again as an attachment",
 		path, 2*len(want))
 }
 
-// trailingSpace matches what copying may add to lines. The digest covers it, so plainText keeps it.
+// trailingSpace matches whitespace that copying and pasting may append to lines. Such whitespace is
+// part of the digest, so plainText must not strip it.
 var trailingSpace = regexp.MustCompile(`(?m)[ \t]+$`)
 
 func errNoInvitation(file string) error {
@@ -142,7 +143,8 @@ func ParseInvitation(file string, data []byte) (*Invitation, error) {
 	return parseInvitation(file, data, nil)
 }
 
-// parseInvitation names a section in errors by its path in sources, if it has one.
+// parseInvitation implements ParseInvitation. sources optionally maps section names to the file or
+// flag to cite in errors.
 func parseInvitation(file string, data []byte, sources map[string]string) (*Invitation, error) {
 	v := &Invitation{text: plainText(data)}
 	archive := txtar.Parse(v.text)
@@ -192,7 +194,7 @@ func parseInvitation(file string, data []byte, sources map[string]string) (*Invi
 	return v, nil
 }
 
-// plainText undoes what mail programs and editors do to a text.
+// plainText normalizes whitespace and byte order marks, which mail programs and editors may alter.
 func plainText(data []byte) []byte {
 	text := strings.Trim(plainSpace.Replace(string(data)), "\ufeff \t\n")
 	return []byte(text + "\n")
@@ -209,7 +211,7 @@ func (s *section) parse(source string) (err error) {
 			return err
 		}
 		s.summary = s.consortium.summary()
-		if s.name == earlierSection { // none replaces another
+		if s.name == earlierSection { // a unique name keeps these sections from overriding each other
 			s.name += s.consortium.Fingerprint()
 			s.from = ""
 		}
@@ -246,9 +248,9 @@ func (s *section) parse(source string) (err error) {
 // sampleMonth stands in for any month when a template is checked.
 const sampleMonth = "2026-11"
 
-// checkTemplate returns an error unless a session file serves for every month.
+// checkTemplate returns an error unless the session file is usable as a template for any month.
 func checkTemplate(file string, data []byte) error {
-	for _, month := range []string{sampleMonth, "2027-02"} { // a literal month fits at most one
+	for _, month := range []string{sampleMonth, "2027-02"} { // two months, to detect a hard-coded one
 		s, err := parseMonthly(file, data, month)
 		if err != nil {
 			return err
@@ -262,7 +264,7 @@ func checkTemplate(file string, data []byte) error {
 	return nil
 }
 
-// check returns an error if the terms are incomplete, or do not fit together.
+// check returns an error if the terms are incomplete or inconsistent.
 func (t terms) check() error {
 	if t.consortium() == nil || t[serversSection].servers == nil || t[sessionSection].data == nil {
 		return errors.New("an invitation needs the public files, --server and --session")
@@ -294,25 +296,25 @@ func (t terms) session(month string) (*Session, error) {
 	return parseMonthly("the invitation's session template", t[sessionSection].data, month)
 }
 
-// sample returns the session of sampleMonth.
+// sample returns the session template expanded for sampleMonth.
 func (t terms) sample() *Session {
-	s, _ := t.session(sampleMonth) // check has parsed it
+	s, _ := t.session(sampleMonth) // already validated by terms.check
 	return s
 }
 
-// manifest returns the parameters of sampleMonth.
+// manifest returns the effective session parameters for sampleMonth.
 func (t terms) manifest() schema.PropagateManifest { return t.manifestOf(t.sample()) }
 
-// manifestOf returns the parameters that a session on these terms uses. MaxRuns is the limit that
-// applies, which the signed manifest may lack.
+// manifestOf returns the effective parameters of s under these terms. MaxRuns includes the default
+// limit, which the signed manifest omits.
 func (t terms) manifestOf(s *Session) schema.PropagateManifest {
 	m := s.withThreshold(t.consortium())
 	m.MaxRuns = t.maxRuns(s)
 	return m
 }
 
-// Month returns the session of a month, such as 2026-11 or last, and its members. Before the
-// first edition, the consortium is nil.
+// Month returns the session and consortium for month, such as "2026-11" or "last". The consortium
+// is nil if month precedes the first edition.
 func (v *Invitation) Month(month string) (*Session, *Consortium, error) {
 	_, named := cutMonth("@"+month, time.Now())
 	if named == "" {
@@ -322,7 +324,8 @@ func (v *Invitation) Month(month string) (*Session, *Consortium, error) {
 	return s, v.terms(named).consortium(), err
 }
 
-// Consortium returns the parties of the latest months, with the former rosters.
+// Consortium returns the latest consortium, with the invitation's other rosters in its Former
+// field.
 func (v *Invitation) Consortium() *Consortium {
 	current := *v.terms(lastMonth).consortium()
 	for _, s := range slices.Backward(v.sections) {
@@ -333,7 +336,8 @@ func (v *Invitation) Consortium() *Consortium {
 	return &current
 }
 
-// Learns reports whether the method of the latest months is meant for the scores of a model.
+// Learns reports whether the latest terms use the neighbourhood method, which is designed for
+// initial scores from a trained model.
 func (v *Invitation) Learns() bool { return v.terms(lastMonth).manifest().Neighbourhood }
 
 // Marshal returns the text of the invitation.
@@ -342,8 +346,8 @@ func (v *Invitation) Marshal() []byte { return bytes.Clone(v.text) }
 // Fingerprint returns the first half of [Invitation.Digest], in the form of [Consortium.Fingerprint].
 func (v *Invitation) Fingerprint() string { return fingerprint(invitationDigest(v.text)) }
 
-// Digest returns a digest of the whole invitation: 256 bits as 8 groups of 8 hexadecimal digits.
-// Unlike the fingerprint, it resists an author who searches for two texts with the same value.
+// Digest returns a 256-bit digest of the whole invitation as 8 groups of 8 hexadecimal digits.
+// Unlike the fingerprint, it resists a collision search by the invitation's author.
 func (v *Invitation) Digest() string {
 	digest := invitationDigest(v.text)
 	return hexGroups(digest[:], 4)
@@ -351,8 +355,8 @@ func (v *Invitation) Digest() string {
 
 func invitationDigest(text []byte) [32]byte { return schema.Digest("riskprop/v1 invitation", text) }
 
-// Roots returns the certificates that a file of CAs stands for: the latest ones if it is
-// an invitation, and otherwise its content.
+// Roots returns the root certificates in a CA file. If data is an invitation, it returns the latest
+// CA section; otherwise it returns data unchanged.
 func Roots(file string, data []byte) ([]byte, error) {
 	if !isInvitation(data) {
 		return data, nil

@@ -8,23 +8,23 @@ import (
 	"riskprop/schema"
 )
 
-// MonthlyAbsence says how many members may be missing in some months.
-// It is exported for riskprop's own commands.
+// MonthlyAbsence describes how many members may be absent from runs in a range of months.
 type MonthlyAbsence struct {
 	Months
 	Spare   int    `json:"spare"`
 	StartBy string `json:"start_by,omitempty"` // as in the template; empty if Spare is 0
 
-	// The highest threshold, up to the agreed one, at which start_by would spare more members, and
-	// their number. Both are 0 if there is none.
+	// PossibleThreshold is the highest threshold, up to the agreed one, at which start_by would
+	// allow more than Spare absences, and PossibleSpare is how many. Both are 0 if there is no such
+	// threshold.
 	PossibleThreshold int `json:"possible_threshold,omitempty"`
 	PossibleSpare     int `json:"possible_spare,omitempty"`
 
-	needs string // what that takes
+	needs string // changes to the terms required to allow PossibleSpare absences
 }
 
-// Absences returns what the terms of all months say about missing members, in order.
-// It is exported for riskprop's own commands.
+// Absences returns the rules on absent members for all months, in chronological order. It is
+// exported for riskprop's own commands.
 func (v *Invitation) Absences() []MonthlyAbsence {
 	spans, all := bySpan(v, terms.absence)
 	for i := range all {
@@ -63,7 +63,7 @@ func (t terms) absence() (a MonthlyAbsence) {
 	return a
 }
 
-// setting returns a value of the template as it is written, with the word MONTH.
+// setting returns the template's value for key, with MONTH unexpanded, or "" if it is not set.
 func (s section) setting(key string) (text string) {
 	top, err := parseYAML(sessionSection, s.data, fileLimits)
 	if err != nil {
@@ -77,7 +77,8 @@ func (s section) setting(key string) (text string) {
 	return text
 }
 
-// Describe returns the rule in words, with what would allow more and its price.
+// Describe explains the rule in words, including any change that would allow more absences and its
+// security cost.
 func (a MonthlyAbsence) Describe() string {
 	rule := "all banks must take part"
 	if a.Spare > 0 {
@@ -90,7 +91,7 @@ func (a MonthlyAbsence) Describe() string {
 	return fmt.Sprintf("%s, %s; %d could be missing if the terms had %s", a.Phrase(), rule, a.PossibleSpare, a.needs)
 }
 
-// absence warns if more members can be left out, or sooner.
+// absence warns if a run may proceed with more members absent, or after a shorter wait for them.
 func (c *monthComparison) absence() {
 	before := Terms{Session: c.old, Consortium: c.before.consortium(), Version: c.before.version()}.Spare()
 	after := Terms{Session: c.next, Consortium: c.after.consortium(), Version: c.after.version()}.Spare()

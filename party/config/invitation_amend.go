@@ -19,29 +19,32 @@ import (
 	"riskprop/party/dates"
 )
 
-// Amendment is a change to an invitation. What is empty stays as it is.
+// Amendment is a change to an invitation. Empty fields leave the corresponding terms unchanged.
 type Amendment struct {
-	From       string // the first month; empty: any in a first edition, and otherwise the current one
+	// From is the first month affected. If empty, it defaults to the current month, or in a first
+	// edition to all months (last month if Log is periodic).
+	From       string
 	Consortium *Consortium
-	Earlier    []*Consortium // that used the log before there was an invitation
+	Earlier    []*Consortium // consortia that used the log before there was an invitation
 	Servers    []string
-	Log        string // with the ending -YEAR or -MONTH, one for each period; see docs/operations.md
+	Log        string // log name; a -YEAR or -MONTH suffix means one log per period (docs/operations.md)
 
 	SharedAccount *bool // all parties use one NATS account
-	AllowNonTLS   bool  // Servers may have nats:// on other machines
+	AllowNonTLS   bool  // allow unencrypted nats:// addresses of remote hosts in Servers
 
-	// Paths of files. The CA none stands for the system's roots.
+	// Paths of the files to embed. A CA of "none" selects the system's root CAs.
 	CA, Session, Codes string
 
-	Version int // of the invitation; in a first edition, 0 stands for the newest
+	Version int // invitation format version; in a first edition, 0 means the newest
 
-	// Repeat is a month that gets one more run, under a new name and with enough time. Consortium,
-	// Session and Codes then apply to that month alone, and the other fields must be empty.
+	// Repeat is a month to run again, under a new session name and with the deadline extended if
+	// necessary. Consortium, Session and Codes then apply to that month alone, and the other fields
+	// must be empty.
 	Repeat string
 }
 
-// Amend returns the invitation with one more edition, or itself if nothing changes. A repeat takes
-// several editions.
+// Amend returns the invitation with a appended as a new edition, or v itself if nothing changes. A
+// repeat appends several editions.
 func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	if a.Repeat != "" {
 		return v.repeat(a, time.Now())
@@ -64,7 +67,7 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 			"add --format 2 once every party runs this release")
 	}
 	for _, server := range a.Servers {
-		if checkServer("tls://"+server) == nil { // so it has no login, and can be quoted
+		if checkServer("tls://"+server) == nil { // a valid address has no credentials, so it is safe to print
 			return nil, fmt.Errorf("--server needs tls:// before the address: use %q", "tls://"+server)
 		}
 		if err := CheckServer(server, a.AllowNonTLS); err != nil {
@@ -111,7 +114,8 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	return parseInvitation("the invitation", text, sources)
 }
 
-// sections returns what an amendment says, unchecked. last is the present section of the servers.
+// sections converts the amendment to archive sections without validating them. last is the current
+// servers section, which supplies defaults.
 func (a Amendment) sections(last section) (sections []txtar.File, err error) {
 	add := func(name string, data []byte) { sections = append(sections, txtar.File{Name: name, Data: data}) }
 	for _, c := range a.Earlier {
@@ -159,8 +163,8 @@ func (a Amendment) sections(last section) (sections []txtar.File, err error) {
 	return sections, nil
 }
 
-// serverSettings returns the lines of the servers' section that differ from their defaults. Release
-// 0.4.0 refuses an invitation that has one, and must go on reading all others.
+// serverSettings returns YAML lines for the non-default server options. Defaults are omitted for
+// compatibility with release 0.4.0, which rejects these keys.
 func serverSettings(sharedAccount, allowNonTLS bool) (lines []string) {
 	if sharedAccount {
 		lines = append(lines, "shared_account: true")
@@ -171,9 +175,9 @@ func serverSettings(sharedAccount, allowNonTLS bool) (lines []string) {
 	return lines
 }
 
-// fitTemplate checks an amendment's template against the members of its first month, while errors
-// can still name the lines of the given file. For version 1, which release 0.3.0 must be able to
-// read, it removes start_by and mean_score from the section.
+// adaptTemplate checks the amendment's template against the members for month, while errors can
+// still cite lines of the original file. For version 1, it removes start_by and mean_score so that
+// release 0.3.0 can read the template.
 func (v *Invitation) fitTemplate(sections []txtar.File, a Amendment, month string) error {
 	if a.Session == "" {
 		return nil
@@ -196,7 +200,7 @@ func (v *Invitation) fitTemplate(sections []txtar.File, a Amendment, month strin
 	return err
 }
 
-// versionAfter returns the version that the latest months have with an amendment.
+// versionAfter returns the format version of the latest terms once a is applied.
 func (v *Invitation) versionAfter(a Amendment) int {
 	if v.text == nil {
 		return cmp.Or(a.Version, newestInvitation)
@@ -204,7 +208,8 @@ func (v *Invitation) versionAfter(a Amendment) int {
 	return max(a.Version, v.terms(lastMonth).version())
 }
 
-// fitCodes refuses codes for version 1 that release 0.3.0 would refuse or ignore.
+// checkCodesVersion returns an error if the codes section of a version 1 invitation uses features
+// that release 0.3.0 would reject or ignore.
 func (v *Invitation) fitCodes(sections []txtar.File, a Amendment) error {
 	at := slices.IndexFunc(sections, func(f txtar.File) bool { return f.Name == codesSection })
 	if at < 0 || v.versionAfter(a) > 1 {
@@ -218,12 +223,13 @@ func (v *Invitation) fitCodes(sections []txtar.File, a Amendment) error {
 	return err
 }
 
-// templateIn returns the session's section, which must be there.
+// templateIn returns the session template in sections. It panics if there is none.
 func templateIn(sections []txtar.File) *txtar.File {
 	return &sections[slices.IndexFunc(sections, func(f txtar.File) bool { return f.Name == sessionSection })]
 }
 
-// certificatesIn returns the certificates of a PEM file, without any private key beside them.
+// certificatesIn returns the certificates in PEM data, dropping everything else, such as private
+// keys.
 func certificatesIn(data []byte) (certificates []byte) {
 	data = bytes.ReplaceAll(data, []byte("\ufeff"), []byte("\n"))
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
@@ -234,9 +240,8 @@ func certificatesIn(data []byte) (certificates []byte) {
 	return certificates
 }
 
-// Changes says, month by month, which lines of an earlier invitation are removed and which are
-// added. Without an earlier one it tells the history. It returns an error unless the invitation
-// continues the earlier one.
+// Changes returns a month-by-month diff from earlier to v, or the full history of v if earlier is
+// nil. It returns an error unless v extends earlier.
 func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 	if err := v.continues(earlier); err != nil {
 		return nil, err
@@ -264,8 +269,8 @@ func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 	return lines, nil
 }
 
-// continues returns an error unless the invitation consists of an earlier one, which may be nil,
-// and any further editions.
+// checkExtends returns an error unless v consists of earlier, which may be nil, followed by zero or
+// more editions.
 func (v *Invitation) continues(earlier *Invitation) error {
 	earlier = cmp.Or(earlier, &Invitation{text: txtar.Parse(v.text).Comment})
 	rest, continues := bytes.CutPrefix(v.text, earlier.text)
@@ -280,7 +285,8 @@ func (v *Invitation) continues(earlier *Invitation) error {
 	return nil
 }
 
-// summary returns that of a section. The consortium's ends with the threshold that sessions use.
+// summary returns the summary of the named section. For the consortium, it appends the effective
+// threshold.
 func (t terms) summary(name string) []string {
 	if name != consortiumSection || t.consortium() == nil {
 		return t[name].summary
@@ -313,7 +319,7 @@ func (t terms) changes(before terms) (lines []string) {
 	return lines
 }
 
-// summary has a line for each party, which changes with its keys.
+// summary returns one line per party, identifying the party and its keys.
 func (c *Consortium) summary() (lines []string) {
 	for _, p := range c.parties() {
 		lines = append(lines, p.summary())
@@ -329,7 +335,7 @@ func (p Public) summary() string {
 	return line
 }
 
-// summarizeCA has a line for each certificate, and an error for anything else.
+// summarizeCA returns one line per certificate, or an error if data contains anything else.
 func summarizeCA(file string, data []byte) (lines []string, err error) {
 	if !bytes.Equal(data, certificatesIn(data)) {
 		return nil, fmt.Errorf("%s contains data other than certificates: "+
@@ -346,10 +352,11 @@ func summarizeCA(file string, data []byte) (lines []string, err error) {
 	return lines, nil
 }
 
-// settingsOf returns the lines of a YAML file that are no comments, without runs of spaces.
+// settingsOf returns the non-empty lines of a YAML file, with comments stripped and whitespace
+// collapsed.
 func settingsOf(data []byte) (lines []string) {
 	for line := range strings.Lines(string(data)) {
-		if !strings.ContainsAny(strings.Split(line, "#")[0], `"'`) { // or the # may be part of a value
+		if !strings.ContainsAny(strings.Split(line, "#")[0], `"'`) { // a # after a quote may be part of a value
 			line, _, _ = strings.Cut(" "+line, " #")
 		}
 		if words := strings.Fields(line); len(words) > 0 {

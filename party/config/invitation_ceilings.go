@@ -11,10 +11,10 @@ import (
 	"riskprop/schema"
 )
 
-// nearCeiling is the percentage of its ceiling from which a bank is warned.
+// nearCeilingPercent is the percentage of its account ceiling at which a bank gets a warning.
 const nearCeiling = 90
 
-// ceilings reads max_accounts as a mapping from member to number.
+// ceilings reads the per-member form of max_accounts into s.Ceilings.
 func (m *mapping) ceilings(s *Session) {
 	s.Ceilings = make(map[string]int)
 	for _, entry := range entries(m.fields["max_accounts"]) {
@@ -36,8 +36,8 @@ func (m *mapping) ceilings(s *Session) {
 	}
 }
 
-// CheckCeilings returns an error if the file has ceilings, but not for exactly the members of a
-// consortium, the absent ones included. It is exported for riskprop's own commands.
+// CheckCeilings returns an error unless the session's ceilings, if any, cover exactly the members
+// of c, including absent ones. It is exported for riskprop's own commands.
 func (s *Session) CheckCeilings(c *Consortium) error {
 	const both = "; when the members change, run invite with both their public files and --session"
 	members := slices.Concat(c.roster.Names(), c.Absent)
@@ -51,14 +51,14 @@ func (s *Session) CheckCeilings(c *Consortium) error {
 	switch {
 	case s.Ceilings == nil || len(missing) == 0:
 		return nil
-	case len(s.ceilingKeys) == 0: // set by a program
+	case len(s.ceilingKeys) == 0: // Ceilings was set in code, so there is no line to cite
 		return fmt.Errorf("the session's Ceilings omit %s: add a number for every member", human.List(missing))
 	}
 	return errorAt(s.file, s.ceilingKeys[0],
 		fmt.Sprintf("max_accounts is missing %s: add a number for every member%s", human.List(missing), both))
 }
 
-// ceiling returns the most accounts that a bank may announce.
+// ceiling returns the maximum number of accounts that bank may announce.
 func (s *Session) ceiling(bank string) int {
 	return cmp.Or(s.Ceilings[bank], int(s.propagate.MaxAccounts), schema.MaxAccounts)
 }
@@ -82,21 +82,21 @@ func (s *Session) CheckAccounts(bank string, accounts int) (warnings []string, e
 	return nil, nil
 }
 
-// MonthlyCeilings are the ceilings of some months. It is exported for riskprop's own commands.
+// MonthlyCeilings lists the banks' ceilings for a range of months.
 type MonthlyCeilings struct {
 	Months
-	Banks []Ceiling `json:"banks"` // empty: none are agreed
+	Banks []Ceiling `json:"banks"` // empty if no ceilings were agreed
 }
 
-// Ceiling is the most that a bank may announce and get. It is exported for riskprop's own commands.
+// Ceiling limits how many accounts a bank may announce and how many scores it may receive.
 type Ceiling struct {
 	Name     string `json:"name"`
 	Accounts int    `json:"accounts"`
-	Scores   int    `json:"scores"` // in one run
+	Scores   int    `json:"scores"` // maximum scores received per run
 }
 
-// Ceilings returns the months that have ceilings, or a share of scores that needs them, in order.
-// It is exported for riskprop's own commands.
+// Ceilings returns the ceilings for each range of months, in order. A range without ceilings is
+// included only if it sets alert_share or open_share. It is exported for riskprop's own commands.
 func (v *Invitation) Ceilings() []MonthlyCeilings {
 	all := []MonthlyCeilings{}
 	spans, banks := bySpan(v, terms.ceilings)
@@ -108,7 +108,8 @@ func (v *Invitation) Ceilings() []MonthlyCeilings {
 	return all
 }
 
-// ceilings returns nil if there are none, and every bank gets all its scores anyway.
+// ceilings returns the banks' ceilings, sorted by name. It returns nil only if the terms set
+// neither ceilings nor a limit on the share of scores released.
 func (t terms) ceilings() []Ceiling {
 	s := t.sample()
 	scores := s.propagate.Opened
@@ -124,7 +125,7 @@ func (t terms) ceilings() []Ceiling {
 	return banks
 }
 
-// ceilings warns of the members that may announce more accounts.
+// ceilings warns if any member's account ceiling is raised.
 func (c *monthComparison) ceilings() {
 	var changes []string
 	for _, name := range c.after.consortium().roster.Names() {

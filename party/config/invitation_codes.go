@@ -12,12 +12,12 @@ import (
 	"riskprop/schema"
 )
 
-// codes are the part of a mapping that is the same at all banks.
+// codes holds the export mapping settings that all banks share.
 type codes struct {
-	banks map[string]string // members, by code
-	zone  *time.Location    // nil: not given
+	banks map[string]string // member names by bank code
+	zone  *time.Location    // nil if not set
 
-	currency string // empty: not given
+	currency string // base currency; empty if not set
 	rates    map[string]Rate
 }
 
@@ -28,7 +28,7 @@ func parseCodes(file string, data []byte) (codes, error) {
 	return c, m.verdict(nil)
 }
 
-// banks is the optional field with the names of banks by their codes.
+// banks reads the optional banks field, which maps bank codes to bank names.
 func (m *mapping) banks() map[string]string {
 	if !m.has("banks") {
 		return nil
@@ -41,13 +41,13 @@ func (m *mapping) banks() map[string]string {
 	return banks
 }
 
-// listedCode matches a BIC, an IBAN prefix or a national bank code, and hardly a word of a name.
+// listedCode matches a BIC, an IBAN prefix or a national bank code, but rarely a word in a bank's
+// name.
 var listedCode = regexp.MustCompile(`^([A-Z0-9]{8}|[A-Z0-9]{11}|[a-z0-9]{8}|[a-z0-9]{11}|` +
 	`[A-Z]{2} ?[A-Z]{4}|[A-Z]{4}|([A-Z]{2})?[0-9 -]{3,})$`)
 
-// SplitCodes returns the members by code, with an added entry for each code in a key such as
-// "BOBBNL2A, BOBBBEBB". Digests cover the keys as they are written.
-// It is exported for riskprop's own commands.
+// SplitCodes returns a copy of banks with an extra entry for each code in a multi-code key such as
+// "BOBBNL2A, BOBBBEBB". Digests are computed over the original keys.
 func SplitCodes(banks map[string]string) map[string]string {
 	split := make(map[string]string)
 	short := func(word string) bool { return len(word) < 8 } // a single code can have spaces
@@ -67,9 +67,9 @@ func SplitCodes(banks map[string]string) map[string]string {
 	return split
 }
 
-// Complete gives a bank's mapping the dates of a month, such as 2026-11, and the bank codes, time
-// zone, currency and rates for that month. For a month before the bank joined, they are those of its
-// first month.
+// Complete fills in m with the date range, bank codes, time zone, currency and rates for month,
+// such as "2026-11". If bank joined after month, all but the dates come from its first month as a
+// member.
 func (v *Invitation) Complete(m *Map, bank, month string) error {
 	start, err := time.Parse(dates.MonthLayout, month)
 	if err != nil || m.Time.Layout == "" {

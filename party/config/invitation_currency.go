@@ -14,14 +14,14 @@ import (
 	"riskprop/crypto/fixed"
 )
 
-// Files that prepare adds to a bank's folder. No score depends on them.
+// Auxiliary files that riskprop prepare writes to a bank's data folder. They do not affect scores.
 const (
 	TotalsFile   = "totals.json"
-	AdjacentFile = "adjacent.csv" // payments with other banks on the days around the periods, with dates
+	AdjacentFile = "adjacent.csv" // dated payments with other banks just before and after the periods
 )
 
-// PreparedCurrency returns the currency in which prepare has written a bank's folder, or "".
-// It is exported for riskprop's own commands.
+// PreparedCurrency returns the currency of the data that riskprop prepare wrote to dir, or "" if
+// unknown.
 func PreparedCurrency(dir string) string {
 	var totals struct{ Currency string }
 	text, _ := disk.ReadText(filepath.Join(dir, TotalsFile)) // the file is optional
@@ -33,12 +33,11 @@ func PreparedCurrency(dir string) string {
 
 var currencyCode = regexp.MustCompile(`^[A-Z]{3}$`)
 
-// IsCurrencyCode reports whether a text has the form of an ISO 4217 code. There is no list, since
-// all releases must accept the same invitations.
-// It is exported for riskprop's own commands.
+// IsCurrencyCode reports whether text has the form of an ISO 4217 code. It uses no list of known
+// currencies, since all releases must accept the same invitations.
 func IsCurrencyCode(text string) bool { return currencyCode.MatchString(text) }
 
-// currency is the optional field with the code of a currency.
+// currency reads the optional currency field, a three-letter code.
 func (m *mapping) currency() string {
 	code := FoldValue(m.textOr("currency", ""))
 	if code != "" && !IsCurrencyCode(code) {
@@ -47,7 +46,7 @@ func (m *mapping) currency() string {
 	return code
 }
 
-// rates is the optional field with what each currency is worth.
+// rates reads the optional rates field, which maps currencies to exchange rates.
 func (m *mapping) rates() map[string]Rate {
 	if !m.has("rates") {
 		return nil
@@ -64,7 +63,7 @@ func (m *mapping) rates() map[string]Rate {
 	return rates
 }
 
-// agreedRates returns the rates of an invitation, which include that of its currency.
+// agreedRates reads an invitation's exchange rates and adds a rate of 1 for base.
 func (m *mapping) agreedRates(base string) map[string]Rate {
 	if base == "" {
 		m.exclude("needs a base currency, such as currency: EUR", "rates")
@@ -80,8 +79,9 @@ func (m *mapping) agreedRates(base string) map[string]Rate {
 	return rates
 }
 
-// completeRates gives a mapping the agreed currency and rates. The mapping may have rates for
-// further currencies. If its amounts are in cents, it lists all that it needs, at a hundredth.
+// completeRates adds the agreed currency and rates to m, which may define further currencies. A
+// mapping with amounts in cents inherits no rates: it must list each one it needs, at a hundredth
+// of the agreed value.
 func (c codes) completeRates(m *Map) error {
 	if c.currency == "" {
 		return nil
@@ -90,7 +90,7 @@ func (c codes) completeRates(m *Map) error {
 	for _, name := range slices.Sorted(maps.Keys(m.Rates)) {
 		own, code := m.Rates[name], FoldValue(name)
 		switch agreed := c.rates[code]; {
-		case own == agreed, name == "GBp": // pence
+		case own == agreed, name == "GBp": // GBp means pence, so the GBP rate does not apply
 		case own == OneRate && IsCurrencyCode(code) && m.Rates[c.currency] != OneRate:
 			return fmt.Errorf("rates converts to %s, but the invitation's currency is %s: remove rates, "+
 				"or write what each currency is worth in %[2]s", code, c.currency)

@@ -9,21 +9,22 @@ import (
 	"riskprop/party/dates"
 )
 
-// A template can have the word MONTH anywhere, so no month stands for another. A review parses it
-// for each month in a window around the present, which reaches as far back as monthly does. Outside
-// the window, bisection finds the month in which a relative time overtakes a fixed one.
+// MONTH can appear anywhere in a template, so checking one month is not enough. A review checks
+// every month in this window around the present, which reaches as far back as riskprop monthly
+// does. Outside it, bisection finds the month in which a month-relative time overtakes a fixed one.
 const (
 	monthsBack  = 120
 	monthsAhead = 36
 )
 
-// Every time that is relative to one of these months is in range. They stand in for the open ends.
+// These months replace the open ends of a range. Any template time relative to them is still within
+// the valid range.
 const (
 	distantPast   = "1970-02"
 	distantFuture = "9996-12"
 )
 
-// monthComparison finds what gets weaker in one month of a span.
+// monthComparison detects weakened terms in a single month.
 type monthComparison struct {
 	comparison
 	month     string
@@ -57,7 +58,7 @@ func (c *comparison) eachMonth() {
 func (c *comparison) bisect(a, b *monthComparison) []*monthComparison {
 	from, until := monthNumber(a.month), monthNumber(b.month)
 	now := monthNumber(dates.Month(c.Now))
-	same := func(v, w TermWarning) bool { // a kind of payment can have another name in every month
+	same := func(v, w TermWarning) bool { // ignore leave_out details: payment kinds may contain MONTH
 		return v == w || (v.Term == "leave_out" && w.Term == v.Term)
 	}
 	switch outside := until < now-monthsBack || from > now+monthsAhead; {
@@ -71,7 +72,7 @@ func (c *comparison) bisect(a, b *monthComparison) []*monthComparison {
 }
 
 func monthNumber(month string) int {
-	start, _ := time.Parse(dates.MonthLayout, month) // the callers have valid months
+	start, _ := time.Parse(dates.MonthLayout, month) // callers pass valid months
 	return 12*start.Year() + int(start.Month())
 }
 

@@ -7,11 +7,11 @@ import (
 	"riskprop/schema"
 )
 
-// MonthOf returns the month of a session whose manifest is not at hand: the one to which an edition
-// gives that id, or else the only one in the id, or "". The invitation may be nil.
-// It is exported for riskprop's own commands.
+// MonthOf infers a session's month from its ID. It returns the month for which an edition uses that
+// ID, or else the only month in the ID, or "". v may be nil. It is exported for riskprop's own
+// commands.
 func (v *Invitation) MonthOf(session string) string {
-	var candidates []string // every template has the month in its id
+	var candidates []string // session IDs from a template always contain their month
 	for end := len(lastMonth); end <= len(session); end++ {
 		if month := session[end-len(lastMonth) : end]; IsMonth(month) {
 			candidates = append(candidates, month)
@@ -32,8 +32,8 @@ func (v *Invitation) MonthOf(session string) string {
 	return only
 }
 
-// Invited returns the consortium that the invitation has for a month, or for that of a session. It
-// is nil without an invitation, without such a month, and before the first edition.
+// Invited returns the invitation's consortium for session, which is a session ID or a month. It
+// returns nil if there is no invitation, or the month is unknown or precedes the first edition.
 func (c *Consortium) Invited(session string) *Consortium {
 	month := c.Invitation.MonthOf(session)
 	if c.Invitation == nil || month == "" {
@@ -42,8 +42,8 @@ func (c *Consortium) Invited(session string) *Consortium {
 	return c.Invitation.terms(month).consortium()
 }
 
-// History returns the terms that the editions have given a month, the newest first and each once.
-// It is exported for riskprop's own commands.
+// History returns the distinct terms that month has had across editions, newest first. It is
+// exported for riskprop's own commands.
 func (v *Invitation) History(month string) (history []Terms) {
 	past := Invitation{sections: slices.Clone(v.sections), months: v.months}
 	for edition := len(v.months); edition > 0; edition-- {
@@ -60,8 +60,8 @@ func (v *Invitation) History(month string) (history []Terms) {
 	return history
 }
 
-// EarlierRuns returns the ids of the sessions that a repeat follows, oldest first. It returns nil
-// for any other session. It is exported for riskprop's own commands.
+// EarlierRuns returns the IDs of the runs of month that preceded session, oldest first, or nil if
+// session is not a repeat. It is exported for riskprop's own commands.
 func (v *Invitation) EarlierRuns(month, session string) []string {
 	repeats := v.repeats(month)
 	repeat, found := repeats[session]
@@ -78,7 +78,8 @@ func (v *Invitation) EarlierRuns(month, session string) []string {
 	return slices.Compact(ids)
 }
 
-// HasThreshold reports whether an edition has the roster of a consortium with its threshold.
+// HasThreshold reports whether any edition lists a consortium with the same roster and threshold as
+// c.
 func (v *Invitation) HasThreshold(c *Consortium) bool {
 	return slices.ContainsFunc(v.sections, func(s section) bool {
 		return s.consortium != nil && s.consortium.WithRoster(c.roster) != nil && s.consortium.Threshold == c.Threshold

@@ -11,20 +11,20 @@ import (
 	"riskprop/schema"
 )
 
-// Excerpt has exactly what [Terms.Digest] covers. Unlike an invitation, it shows no servers, bank
-// codes or other months. It is exported for riskprop's own commands.
+// Excerpt holds exactly the values hashed into [Terms.Digest]. Unlike an invitation, it reveals no
+// servers, bank codes or other months.
 type Excerpt struct {
 	Version  uint8          `json:"version"`
 	Log      string         `json:"log"`
-	Manifest []byte         `json:"manifest"` // of the first attempt, with all members
-	Codes    []byte         `json:"codes"`    // their digest
+	Manifest []byte         `json:"manifest"` // encoded manifest of the first attempt, with all members
+	Codes    []byte         `json:"codes"`    // digest of the codes section; see Terms.Codes
 	StartBy  int64          `json:"start_by"` // Unix time, or 0
 	Ceilings map[string]int `json:"ceilings,omitempty"`
 
 	MeanScore uint32 `json:"mean_score,omitempty"` // in units of 1/schema.ShareUnit
 }
 
-// Excerpt returns the excerpt of terms that have a consortium.
+// Excerpt returns the values hashed into t.Digest. t.Consortium must not be nil.
 func (t Terms) Excerpt() Excerpt { return *t.excerpt }
 
 func (e Excerpt) digest() [32]byte {
@@ -32,13 +32,14 @@ func (e Excerpt) digest() [32]byte {
 	for _, name := range slices.Sorted(maps.Keys(e.Ceilings)) {
 		parts = append(parts, []byte(name), []byte(strconv.Itoa(e.Ceilings[name])))
 	}
-	if e.MeanScore > 0 { // a single part, where a ceiling has two
+	if e.MeanScore > 0 { // adds one element, so it cannot be confused with a ceiling, which adds two
 		parts = append(parts, fmt.Append(nil, e.MeanScore))
 	}
 	return schema.Digest("riskprop/v1 terms", parts...)
 }
 
-// Terms returns the terms of an untrusted excerpt, without Edition, MaxRuns and Codes.
+// Terms validates the untrusted excerpt against c and converts it to Terms, leaving Edition,
+// MaxRuns and Codes unset.
 func (e Excerpt) Terms(c *Consortium) (Terms, error) {
 	m, err := schema.Decode[schema.PropagateManifest](e.Manifest, schema.MaxHead)
 	if err != nil {

@@ -8,16 +8,16 @@ import (
 	"riskprop/party/dates"
 )
 
-// Leaver is a member of an open month that is no party in the latest months.
-// It is exported for riskprop's own commands.
+// Leaver is a bank that is missing from the latest consortium but is a member for a month that can
+// still run.
 type Leaver struct {
-	Public           // its newest
-	Until  time.Time // when the last of its months closes
+	Public           // the bank's newest public file
+	Until  time.Time // when the bank's last open month closes
 }
 
-// Leavers returns the banks that need a login besides the parties of [Invitation.Consortium]. A
-// month is open until its deadline, or without one for a year after its end.
-// The invitation may be nil. It is exported for riskprop's own commands.
+// Leavers returns the banks that are not in [Invitation.Consortium] but still need a login for an
+// open month. A month stays open until its deadline or, if it has none, for a year after it ends. v
+// may be nil. It is exported for riskprop's own commands.
 func (v *Invitation) Leavers(now time.Time) (leavers []Leaver) {
 	if v == nil {
 		return nil
@@ -25,7 +25,7 @@ func (v *Invitation) Leavers(now time.Time) (leavers []Leaver) {
 	until := make(map[string]time.Time)
 	for _, span := range v.spans() {
 		last, err := time.Parse(dates.MonthLayout, span.Until)
-		if err != nil { // the latest months have no end
+		if err != nil { // the final span is open-ended
 			continue
 		}
 		t := v.terms(span.Until)
@@ -50,9 +50,9 @@ func (v *Invitation) Leavers(now time.Time) (leavers []Leaver) {
 	return leavers
 }
 
-// newestEntry returns the public file that a party was given last. That is not always the last one
-// listed: once the party has left the months of its new login, an edition may restate an earlier
-// month, with the leaked one.
+// newestEntry returns the public file most recently assigned to the named party. This is not always
+// the last one listed: after the party is removed from the months that use its new login, an
+// edition may restate an earlier month with the old, leaked login.
 func (v *Invitation) newestEntry(name string) (newest Public) {
 	var since string
 	for i, s := range v.sections {
@@ -69,7 +69,7 @@ func (v *Invitation) newestEntry(name string) (newest Public) {
 	return newest
 }
 
-// entryIn returns the public file that some sections give a party in a month, or the zero value.
+// entryIn returns the named party's public file for month according to sections, or the zero value.
 func entryIn(sections []section, month, name string) Public {
 	for _, s := range slices.Backward(sections) {
 		if s.name == consortiumSection && s.from <= month {

@@ -15,16 +15,17 @@ import (
 	"riskprop/party/dates"
 )
 
-// The endings of a name that stands for one log in each period.
+// Log name suffixes that select a separate log per month or per year.
 const (
 	monthlyLog = "-" + monthly
 	yearlyLog  = "-YEAR"
 )
 
-// firstPeriod bounds the number of logs that an invitation can name.
+// firstPeriod is the earliest start for periodic logs. It bounds the number of logs in an
+// invitation.
 const firstPeriod = "2000-01"
 
-// expandLog returns the log that a name stands for in a month.
+// expandLog replaces a -MONTH or -YEAR suffix in name with month or its year.
 func expandLog(name, month string) string {
 	if prefix, found := strings.CutSuffix(name, monthlyLog); found {
 		return prefix + "-" + month
@@ -38,12 +39,13 @@ func expandLog(name, month string) string {
 
 func isPeriodic(name string) bool { return expandLog(name, sampleMonth) != name }
 
-// log returns the log of a month. The servers' section has that of the months without their own.
+// log returns the log name for month, from the log section if there is one and otherwise from the
+// servers section.
 func (t terms) log(month string) string {
 	return cmp.Or(expandLog(t[logSection].log, month), t[serversSection].log)
 }
 
-// logName returns the log's name as the operator has written it.
+// logName returns the log name with any -MONTH or -YEAR suffix unexpanded.
 func (t terms) logName() string { return cmp.Or(t[logSection].log, t[serversSection].log) }
 
 func (s *section) parseLog(source string) error {
@@ -60,9 +62,12 @@ func (s *section) parseLog(source string) error {
 	return m.verdict(nil)
 }
 
-// logTerm moves an amendment's log to a section that applies from a month on. The servers' section,
-// which applies to all months, keeps a consortium's first log, any under version 1, and, as in release
-// 0.3.0, a fixed one without a month, unless some months have their own log already.
+// logSections moves a.Log into a log section that takes effect in month from. The log instead stays
+// in the servers section, which applies to all months, if:
+//
+//   - it is the consortium's first log,
+//   - the invitation is version 1, or
+//   - it is not periodic, a.From is empty and no log section exists, as in release 0.3.0.
 func (v *Invitation) logTerm(a *Amendment, from string) ([]txtar.File, error) {
 	name := a.Log
 	if v.versionAfter(*a) == 1 && isPeriodic(name) {
@@ -84,23 +89,23 @@ func (v *Invitation) logTerm(a *Amendment, from string) ([]txtar.File, error) {
 	return []txtar.File{{Name: logSection, Data: fmt.Appendf(nil, "version: %d\nlog: %q\n", fileVersion, name)}}, nil
 }
 
-// Log is a log that an invitation names. It is exported for riskprop's own commands.
+// Log describes a log named in an invitation.
 type Log struct {
 	Name string
 
-	// Months reach from the first to the last month that has the log as a term. Members are the
-	// members of any such month, sorted.
+	// Months spans the first to the last month that uses the log. Members lists the banks that are
+	// members in any month that uses it, sorted.
 	Months
 	Members []string
 
-	// Replaced means that later editions have given all its months to other logs. It may never have
-	// existed. Months and Members are then those that it had.
+	// Replaced reports that later editions reassigned all of the log's months, so it may never have
+	// been created. Months and Members then hold their former values.
 	Replaced bool
 }
 
-// Logs returns the logs that any edition names, ordered by their first months. A log for each period
-// is listed up to the current month, or only for its first if that is yet to come.
-// It is exported for riskprop's own commands.
+// Logs returns the logs named by any edition, ordered by first month. Periodic logs are listed up
+// to the current period; if they start later, only the first is listed. It is exported for
+// riskprop's own commands.
 func (v *Invitation) Logs(now time.Time) []Log {
 	logs := v.assignedLogs(now)
 	for i, s := range slices.Backward(v.sections) {
@@ -119,7 +124,7 @@ func (v *Invitation) Logs(now time.Time) []Log {
 	return logs
 }
 
-// assignedLogs returns the logs in the terms of the months.
+// assignedLogs returns the logs that are still assigned to at least one month.
 func (v *Invitation) assignedLogs(now time.Time) (logs []Log) {
 	for _, span := range v.spans() {
 		t := v.terms(span.From)
@@ -142,7 +147,8 @@ func (v *Invitation) assignedLogs(now time.Time) (logs []Log) {
 	return logs
 }
 
-// periods divides a span wherever a name stands for another log, up to the current month's period.
+// periods splits span into one range per log that name expands to, stopping once the month current
+// is reached.
 func periods(name string, span Months, current string) (list []Months) {
 	if !isPeriodic(name) {
 		return []Months{span}
@@ -161,19 +167,20 @@ func periods(name string, span Months, current string) (list []Months) {
 	}
 }
 
-// logOf returns the log of a month, or of the first month if that is later.
+// logOf returns the log name for month, or for the invitation's first month if that is later.
 func (v *Invitation) logOf(month string) string {
 	month = max(month, v.months[0])
 	return v.terms(month).log(month)
 }
 
-// followsInvitation reports whether neither the file nor a program has chosen a log.
+// followsInvitation reports whether p.Log comes from the invitation, rather than from the party
+// file or the caller.
 func (p *Party) followsInvitation() bool {
 	return p.Invitation != nil && p.Log == p.Invitation.suppliedLog
 }
 
-// Logs returns those of the invitation. It returns nil if the party has no invitation, or names a
-// log itself: Log is then the only one. It is exported for riskprop's own commands.
+// Logs returns the invitation's logs. It returns nil if p has no invitation or overrides the log,
+// in which case p.Log is the only log. It is exported for riskprop's own commands.
 func (p *Party) Logs(now time.Time) []Log {
 	if !p.followsInvitation() {
 		return nil
@@ -181,8 +188,8 @@ func (p *Party) Logs(now time.Time) []Log {
 	return p.Invitation.Logs(now)
 }
 
-// LogOf returns the log of a month, and Log for any other text.
-// It is exported for riskprop's own commands.
+// LogOf returns the log name for month, or p.Log if month is invalid. It is exported for riskprop's
+// own commands.
 func (p *Party) LogOf(month string) string {
 	if !p.followsInvitation() || !IsMonth(month) {
 		return p.Log
@@ -190,8 +197,8 @@ func (p *Party) LogOf(month string) string {
 	return p.Invitation.logOf(month)
 }
 
-// OnLog returns a copy of the configuration that connects to another of its logs.
-// It is exported for riskprop's own commands.
+// OnLog returns a copy of p that connects to the named log. It is exported for riskprop's own
+// commands.
 func (p *Party) OnLog(name string) *Party {
 	other := *p
 	other.Log = name
@@ -206,8 +213,8 @@ func (p *Party) OnLog(name string) *Party {
 // It is exported for riskprop's own commands.
 func (p *Party) HeadsFile(log string) string { return p.Store().HeadsFile(log) }
 
-// HasHeads reports whether [Party.HeadsFile] exists. At the operator, the log is then retired: deleted,
-// or about to be. It is exported for riskprop's own commands.
+// HasHeads reports whether [Party.HeadsFile] exists. For the operator, this means that the log has
+// been or is about to be deleted. It is exported for riskprop's own commands.
 func (p *Party) HasHeads(log string) (bool, error) {
 	_, err := os.Stat(p.HeadsFile(log))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -11,9 +11,9 @@ import (
 	"riskprop/party/dates"
 )
 
-// WithKeys returns the invitation with a party's new public file in every month that lists the
-// party, from one on, which by default is the current month. All other terms stay as they are.
-// It is exported for riskprop's own commands.
+// WithKeys returns the invitation with p replacing that party's public file in every month that
+// lists it, starting at from (by default the current month). Other terms are unchanged. It is
+// exported for riskprop's own commands.
 func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 	from = cmp.Or(from, dates.Month(time.Now()))
 	if !IsMonth(from) {
@@ -39,7 +39,8 @@ func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 			listed = true
 			parties[at] = p
 		}
-		// An edition overrides all later months, so after the first every roster is restated.
+		// An edition overrides all later months, so once one roster changes, every later one must
+		// be restated.
 		if editions == nil && slices.Equal(parties, c.parties()) {
 			continue
 		}

@@ -18,11 +18,12 @@ func (r Review) checkKeys(v *Invitation) error {
 	return cmp.Or(r.checkEditions(v), r.checkMonths(v))
 }
 
-// checkEditions refuses keys that were never the party's. That includes editions that apply to no
-// month, since audits trust every roster of an invitation.
+// checkEditions rejects keys that are listed under the party's name but never belonged to it. It
+// checks even editions that apply to no month, since audits trust every roster in an invitation.
 //
-// On a first join, the party may have lost an identity with all records of it. So keys pass here if
-// they are listed only before its present ones, and checkMonths confines them to the past.
+// On a first join, the party may have lost all record of an earlier identity. Unknown keys are
+// therefore allowed if they appear only before its current keys; checkMonths restricts them to past
+// months.
 func (r Review) checkEditions(v *Invitation) error {
 	own := append([]Public{r.Self}, r.Former...)
 	mayBeLost := r.Accepted == nil
@@ -48,14 +49,14 @@ func (r Review) checkEditions(v *Invitation) error {
 	return nil
 }
 
-// mayPrecede reports whether riskprop init can lead from one identity to another: it replaces
-// either the login alone, or all keys.
+// mayPrecede reports whether riskprop init could have turned identity old into next. That command
+// replaces either the login alone or all keys.
 func mayPrecede(old, next Public) bool {
 	return old.NKey != next.NKey && (old.Sign == next.Sign) == (old.Seal == next.Seal)
 }
 
-// checkMonths refuses further months for replaced keys, which may be in other hands. On a first
-// join, it refuses unknown keys for a month that has not ended.
+// checkMonths returns an error if v extends the party's replaced, possibly compromised keys to more
+// months. On a first join, it rejects unknown keys in any month that has not ended.
 func (r Review) checkMonths(v *Invitation) error {
 	name := r.Self.Name
 	for _, span := range v.spans() {
@@ -79,8 +80,8 @@ func (r Review) checkMonths(v *Invitation) error {
 	return nil
 }
 
-// ownKeys warns of months in which the party's name has other keys than its identity, except for
-// past months that it has accepted so.
+// ownKeys warns if the party is listed with keys other than its current ones, except in past months
+// for which it has already accepted them.
 func (c *comparison) ownKeys() {
 	name := c.Self.Name
 	listed, _ := c.after.find(name)
@@ -96,7 +97,8 @@ func (c *comparison) ownKeys() {
 	}
 }
 
-// unusedKeys warns of keys that no month uses, unless the party knows them. Audits trust them too.
+// unusedKeys warns of unfamiliar keys in rosters that apply to no month, because audits trust those
+// rosters too.
 func (r Review) unusedKeys(v *Invitation) (warnings []TermWarning) {
 	known := append([]Public{r.Self}, r.Former...)
 	if r.Accepted != nil {
@@ -117,7 +119,7 @@ func (r Review) unusedKeys(v *Invitation) (warnings []TermWarning) {
 	return warnings
 }
 
-// listed returns the parties of all editions and earlier rosters, each identity once.
+// listed returns the distinct identities in all editions and earlier rosters.
 func (v *Invitation) listed() (all []Public) {
 	for _, s := range v.sections {
 		if s.consortium == nil {
@@ -132,7 +134,7 @@ func (v *Invitation) listed() (all []Public) {
 	return all
 }
 
-// unused returns the listed identities that apply to no month.
+// unused returns the identities that are listed in v but not in effect in any month.
 func (v *Invitation) unused() []Public {
 	all := v.listed()
 	for _, month := range v.months {
@@ -142,9 +144,9 @@ func (v *Invitation) unused() []Public {
 	return all
 }
 
-// OtherKeys returns the months in which a party's name signs or unseals with other keys than these,
-// and whether it does in a roster that no month uses.
-// It is exported for riskprop's own commands.
+// OtherKeys returns the months in which self.Name is listed with signing or sealing keys that
+// differ from self's. unused reports whether v also lists such keys that no month uses. It is
+// exported for riskprop's own commands.
 func (v *Invitation) OtherKeys(self Public) (months []Months, unused bool) {
 	for _, span := range v.spans() {
 		listed, found := v.terms(span.From).find(self.Name)
@@ -161,17 +163,17 @@ func (v *Invitation) OtherKeys(self Public) (months []Months, unused bool) {
 	return months, slices.ContainsFunc(v.unused(), other)
 }
 
-// sameKeys compares the keys for sessions, and not the login.
+// sameKeys reports whether p and other have the same signing and sealing keys, ignoring the login.
 func (p Public) sameKeys(other Public) bool { return p.Sign == other.Sign && p.Seal == other.Seal }
 
-// latest returns the newest entry for a name, or the zero value.
+// latest returns the named party's newest public file, or the zero value.
 func (v *Invitation) latest(name string) Public {
 	if !v.terms(lastMonth).lists(name) {
 		if leaver := v.newestEntry(name); leaver != (Public{}) {
 			return leaver
 		}
 	}
-	for _, c := range v.Consortium().All() { // the present parties, or those from before the invitation
+	for _, c := range v.Consortium().All() { // finds current parties and those that predate the invitation
 		if p, found := c.Find(name); found {
 			return p
 		}

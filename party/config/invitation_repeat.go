@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	repeatDays  = 20 // whole days that a repeat has at least, as a month has in the shipped templates
-	repeatYears = 10 // an older month is taken for a typing error
+	repeatDays  = 20 // minimum whole days until a repeat's deadline, as in the shipped templates
+	repeatYears = 10 // maximum age of a repeated month; anything older is assumed to be a typo
 )
 
-// repeat returns the invitation with an edition that repeats a month, and with further ones that
-// give the later months their terms back.
+// repeat returns the invitation with an edition that repeats month a.Repeat, followed by editions
+// that restore the terms of later months.
 func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 	if a.From != "" || a.Version != 0 || a.Earlier != nil || a.Servers != nil || a.Log != "" || a.CA != "" ||
 		a.SharedAccount != nil || a.AllowNonTLS {
@@ -33,7 +33,7 @@ func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 	if err != nil {
 		return nil, err
 	}
-	if a.Consortium == nil { // replaced keys may be in other hands
+	if a.Consortium == nil { // use the latest keys, since replaced ones may be compromised
 		if a.Consortium, err = v.withLatestKeys(month); err != nil {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 	return parseInvitation("the invitation", text, map[string]string{sessionSection: source, codesSection: a.Codes})
 }
 
-// repeatable returns the month that a text names, if that month can have run.
+// repeatableMonth parses text as a month and checks that it is in the range that may be repeated.
 func (v *Invitation) repeatable(text string, now time.Time) (string, error) {
 	rest, month := cutMonth("@"+text, now)
 	if v.text == nil {
@@ -72,7 +72,8 @@ func (v *Invitation) repeatable(text string, now time.Time) (string, error) {
 	return month, nil
 }
 
-// restate returns editions that say again what some sections are in all months from first on.
+// restate returns editions that restore the given sections to their contents in v, from month first
+// onwards.
 func (v *Invitation) restate(first string, sections []txtar.File) (editions []txtar.File) {
 	later := slices.DeleteFunc(slices.Clone(v.months), func(month string) bool { return month <= first })
 	for _, month := range slices.Insert(slices.Compact(later), 0, first) {
@@ -93,7 +94,8 @@ func (v *Invitation) restate(first string, sections []txtar.File) (editions []tx
 	return editions
 }
 
-// repeatTemplate returns a template with the name, the limit and the times of a month's next run.
+// repeatTemplate rewrites the template in data for another run of month. It renames the session,
+// raises max_runs, removes start_by and extends the deadline if necessary.
 func (v *Invitation) repeatTemplate(file string, data []byte, month string, now time.Time) ([]byte, error) {
 	if err := checkTemplate(file, data); err != nil {
 		return nil, err
@@ -108,7 +110,7 @@ func (v *Invitation) repeatTemplate(file string, data []byte, month string, now 
 	}
 	name := current.Session.ID
 	number, limit := 1, current.MaxRuns
-	for id, r := range v.repeats(month) { // one that was undone may have run too
+	for id, r := range v.repeats(month) { // include undone repeats, since they may have run
 		if id == current.Session.ID {
 			name = r.of
 		}
@@ -118,7 +120,7 @@ func (v *Invitation) repeatTemplate(file string, data []byte, month string, now 
 	settings := map[string]string{
 		"session":  quoted(fmt.Sprintf("%s-%d", strings.ReplaceAll(name, month, monthly), number+1)),
 		"max_runs": strconv.Itoa(cmp.Or(limit, number) + 1),
-		"start_by": "", // two runs with and without a bank would show its part, so a repeat waits for all
+		"start_by": "", // wait for all banks: runs with and without one would reveal its contribution
 	}
 	due := now.UTC().Truncate(24*time.Hour).AddDate(0, 0, repeatDays+1)
 	if !next.Deadline.IsZero() && next.Deadline.Before(due) {
@@ -127,8 +129,8 @@ func (v *Invitation) repeatTemplate(file string, data []byte, month string, now 
 	return withSettings(file, data, settings)
 }
 
-// withSettings returns a YAML mapping with some keys set, and without its comments. An empty value
-// removes its key.
+// withSettings returns the YAML mapping in data with settings applied and comments removed. An
+// empty value deletes its key.
 func withSettings(file string, data []byte, settings map[string]string) (text []byte, err error) {
 	top, err := parseYAML(file, data, fileLimits)
 	if err != nil {
@@ -152,7 +154,8 @@ func withSettings(file string, data []byte, settings map[string]string) (text []
 	return text, nil
 }
 
-// repeatedRun is a session that has the name of an earlier one of its month, with a number.
+// repeatedRun describes a repeat, whose ID is that of an earlier session of the month plus a
+// numeric suffix.
 type repeatedRun struct {
 	of      string
 	number  int
@@ -161,7 +164,7 @@ type repeatedRun struct {
 
 var numbered = regexp.MustCompile(`^(.+)-([1-9][0-9]{0,3})$`)
 
-// repeats returns the repeats of a month by their ids, those that later editions have undone too.
+// repeats returns the repeats of month by session ID, including those undone by later editions.
 func (v *Invitation) repeats(month string) map[string]repeatedRun {
 	repeats := make(map[string]repeatedRun)
 	earlier := make(map[string]bool)
@@ -169,7 +172,7 @@ func (v *Invitation) repeats(month string) map[string]repeatedRun {
 		if template.name != sessionSection || template.from > month {
 			continue
 		}
-		if template.from < month { // parsing each for every month would take quadratic time
+		if template.from < month { // parsing every template for every month would take quadratic time
 			earlier[strings.ReplaceAll(template.session, monthly, month)] = true
 			continue
 		}
@@ -178,7 +181,7 @@ func (v *Invitation) repeats(month string) map[string]repeatedRun {
 			continue
 		}
 		if found := numbered.FindStringSubmatch(s.ID); found != nil && earlier[found[1]] {
-			number, _ := strconv.Atoi(found[2]) // digits
+			number, _ := strconv.Atoi(found[2]) // the pattern matches at most four digits
 			repeats[s.ID] = repeatedRun{found[1], number, int(s.propagate.MaxRuns)}
 		}
 		earlier[s.ID] = true
@@ -186,7 +189,8 @@ func (v *Invitation) repeats(month string) map[string]repeatedRun {
 	return repeats
 }
 
-// repeatedAs returns the id of a month's session if that is a repeat. The invitation may be nil.
+// repeatedAs returns the session ID for month if that session is a repeat, or "" otherwise. v may
+// be nil.
 func (v *Invitation) repeatedAs(month string) string {
 	if v == nil || !IsMonth(month) {
 		return ""
@@ -198,8 +202,8 @@ func (v *Invitation) repeatedAs(month string) string {
 	return s.ID
 }
 
-// Repeated returns the months whose present session is a repeat, oldest first.
-// It is exported for riskprop's own commands.
+// Repeated returns the months whose current session is a repeat, oldest first. It is exported for
+// riskprop's own commands.
 func (v *Invitation) Repeated() []string {
 	months := slices.Compact(slices.Clone(v.months))
 	return slices.DeleteFunc(months, func(month string) bool { return v.repeatedAs(month) == "" })

@@ -9,8 +9,7 @@ import (
 	"riskprop/party/dates"
 )
 
-// Months is a range of months that includes both ends. An empty end is open.
-// It is exported for riskprop's own commands.
+// Months is an inclusive range of months. An empty From or Until leaves that end unbounded.
 type Months struct {
 	From  string `json:"from"`
 	Until string `json:"until"`
@@ -46,7 +45,8 @@ func monthBefore(month string) string { return dates.AddMonths(month, -1) }
 
 func monthAfter(month string) string { return dates.AddMonths(month, 1) }
 
-// spans divides the invitation's months wherever an edition begins.
+// spans splits the invitation's months into ranges, starting a new one at each edition's first
+// month.
 func (v *Invitation) spans() (spans []Months) {
 	for i, month := range slices.Compact(slices.Clone(v.months)) {
 		if i > 0 {
@@ -57,11 +57,10 @@ func (v *Invitation) spans() (spans []Months) {
 	return spans
 }
 
-// MonthlyThreshold is the threshold that the sessions of some months use.
-// It is exported for riskprop's own commands.
+// MonthlyThreshold holds the decryption threshold and members for a range of months.
 type MonthlyThreshold struct {
 	Months
-	Threshold int      `json:"threshold"` // so many members together cannot decrypt; one more can
+	Threshold int      `json:"threshold"` // decryption requires Threshold+1 members
 	Members   []string `json:"members"`
 }
 
@@ -78,7 +77,8 @@ func (v *Invitation) Thresholds() []MonthlyThreshold {
 	return all
 }
 
-// bySpan divides an invitation's months wherever a value that follows from their terms changes.
+// bySpan splits v's months into ranges over which valueOf is constant, and returns each range and
+// its value.
 func bySpan[T any](v *Invitation, valueOf func(terms) T) (spans []Months, values []T) {
 	for _, span := range v.spans() {
 		value := valueOf(v.terms(span.From))
@@ -92,29 +92,29 @@ func bySpan[T any](v *Invitation, valueOf func(terms) T) (spans []Months, values
 	return spans, values
 }
 
-// Review is what a party knows when it gets an invitation.
-// It is exported for riskprop's own commands.
+// Review holds the state against which a party checks a new invitation.
 type Review struct {
-	Self     Public      // its identity
-	Former   []Public    // earlier identities for which it vouches
-	Accepted *Invitation // nil on a first join
+	Self     Public      // the party's current identity
+	Former   []Public    // earlier identities that the party confirms were its own
+	Accepted *Invitation // previously accepted invitation; nil on a first join
 	Now      time.Time
 
-	Forgotten Forgotten // the months that it can no longer run
+	Forgotten Forgotten // months whose data the party has deleted
 }
 
-// TermWarning is a term of an invitation that is weak, or weaker than it was, in some months.
-// It is exported for riskprop's own commands.
+// TermWarning reports an invitation term that is weak, or has been weakened, in a range of months.
 type TermWarning struct {
 	Months
 	Term   string `json:"term"`
 	Detail string `json:"detail"`
 }
 
-// Check returns an error unless an invitation continues the accepted one, and gives the party's
-// name only its own keys. It compares each month with the accepted terms of that month, and warns
-// of what protects a bank less. A month that is new to the party is compared with the party's last
-// accepted month before it, or else with its first. A first join compares all with the first.
+// Check returns an error unless v extends the accepted invitation and lists only the party's own
+// keys under its name. It warns where a month's terms protect a bank less than that month's
+// accepted terms.
+//
+// A month that is new to the party is compared with the nearest earlier accepted month, or else
+// with the party's first month. On a first join, every month is compared with the party's first.
 func (r Review) Check(v *Invitation) ([]TermWarning, error) {
 	if err := v.continues(r.Accepted); err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (r Review) Check(v *Invitation) ([]TermWarning, error) {
 		} else {
 			accepted := r.Accepted.terms(max(span.From, r.Accepted.months[0]))
 			c.wasParty = span.From >= r.Accepted.months[0] && accepted.lists(r.Self.Name)
-			if c.wasParty || first == nil { // nil: the party was dropped from every month
+			if c.wasParty || first == nil { // first is nil if the party was dropped from every month
 				c.before = accepted
 			}
 		}
@@ -152,7 +152,7 @@ func (v *Invitation) firstTerms(name string) terms {
 	return nil
 }
 
-// mergeWarnings joins the same warnings about adjoining months.
+// mergeWarnings merges identical warnings for adjacent ranges of months.
 func mergeWarnings(warnings []TermWarning) []TermWarning {
 	merged := []TermWarning{}
 	latest := make(map[string]int) // index in merged, by detail

@@ -8,8 +8,7 @@ import (
 	"riskprop/schema"
 )
 
-// CheckMeanScore returns an error unless banks can scale their initial scores to a mean.
-// It is exported for riskprop's own commands.
+// CheckMeanScore returns an error unless mean is a valid target for scaling initial scores.
 func CheckMeanScore(mean float64) error {
 	if mean >= 0.0001 && mean <= 0.5 {
 		return nil
@@ -26,8 +25,9 @@ func (m *mapping) meanScore(s *Session) {
 	m.check("mean_score", CheckMeanScore(s.MeanScore))
 }
 
-// ScaleWarnings says so if a bank's initial scores are not on the session's scale. An account that
-// sends 1 may have had any score before its report. It is exported for riskprop's own commands.
+// ScaleWarnings warns if the initial scores in l do not average roughly s.MeanScore. A sent score
+// of 1 is treated as a reported account whose original score is unknown. It is exported for
+// riskprop's own commands.
 func (s *Session) ScaleWarnings(l *ledger.Ledger) []string {
 	var sum, reported float64
 	for _, a := range l.Accounts {
@@ -45,7 +45,7 @@ func (s *Session) ScaleWarnings(l *ledger.Ledger) []string {
 		"the ranking at every bank: scale them with riskprop learn --mean-score %v", l.Bank, s.MeanScore)}
 }
 
-// scale warns if the common scale ends.
+// scale warns if mean_score is removed while the neighbourhood method remains in use.
 func (c *monthComparison) scale() {
 	if c.old.MeanScore > 0 && c.next.MeanScore == 0 && c.next.propagate.Neighbourhood {
 		c.warn("mean_score", "mean_score is removed: one member's high scores can distort the others' rankings, "+

@@ -13,26 +13,25 @@ import (
 	"riskprop/schema"
 )
 
-// Terms is what an invitation says about one month.
-// It is exported for riskprop's own commands.
+// Terms holds an invitation's agreed settings for one month.
 type Terms struct {
 	Month      string
 	Session    *Session
-	Consortium *Consortium // nil before the first edition
-	Version    int         // of the invitation, for this month: 1 or 2
+	Consortium *Consortium // nil if Month precedes the first edition
+	Version    int         // invitation format version for this month: 1 or 2
 	Edition    int         // number of editions in the whole invitation
-	MaxRuns    int         // the template's, or else 1 under version 2; 0: no limit
+	MaxRuns    int         // run limit from the template; defaults to 1 in version 2; 0 means no limit
 
-	// Digest covers the version, the log's name, the manifest, Codes, start_by, the ceilings and
-	// mean_score, however they are written. It is zero before the first edition.
+	// Digest is a hash of the version, log name, manifest, Codes, start_by, ceilings and
+	// mean_score, independent of their formatting. It is zero if Month precedes the first edition.
 	Digest [32]byte
 	Codes  [32]byte // digest of the bank codes, the time zone, the currency and the rates
 
 	excerpt *Excerpt
 }
 
-// Terms returns the terms of a month, such as 2026-11 or last. A month before the first edition
-// has those of that edition, without a consortium.
+// Terms returns the terms for month, such as "2026-11" or "last". A month before the first edition
+// gets that edition's terms, with a nil Consortium.
 func (v *Invitation) Terms(month string) (Terms, error) {
 	s, c, err := v.Month(month)
 	if err != nil {
@@ -56,7 +55,8 @@ func (v *Invitation) Terms(month string) (Terms, error) {
 	return result, nil
 }
 
-// monthTerms reads the fields of a propagation that its manifest lacks.
+// monthTerms reads the session fields that are not part of the manifest: ceilings, mean_score and
+// start_by.
 func (m *mapping) monthTerms(s *Session) {
 	if len(entries(m.fields["max_accounts"])) > 0 {
 		m.ceilings(s)
@@ -80,8 +80,8 @@ func (m *mapping) monthTerms(s *Session) {
 	}
 }
 
-// AsOf returns the invitation's first editions, or itself if edition is 0 or too large. If these
-// are not valid on their own, it includes as many more as they need.
+// AsOf returns the invitation truncated after the given edition, or v itself if edition is out of
+// range. It includes further editions if they are needed to make the result valid.
 func (v *Invitation) AsOf(edition int) *Invitation {
 	if edition <= 0 || edition >= len(v.months) {
 		return v
@@ -110,7 +110,7 @@ func (t terms) version() int {
 	return 1
 }
 
-// maxRuns returns the limit that applies to a session on these terms, or 0.
+// maxRuns returns the effective run limit for s, or 0 if there is none.
 func (t terms) maxRuns(s *Session) uint32 {
 	if s.propagate.MaxRuns == 0 && t.version() == 2 {
 		return 1
@@ -120,7 +120,8 @@ func (t terms) maxRuns(s *Session) uint32 {
 
 var attemptSuffix = regexp.MustCompile(`-try[0-9]+$`)
 
-// checkAttempts returns an error unless the names of further attempts can be derived from an id.
+// checkAttemptNames returns an error if id is too long for an attempt suffix (-tryN) or already has
+// one.
 func checkAttempts(id string) error {
 	const longest = schema.MaxSession - len("-try9999")
 	if len(id) > longest || attemptSuffix.MatchString(id) {
@@ -140,7 +141,7 @@ func (c codes) digest() [32]byte {
 		parts = append(parts, []byte(code), []byte(c.banks[code]))
 	}
 	if c.currency != "" {
-		parts = append(parts, nil, []byte(c.currency)) // no bank code is empty
+		parts = append(parts, nil, []byte(c.currency)) // nil is a safe separator: no bank code is empty
 	}
 	for _, code := range slices.Sorted(maps.Keys(c.rates)) {
 		parts = append(parts, []byte(code), fmt.Append(nil, uint64(c.rates[code])))

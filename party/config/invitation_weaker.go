@@ -13,13 +13,14 @@ import (
 	"riskprop/schema"
 )
 
-// safeguard says whether a change of a session parameter protects a bank less, and in which way.
+// safeguard records whether a change to a session parameter weakens a bank's protection, and how.
 type safeguard struct {
 	weaker bool
 	effect string
 }
 
-// safeguards classifies the change of each parameter from a to b, by its name in Fields.
+// safeguards classifies each parameter's change from a to b. The keys are the names from
+// [schema.PropagateManifest.Fields].
 func safeguards(a, b schema.PropagateManifest) map[string]safeguard {
 	return map[string]safeguard{
 		"threshold": {b.Threshold < a.Threshold,
@@ -45,9 +46,9 @@ func safeguards(a, b schema.PropagateManifest) map[string]safeguard {
 
 		// These have their own checks, in the methods repetition, deadline, members and ceilings.
 		"session": {}, "deadline": {}, "roster": {}, "max_accounts": {},
-		// checkTemplate allows one value.
+		// These cannot change, because checkTemplate allows only one value for each.
 		"version": {}, "covers": {},
-		// These define the score, and limit nothing.
+		// These define how scores are computed and are not safeguards.
 		"periods": {}, "delta": {}, "rules": {}, "outside": {}, "score_bits": {}, "weight_bits": {},
 	}
 }
@@ -57,21 +58,21 @@ func raised[T uint32 | uint64](a, b T) bool {
 	return cmp.Or(uint64(b), math.MaxUint64) > cmp.Or(uint64(a), math.MaxUint64)
 }
 
-// without returns the items of a list that are not in another.
+// without returns the items of list that are not in other.
 func without(list, other []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(item string) bool { return slices.Contains(other, item) })
 }
 
-// comparison finds what gets weaker in a span of months that have the same sections.
+// comparison detects weakened terms in a range of months to which the same sections apply.
 type comparison struct {
 	Review
 	offered       *Invitation
 	span          Months
-	before, after terms // unless wasParty is set, before may be from another span
-	wasParty      bool  // in the accepted terms of the span; on a first join, in any month so far
+	before, after terms // baseline and offered terms; before may come from another span
+	wasParty      bool  // Self is in the span's accepted terms or, on a first join, in any month so far
 	warnings      []TermWarning
 
-	codeChanges map[[2]int][]string // a cache, by the editions of both lists
+	codeChanges map[[2]int][]string // cached bank code warnings, keyed by old and new edition
 }
 
 // isNew reports whether the party has accepted no terms for the span.
@@ -120,7 +121,7 @@ func (c *monthComparison) run() {
 
 func (c *monthComparison) parameters(a, b schema.PropagateManifest) {
 	changes := safeguards(a, b)
-	old := a.Fields() // in the same order, since all templates have one version
+	old := a.Fields() // same order as b.Fields, since all templates have the same version
 	for i, f := range b.Fields() {
 		if change := changes[f.Name]; change.weaker {
 			values := strings.ReplaceAll(old[i].Value+" to "+valueText(f), c.month, monthly)
@@ -129,7 +130,7 @@ func (c *monthComparison) parameters(a, b schema.PropagateManifest) {
 	}
 }
 
-// valueText spells out a zero that stands for no limit.
+// valueText returns f's value for display, showing a max_runs of 0 as "no limit".
 func valueText(f schema.Field) string {
 	if f.Value == "0" && f.Name == "max_runs" {
 		return "no limit"
@@ -137,7 +138,8 @@ func valueText(f schema.Field) string {
 	return f.Value
 }
 
-// weakKey warns of a key or a threshold below the default, if that is new to the party.
+// weakKey warns of a key size or threshold below the default, unless the party has already accepted
+// it.
 func (c *monthComparison) weakKey(a, b schema.PropagateManifest, first bool) {
 	if b.KeyBits < SecureKeyBits && (first || b.KeyBits != a.KeyBits) {
 		c.warn("key_bits", "key_bits is %d, which is only for tests: real data need at least %d",
@@ -153,8 +155,8 @@ func (c *monthComparison) weakKey(a, b schema.PropagateManifest, first bool) {
 
 func (r Review) expired(s *Session) bool { return !s.Deadline.IsZero() && r.Now.After(s.Deadline) }
 
-// deadline warns of a month that can run later. Even a first deadline can open one, since monthly
-// takes an old export without one for history.
+// deadline warns if the month's deadline is extended or the month reopens. Even adding a deadline
+// can open a month: without one, riskprop monthly treats an old export as historical data.
 func (c *monthComparison) deadline() {
 	due := c.month < dates.LastMonth(c.Now) && c.next.Deadline.After(c.Now)
 	switch {
@@ -169,7 +171,7 @@ func (c *monthComparison) deadline() {
 	}
 }
 
-// repetition warns of what lets a month run again.
+// repetition warns of a new session name or log that could let a month run again.
 func (c *monthComparison) repetition() {
 	if c.isNew() {
 		return
@@ -185,7 +187,7 @@ func (c *monthComparison) repetition() {
 	}
 }
 
-// forgotten warns of a run that the invitation opens, and for which the bank has deleted its data.
+// forgotten warns if the invitation enables a run for a month whose data the bank has deleted.
 func (c *monthComparison) forgotten() {
 	opened := c.isNew() || c.expired(c.old) || c.old.ID != c.next.ID
 	if opened && !c.expired(c.next) && c.Forgotten.Has(c.month) && c.after.has(c.Self.Name) {
@@ -194,7 +196,7 @@ func (c *monthComparison) forgotten() {
 	}
 }
 
-// repeated warns of a month that is repeated, or no longer is. A repeat always begins a span.
+// repeated warns if a repeat is added or undone. A repeated month is always the first of its span.
 func (c *comparison) repeated() {
 	month := c.span.From
 	switch before, after := c.Accepted.repeatedAs(month), c.offered.repeatedAs(month); {
@@ -210,7 +212,8 @@ func (c *comparison) repeated() {
 	c.warnings[len(c.warnings)-1].Until = month
 }
 
-// parties warns of other keys under a known name, and of new readers of the log.
+// parties warns if another member's keys change, or if an operator or auditor has a new login,
+// which can read the log.
 func (c *comparison) parties() {
 	before, after := c.before.consortium(), c.after.consortium()
 	for _, p := range after.parties() {
@@ -227,7 +230,8 @@ func (c *comparison) parties() {
 	}
 }
 
-// members warns of every new or removed member, since small steps can add up to a coalition.
+// members warns of every added or removed member, since gradual changes could assemble a coalition
+// large enough to decrypt.
 func (c *comparison) members() {
 	before, after := c.before.consortium().roster.Names(), c.after.consortium().roster.Names()
 	if added := without(after, append(before, c.Self.Name)); len(added) > 0 {
@@ -240,7 +244,7 @@ func (c *comparison) members() {
 	}
 }
 
-// codes warns of another currency, and of every bank code that is added, removed or moved.
+// codes warns if the currency changes or a bank code is added, removed or reassigned.
 func (c *comparison) codes() {
 	was, is := c.before[codesSection].codes, c.after[codesSection].codes
 	if is.currency != was.currency {
@@ -256,7 +260,7 @@ func (c *comparison) codes() {
 	}
 }
 
-// codeChanges has a sentence for each pair of a former and a new holder of some codes.
+// codeChanges describes the changed bank codes, with one sentence per pair of old and new owner.
 func codeChanges(before, after map[string]string) (changes []string) {
 	const gains = ", which can then get the scores that go with their payments"
 	all := maps.Clone(before)
@@ -269,7 +273,7 @@ func codeChanges(before, after map[string]string) (changes []string) {
 			continue
 		case old != "" && name != "":
 			change = "pass from " + old + " to " + name + gains
-		case len(SplitCodes(map[string]string{code: name})) > 1: // a list, whose codes count singly
+		case len(SplitCodes(map[string]string{code: name})) > 1: // multi-code key; each code is reported separately
 			continue
 		case old == "":
 			change = "are added for " + name + gains
@@ -284,7 +288,7 @@ func codeChanges(before, after map[string]string) (changes []string) {
 	return changes
 }
 
-// someCodes names the first few codes, and counts the rest.
+// abbreviateCodes sorts codes and formats the first few, followed by a count of the rest.
 func someCodes(codes []string) string {
 	const most = 5
 	var names []string
@@ -298,7 +302,7 @@ func someCodes(codes []string) string {
 	return human.List(names)
 }
 
-// authorities warns if further CAs can vouch for a server.
+// authorities warns if additional CAs become trusted to certify the servers.
 func (c *comparison) authorities() {
 	before, after := c.before[caSection].summary, c.after[caSection].summary
 	if len(before) > 0 && len(after) == 0 {
@@ -308,13 +312,12 @@ func (c *comparison) authorities() {
 	}
 }
 
-// SharedAccountRisk says what a consortium gives up when its parties share one NATS account.
-// It is exported for riskprop's own commands.
+// SharedAccountRisk is the warning shown when all parties share one NATS account.
 const SharedAccountRisk = "all parties share one NATS account: messages stay signed and sealed, but anyone with a " +
 	"login to it can block a bank, make it look absent, delete or roll back the log, and copy every record"
 
-// servers warns of new addresses, and of a shared account and connections without TLS for as long
-// as they last.
+// servers warns of new server addresses. It also warns of a shared account or non-TLS connections,
+// even if they were accepted before.
 func (c *comparison) servers() {
 	s := c.after[serversSection]
 	if added := without(s.servers, c.before[serversSection].servers); len(added) > 0 {
