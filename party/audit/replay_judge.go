@@ -13,7 +13,7 @@ import (
 	"riskprop/schema"
 )
 
-// judge says how the session ended, and whether it holds.
+// judge sets the session's outcome and decides whether it passes verification.
 func (s *Session) judge(e *end, now time.Time) {
 	where := fmt.Sprintf("round %d (%s)", s.status.Round, s.status.Name)
 	_, history := e.machine.Position()
@@ -54,22 +54,22 @@ func (s *Session) judge(e *end, now time.Time) {
 	for _, f := range s.Findings {
 		if f.Serious && (s.Holds || s.Unfinished) {
 			s.refute(f.where() + " " + f.Text)
-			if f.unsigned { // the replay has taken a lost head for an absent member
+			if f.unsigned { // the replay mistook a lost head for an absent member
 				s.Outcome = unknownOutcome
 			}
 		}
 	}
 }
 
-// refute records why the session does not hold, whatever may follow on the log.
+// refute marks the session as failing verification, regardless of any later records.
 func (s *Session) refute(problem string) {
 	s.Holds, s.Unfinished = false, false
 	s.Problem = problem
 }
 
-// beyondEnd returns the members that have taken part in a round to which nobody can have come if
-// the session ended where the replay did. In a key generation and in protocol 6 an honest member may
-// be one round ahead: it has read withheld parts before another one ended the session.
+// membersPastEnd returns the members that signed a round that is unreachable if the session ended
+// where the replay did. In a key generation and in protocol 6, an honest member may be one round
+// ahead, having read the withheld parts before another member aborted.
 func (s *Session) beyondEnd() []string {
 	last := s.status.Round
 	if s.Protocol == schema.Keygen || s.manifest.OwnKey() {
@@ -78,7 +78,7 @@ func (s *Session) beyondEnd() []string {
 	return slices.DeleteFunc(slices.Clone(s.members), func(name string) bool { return s.signed.reached[name] <= last })
 }
 
-// result says what a session has led to that ended well.
+// result describes the outcome of a successful session.
 func (s *Session) result() string {
 	if s.Protocol == schema.Keygen {
 		return "a key was generated"
@@ -89,7 +89,7 @@ func (s *Session) result() string {
 	return "the scores were opened"
 }
 
-// setAborted sets the outcome to who ended the session, and why.
+// setAborted sets Outcome to say who aborted the session and why.
 func (s *Session) setAborted(where string) {
 	by, culprit := s.status.EndedBy, s.status.Culprit
 	s.Outcome = fmt.Sprintf("no result: %s ended the session in %s, with the words %q", by, where, s.status.Reason)
@@ -102,9 +102,9 @@ func (s *Session) setAborted(where string) {
 	}
 }
 
-// endedHere returns the members that have ended the session where the replay did. They sign the
-// transcript before their round, which is the last one on the log or the one before. Before the
-// first round there is nothing to sign.
+// abortersAt returns the members that aborted where the replay stopped. An abort signs the
+// transcript hash from the start of its round, which may be the log's last round or the previous
+// one. Aborts in round 0 always match, since there is no transcript yet.
 func (s *Session) endedHere(history [32]byte) (members []string) {
 	known := slices.Concat([][32]byte{history},
 		s.signed.transcripts[s.status.Round], s.signed.transcripts[s.status.Round-1])
@@ -116,13 +116,14 @@ func (s *Session) endedHere(history [32]byte) (members []string) {
 	return members
 }
 
-// fail judges an error that the replay has found. If a member has ended the session there as well, the
-// members came to the same, and the session holds.
+// judgeFailure sets the outcome of a replay that ended in an error. The session still passes
+// verification if a member aborted at the same point, unless the error indicates missing records or
+// diverging logs.
 func (s *Session) fail(where string, failure error, history [32]byte) {
 	s.Outcome = fmt.Sprintf("no result: %v", failure)
 	s.enders = s.endedHere(history)
 	switch {
-	case errors.Is(failure, party.ErrSplit): // also as one of the reasons why too few are left
+	case errors.Is(failure, party.ErrSplit): // also matches if a split contributed to too few members remaining
 		s.Outcome = unknownOutcome
 		s.Problem = fmt.Sprintf("in %s records are missing, or the members have seen different logs, "+
 			"or one has signed what it had not read", where)
@@ -141,11 +142,11 @@ func (s *Session) fail(where string, failure error, history [32]byte) {
 	}
 }
 
-// unknownOutcome is the outcome of a session whose records do not lead to its end.
+// unknownOutcome is reported when the records do not establish how a session ended.
 const unknownOutcome = "unknown, as the log failed verification"
 
-// gap names the heads of the last round of the replay that are nowhere on the log, although somebody has
-// signed a later round.
+// gap returns a sentence listing the heads missing from the last replayed round. It returns "" if
+// none is missing or nobody signed a later round.
 func (s *Session) gap() string {
 	var missing []string
 	wentOn := false

@@ -15,8 +15,9 @@ import (
 	"riskprop/party/session"
 )
 
-// rematch returns how the member's edges with other banks were matched. They must be unchanged,
-// and own is its first message to itself with its data of now.
+// rematch replays the matching of the member's edges with other banks and returns the result. Those
+// edges must be unchanged since the session. own is the member's first message to itself,
+// recomputed from its current data.
 func (b *bank) rematch(ctx context.Context, log bus.Log, s *session.Description, key *keygen.Done, l *ledger.Ledger,
 	own []byte) (m ledger.Matching, err error) {
 	keys, err := b.sessionKeys(s, [32]byte{})
@@ -34,13 +35,16 @@ func (b *bank) rematch(ctx context.Context, log bus.Log, s *session.Description,
 		return m, err
 	}
 	err = session.Reach(ctx, log, machine, func(party.Plan) (matched bool) {
-		m, matched = propagate.Unaccepted(machine) // the method needs protocol 5 or later, which have that round
+		// The neighbourhood method requires protocol 5 or later, so the session has an accept
+		// round.
+		m, matched = propagate.Unaccepted(machine)
 		return matched
 	})
 	return m, err
 }
 
-// asOfNow is the first round of a propagation, with another message of the member to itself.
+// patchedRound wraps the first round of a propagation, replacing the member's message to itself
+// with own.
 type asOfNow struct {
 	party.Round
 	own []byte
@@ -51,9 +55,10 @@ func (r asOfNow) Next(in party.Inbox) (party.Round, error) {
 	return r.Round.Next(in)
 }
 
-// scaledDifference compares the accounts with what the neighbourhood method encrypts first: each
-// score divided by the root of the account's degree; PROTOCOL.md, section 3.7. So it cannot tell a
-// changed score from a changed degree, and sees no score where the degree is 0.
+// scaledDifference describes how the accounts in l differ from recorded, the session's initial
+// values. The neighbourhood method divides each score by the square root of the account's degree
+// (PROTOCOL.md, section 3.7), so a changed score is indistinguishable from a changed degree, and
+// undetectable if the degree is 0.
 func (b *bank) scaledDifference(l *ledger.Ledger, m ledger.Matching, then []*big.Int, bits int) (string, error) {
 	degrees := make(map[string]fixed.Amount)
 	for arc := range l.Arcs(m) {

@@ -18,8 +18,8 @@ import (
 	"riskprop/party/session"
 )
 
-// describeScores fills in what the replay of a member's side has come to, and compares its scores with the
-// file that was given.
+// describeScores fills in result from a member's completed replay, and compares the scores with
+// b.scoresFile, if set.
 func (b *bank) describeScores(result *Bank, described *session.Description, done *propagate.Done) error {
 	result.opened = true
 	result.SingleSource = done.Report.SingleSource
@@ -62,10 +62,10 @@ func (b *bank) describeScores(result *Bank, described *session.Description, done
 	return nil
 }
 
-// written is a score as riskprop writes it.
+// scoreFormat matches a score as riskprop formats it.
 var written = regexp.MustCompile(`^[01]\.[0-9]{12}$`)
 
-// resaved reports whether another program has written a file with scores.
+// isResaved reports whether the number format in f suggests that another program rewrote the file.
 func resaved(f ledger.File) bool {
 	rows, err := openScores(f)
 	if err != nil {
@@ -79,7 +79,8 @@ func resaved(f ledger.File) bool {
 	return false
 }
 
-// openScores finds the same header and rows as [ledger.EachScore], and the totals too.
+// openScores returns a reader for the same header and rows as [ledger.EachScore], plus any rows of
+// totals.
 func openScores(f ledger.File) (*tabular.Reader, error) {
 	rows, err := openTable(f, analysis.Columns()[:3]...)
 	if err == nil {
@@ -88,7 +89,7 @@ func openScores(f ledger.File) (*tabular.Reader, error) {
 	return rows, err
 }
 
-// openTable opens a file whose header has these columns. Its values have been checked already.
+// openTable opens f as a table with the given columns. Its values are validated elsewhere.
 func openTable(f ledger.Input, columns ...string) (*tabular.Reader, error) {
 	name, content := f.Open()
 	rows, err := tabular.NewReader(name, content, tabular.Options{IsHeader: tabular.HasColumns(columns...)})
@@ -99,7 +100,8 @@ func openTable(f ledger.Input, columns ...string) (*tabular.Reader, error) {
 	return rows, err
 }
 
-// warnSkipped names the lines of a file with scores that are not rows, and so are not checked.
+// warnSkipped warns about lines of the scores file that go unchecked because they are not data
+// rows.
 func (b *bank) warnSkipped(f ledger.File) {
 	rows, err := openTable(f, analysis.Columns()[:3]...)
 	if err != nil {
@@ -112,8 +114,8 @@ func (b *bank) warnSkipped(f ledger.File) {
 	}
 }
 
-// scoresDifference says in what a file differs from the scores that a session gave, or returns "". The file
-// may be in any order, and have other columns.
+// scoresDifference describes the first difference between f and scores, or returns "" if they
+// match. It ignores row order and additional columns.
 func scoresDifference(f ledger.File, gave []ledger.Score) string {
 	due := make(map[string]string, len(gave))
 	for _, s := range gave {
@@ -145,15 +147,15 @@ func scoresDifference(f ledger.File, gave []ledger.Score) string {
 	return ""
 }
 
-// isShort reports whether a number has at most 12 decimals.
+// hasScorePrecision reports whether x has at most 12 decimal places.
 func isShort(x float64) bool {
 	short, err := strconv.ParseFloat(strconv.FormatFloat(x, 'f', 12, 64), 64)
 	return err == nil && short == x
 }
 
-// reasonsDifference says where a column beside the scores, such as rank, does not follow from them
-// and from the bank's data, or returns "". The file has the right scores, and may lack such
-// columns. Others are the columns that riskprop does not write.
+// reasonsDifference compares the derived columns of f, such as rank, with accounts and describes
+// the first mismatch, or returns "". These columns are optional, and the scores must already be
+// verified. others lists the columns that riskprop does not write.
 func reasonsDifference(f ledger.File, accounts []analysis.Account) (difference string, others []string) {
 	due := make(map[string]analysis.Account, len(accounts))
 	for _, a := range accounts {
@@ -168,7 +170,7 @@ func reasonsDifference(f ledger.File, accounts []analysis.Account) (difference s
 	if len(accounts) > 0 {
 		names = accounts[0].Header()
 	}
-	columns := make([]int, len(header)) // by field, as in names
+	columns := make([]int, len(header)) // index in names of each header field, or -1
 	for at, name := range header {
 		columns[at] = tabular.Column(names, name)
 		if columns[at] < 0 {
@@ -181,7 +183,7 @@ func reasonsDifference(f ledger.File, accounts []analysis.Account) (difference s
 			return err.Error(), nil
 		}
 		account, known := due[rows.Row[id]]
-		if !known { // a total: scoresDifference has refused all other ids
+		if !known { // a totals row; scoresDifference rejected any other unknown id
 			continue
 		}
 		row, wanted := rows.Row, account.Row()
@@ -199,8 +201,9 @@ func reasonsDifference(f ledger.File, accounts []analysis.Account) (difference s
 	return "", others
 }
 
-// sameValue reports whether two fields have the same text, or the same number. The last of twelve decimals may
-// differ, since processors round differently. Of a large number, spreadsheets keep 15 digits.
+// sameValue reports whether a and b are equal as text or nearly equal as numbers. The tolerance
+// allows for processors rounding the 12th decimal differently, and for spreadsheets keeping only 15
+// significant digits.
 func sameValue(a, b string) bool {
 	x, errX := tabular.ParseScore(a)
 	y, errY := strconv.ParseFloat(b, 64)

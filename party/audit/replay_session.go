@@ -8,7 +8,7 @@ import (
 	"riskprop/party/session"
 )
 
-// sessionsOf returns the sessions of a source that are to be audited.
+// sessionsOf returns the sessions in s that were selected for audit.
 func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Description, error) {
 	if a.Follow {
 		return a.replayer.follow(ctx, s, a.Session)
@@ -16,7 +16,7 @@ func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Descripti
 	return a.sources.describe(ctx, s, a.Session)
 }
 
-// session audits one session: its public records, and then any member's side.
+// session verifies a session's public records and then, if requested, replays a member's side.
 func (a *audit) session(ctx context.Context, s *source, described *session.Description) (*Session, error) {
 	view := a.Trace.View
 	if a.Follow { // the view has already shown the session
@@ -27,12 +27,12 @@ func (a *audit) session(ctx context.Context, s *source, described *session.Descr
 		return nil, err
 	}
 	if a.bank == nil || !a.bank.covers(described.Session) || (!one.Holds && !one.Unfinished) {
-		return one, nil // a replay on a log that lacks something would accuse the wrong party
+		return one, nil // replaying a member on an incomplete log would blame the wrong party
 	}
 	return one, a.bank.replay(ctx, s, one, described)
 }
 
-// newSession returns what a manifest says of a session.
+// newSession returns a Session initialized from the manifest in s.
 func newSession(s *session.Description) *Session {
 	one := &Session{Session: s.ID, Protocol: s.Proto, members: s.Roster.Names(),
 		Accounts: s.Accounts, Findings: []Finding{}}

@@ -10,33 +10,34 @@ import (
 	"riskprop/schema"
 )
 
-// Stage is a round, or successive rounds of one kind, such as the search for a key.
+// Stage summarizes a round or consecutive rounds of the same kind, such as the key search.
 type Stage struct {
 	Phase       string
-	First, Last int    // numbers of its rounds
-	Name        string // of its round; such as scores.* for several
-	Summary     string // what is sent
-	Bytes       int64  // of the heads that count, and of the parts that they list
+	First, Last int    // first and last round numbers
+	Name        string // round name, or a label such as "scores.*" for several rounds
+	Summary     string // description of the messages sent
+	Bytes       int64  // total size of the accepted heads and their parts
 
 	members []string
-	sent    map[route]int64 // bytes of parts
+	sent    map[route]int64 // total size of the parts on each route, in bytes
 }
 
 // route is a sender and a recipient, which may be schema.All.
 type route struct{ from, to string }
 
-// newStage begins a stage with a round.
+// newStage returns a stage that starts at round.
 func newStage(members []string, round int, plan party.Plan) Stage {
 	return Stage{Phase: plan.Phase, First: round, Last: round, Name: plan.Name, Summary: plan.About.Summary,
 		members: members, sent: make(map[route]int64)}
 }
 
-// continuesWith reports whether a round is of the stage's kind.
+// continuesWith reports whether the round described by plan belongs to this stage.
 func (s *Stage) continuesWith(plan party.Plan) bool {
 	return plan.Phase == s.Phase && plan.About.Summary == s.Summary
 }
 
-// extend adds such a round. Only a search repeats rounds of different names.
+// extend adds a round to the stage. Round names with different prefixes occur together only in the
+// key search.
 func (s *Stage) extend(round int, name string) {
 	s.Last = round
 	kind, _, _ := strings.Cut(name, ".")
@@ -47,7 +48,7 @@ func (s *Stage) extend(round int, name string) {
 	}
 }
 
-// count adds a head or a page.
+// count adds the sizes of a head or page and its parts to the stage's totals.
 func (s *Stage) count(event schema.Event) {
 	s.Bytes += int64(len(event.Raw))
 	for _, ref := range event.Head.Parts {
@@ -56,7 +57,7 @@ func (s *Stage) count(event schema.Event) {
 	}
 }
 
-// Rounds returns the number of the round, or the first and the last one.
+// Rounds formats the stage's round numbers, such as "3" or "3-7".
 func (s Stage) Rounds() string {
 	if s.First == s.Last {
 		return fmt.Sprint(s.First)
@@ -64,8 +65,8 @@ func (s Stage) Rounds() string {
 	return fmt.Sprintf("%d-%d", s.First, s.Last)
 }
 
-// Route says in a few words who sent to whom, such as "each → all" for broadcasts, or "bob → each"
-// for sealed messages. It leaves out what members send themselves.
+// Route summarizes who sent to whom, such as "each → all" for broadcasts or "bob → each" for sealed
+// messages. It ignores members' messages to themselves.
 func (s Stage) Route() string {
 	var senders []string
 	var public, sealed bool
@@ -104,7 +105,7 @@ func (s Stage) Route() string {
 	return s.senderNames(senders) + " → " + strings.Join(recipients, ", ")
 }
 
-// senderNames names some of the members, or counts them if that takes much room.
+// senderNames formats senders as "each", a short list of names, or a count.
 func (s Stage) senderNames(senders []string) string {
 	const maxNames = 16 // characters
 	switch {

@@ -9,7 +9,7 @@ import (
 	"riskprop/party/session"
 )
 
-// timeline fills in when the session took place, which programs took part, and who was waited for.
+// timeline sets the session's start and end times, software versions and waiting times.
 func (s *Session) timeline() {
 	s.Rounds = joinAborts(s.Rounds, s.status.Round)
 	versions, waits := make(map[string][]string), make(map[string]Wait)
@@ -43,8 +43,8 @@ func (s *Session) timeline() {
 	}
 }
 
-// joinAborts returns rounds in which an abort belongs to the last one that has begun, which it has
-// ended. On the log it is in the next one, if its sender had sent its part.
+// joinAborts moves aborts into the round they ended, which is last. The log stores an abort under
+// the following round if its sender had already sent its messages.
 func joinAborts(rounds []session.Round, last int) []session.Round {
 	list := []session.Round{}
 	for _, r := range rounds {
@@ -61,7 +61,7 @@ func joinAborts(rounds []session.Round, last int) []session.Round {
 	return list
 }
 
-// waits returns how long all others have waited in one of the rounds, and for whom.
+// waits returns the members that delayed s.Rounds[i], and by how long.
 func (s *Session) waits(i int) []Wait {
 	next := math.MaxInt
 	if i+1 < len(s.Rounds) {
@@ -69,7 +69,7 @@ func (s *Session) waits(i int) []Wait {
 	}
 	r := s.Rounds[i]
 	missing := slices.Concat(r.Absent, r.Awaited)
-	if i > 0 { // nobody waits for those without which the session went on
+	if i > 0 { // nobody waits for members absent from the previous round
 		missing = slices.DeleteFunc(missing, func(name string) bool {
 			return slices.Contains(s.Rounds[i-1].Absent, name)
 		})
@@ -77,7 +77,8 @@ func (s *Session) waits(i int) []Wait {
 	return waitsOf(r, missing, s.signed.decided(r.Round, next))
 }
 
-// decided returns when the last vote was written under a number between those of two rounds.
+// lastVoteTime returns the time of the latest vote numbered strictly between round and next, or
+// zero if there is none.
 func (s *signed) decided(round, next int) time.Time {
 	var last time.Time
 	for _, v := range s.votes {
@@ -88,12 +89,12 @@ func (s *signed) decided(round, next int) time.Time {
 	return last
 }
 
-// waitsOf returns how long all others have waited in a round: for the members that have sent no
-// head until the round or the session was ended, or else for the one whose head was the last.
-// decided is when the members have voted, if they have.
+// waitsOf returns the delays in round r. Each missing member is charged the time from the last head
+// until the abort or vote. If none is missing, the last sender is charged the time since the
+// previous head. decided is the time of the vote, if any.
 func waitsOf(r session.Round, missing []string, decided time.Time) []Wait {
 	var waits []Wait
-	var before, last time.Time // of the last two heads
+	var before, last time.Time // times of the last two heads
 	latest, end := "", decided
 	for _, head := range r.Heads {
 		switch {

@@ -15,29 +15,30 @@ import (
 	"riskprop/schema"
 )
 
-// tracer watches the replay of a session: it sums up the stages, and passes every record to a view.
-// It verifies nothing, and keeps no record.
+// tracer observes a session's replay, collecting stage totals and passing each record to a view. It
+// neither verifies nor retains records.
 type tracer struct {
 	ctx     context.Context
-	view    View // nil if there is none, and after an altered sealed part
+	view    View // optional; set to nil after a missing or altered sealed part
 	source  *source
 	session *session.Description
 	machine *party.Machine
 
-	plan   party.Plan  // of the last round that has begun
-	round  int         // its number
-	state  party.State // of the machine, after the last record
+	plan   party.Plan  // plan of the current round
+	round  int         // current round number
+	state  party.State // latest snapshot of the machine's state
 	left   int         // number of members that have left
 	last   uint64      // sequence number of the last head
-	marked bool        // the view has got a fault
-	stages []Stage     // the last one is open
+	marked bool        // whether a fault has been sent to the view
+	stages []Stage     // stages so far; the last is in progress
 }
 
 func newTracer(ctx context.Context, view View, s *source, described *session.Description) *tracer {
 	return &tracer{ctx: ctx, view: view, source: s, session: described}
 }
 
-// track returns a tracker of a machine that has not begun, which reports to the tracer.
+// track returns a tracker that runs machine and reports each record to t. The machine must not have
+// started.
 func (t *tracer) track(log bus.Log, machine *party.Machine, partTimeout time.Duration) *session.Tracker {
 	t.machine = machine
 	t.state = machine.State()
@@ -53,7 +54,7 @@ func (t *tracer) track(log bus.Log, machine *party.Machine, partTimeout time.Dur
 
 func (t *tracer) stage() *Stage { return &t.stages[len(t.stages)-1] }
 
-// applied takes a record, with the machine's error for it.
+// applied is called after each record is passed to the machine, with the resulting error.
 func (t *tracer) applied(record bus.Record, event schema.Event, err error) {
 	t.last = max(t.last, record.Seq)
 	if t.stage().Last < t.round {
@@ -82,7 +83,7 @@ func (t *tracer) applied(record bus.Record, event schema.Event, err error) {
 	}
 }
 
-// begin goes on to the machine's round.
+// beginRound advances to the machine's current round, starting a new stage if necessary.
 func (t *tracer) begin() {
 	t.round, t.plan = t.machine.Number(), t.machine.Round().Plan()
 	if t.stage().continuesWith(t.plan) {
@@ -94,8 +95,8 @@ func (t *tracer) begin() {
 	t.stages = append(t.stages, newStage(t.session.Roster.Names(), t.round, t.plan))
 }
 
-// finish shows the heads that follow the session's end, such as a vote that was not needed, and the
-// last stage.
+// finish sends the view any heads written after the session ended, such as surplus votes, and then
+// the last stage.
 func (t *tracer) finish() error {
 	if t.view != nil && t.machine.Done() {
 		t.state = t.machine.State()
@@ -117,15 +118,15 @@ func (t *tracer) finish() error {
 	return nil
 }
 
-// event returns an event of the current round.
+// event returns a new Event for the current round.
 func (t *tracer) event(kind, subject string) Event {
 	e := Event{Session: t.session.ID, Protocol: t.session.Proto, Phase: t.plan.Phase,
 		Round: t.round, Name: t.plan.Name, Purpose: t.plan.About.Purpose, Kind: kind, State: t.state}
 	return e.addressed(subject)
 }
 
-// showListed shows the parts of a head that an auditor's machine never reads. If the file has a
-// sealed one that its sender has not signed, the view ends there.
+// showListed shows the parts that head lists but an auditor's machine never reads. It stops the
+// view at the first sealed part that is missing or altered in an exported file.
 func (t *tracer) showListed(head schema.Event, counts bool) {
 	for slot, ref := range head.Listed() {
 		if slot.To == schema.All && counts {
@@ -151,7 +152,7 @@ func (t *tracer) showListed(head schema.Event, counts bool) {
 	}
 }
 
-// describe decodes a record.
+// describe decodes record into an Event.
 func (t *tracer) describe(record bus.Record, event schema.Event) Event {
 	e := t.event(kindPart, record.Subject)
 	e.Bytes = len(record.Data)
@@ -171,11 +172,12 @@ func (t *tracer) describe(record bus.Record, event schema.Event) Event {
 	return e
 }
 
-// addManifest shows a member's broadcast of the first round as a manifest, if it is a valid one.
+// addManifest replaces the raw values in part, a first-round broadcast, with member's manifest if
+// that is valid.
 func (t *tracer) addManifest(part *DecodedPart, member string) {
 	signed, err := session.SignedBy(t.ctx, t.source.log, t.session.Session, member)
 	if err != nil {
-		return // the machine has judged these bytes
+		return // validating the manifest is the machine's job
 	}
 	part.Values = nil
 	for _, field := range signed.Fields() {
@@ -186,8 +188,8 @@ func (t *tracer) addManifest(part *DecodedPart, member string) {
 	}
 }
 
-// show passes a record to the view, with the members that have left because of it. If the machine
-// has failed, the mark goes on the record at fault, which need not be the last one read.
+// show sends e to the view, noting any members that left because of it. If err is fatal, show marks
+// the record at fault, which is not necessarily e.
 func (t *tracer) show(e Event, err error, left []error) {
 	var reasons []string
 	for _, reason := range left {
@@ -199,7 +201,7 @@ func (t *tracer) show(e Event, err error, left []error) {
 	e.Note = strings.Join(reasons, "; ")
 	blame, blamed := errors.AsType[*party.Blame](err)
 	switch {
-	case err == nil, errors.Is(err, party.ErrStale) && e.Kind == "vote": // a majority is enough
+	case err == nil, errors.Is(err, party.ErrStale) && e.Kind == "vote": // votes beyond a majority are normal
 		t.view.Event(e)
 	case errors.Is(err, party.ErrStale):
 		e.Note = "not needed: it came after its round was complete, or its sender had left"
@@ -213,7 +215,7 @@ func (t *tracer) show(e Event, err error, left []error) {
 	case concernsAll(err):
 		t.view.Event(e)
 		t.mark(t.event(kindFault, ""), err.Error())
-	case errors.Is(err, party.ErrSplit) && t.plan.Majority: // a missing head may be an absent bank's
+	case errors.Is(err, party.ErrSplit) && t.plan.Majority: // a head may be missing because its bank is absent
 		t.view.Event(e)
 	case errors.Is(err, party.ErrSplit) && t.markMissingHeads(e):
 	default:
@@ -221,14 +223,14 @@ func (t *tracer) show(e Event, err error, left []error) {
 	}
 }
 
-// concernsAll reports whether an error lies in the messages of a round taken together.
+// concernsAll reports whether err concerns a whole round rather than a single record.
 func concernsAll(err error) bool {
 	verdict := party.VerdictOf(err)
 	return verdict == party.VerdictUnfit || verdict == party.VerdictDisagree
 }
 
-// markMissingHeads marks the heads that the round lacks if e belongs to a later one, and reports
-// whether there are any. The sender of e has probably read them.
+// markMissingHeads marks the current round's missing heads as faults if e belongs to a later round,
+// since e's sender probably read them. It reports whether it marked any.
 func (t *tracer) markMissingHeads(e Event) (found bool) {
 	slot, err := schema.ParseSubject(e.Subject)
 	if err != nil || slot.Round <= t.round {
@@ -244,18 +246,21 @@ func (t *tracer) markMissingHeads(e Event) (found bool) {
 	return found
 }
 
-// markFinding marks the record for which a session does not hold, or else the round, if the replay
-// has only stopped there. On a log, the record may be yet to come.
+// markFinding shows a fault at the record that made s fail verification or, if there is none, at
+// the round where the replay stopped. It skips unfinished sessions on a live log, where records may
+// still arrive.
 func (t *tracer) markFinding(s *Session) {
-	if t.view == nil || t.marked || s.Holds || (s.Unfinished && !t.source.isExport()) {
+	mayContinue := s.Unfinished && !t.source.isExport()
+	if t.view == nil || t.marked || s.Holds || mayContinue {
 		return
 	}
 	for _, f := range s.Findings {
 		slot, err := schema.ParseSubject(f.Subject)
-		if err != nil || (!f.Serious && !(s.Unfinished && slot.Round == t.round && !f.unsigned)) {
+		blocksRound := s.Unfinished && slot.Round == t.round && !f.unsigned
+		if err != nil || (!f.Serious && !blocksRound) {
 			continue
 		}
-		if f.unsigned { // a part whose head the file has lost
+		if f.unsigned { // the part's head is missing from the file
 			f.Subject, f.Text = t.session.HeadSlot(slot.Round, slot.From).Subject(), "is missing or changed"
 		}
 		t.mark(t.event(kindFault, f.Subject), f.Text)

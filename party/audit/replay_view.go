@@ -10,55 +10,57 @@ import (
 	"riskprop/schema"
 )
 
-// View receives the replay of each audited session while it happens, one call at a time. It sees
-// what an auditor sees, whoever's keys the audit has. Nothing is final before the [Report].
+// View receives each session's replay as it progresses. Calls are never concurrent. A View gets
+// only the data visible to an auditor, even if the audit has a member's keys. Results are
+// provisional until the [Report] is complete.
 type View interface {
 	Begin(*session.Description)
 	Event(Event)
-	Stage(Stage) // follows the stage's events
+	Stage(Stage) // called after the stage's events
 }
 
-// Event is a record of the log, and the reducer's state after it. The command replay prints it as
-// JSON.
+// Event describes a log record and the state machine's state after it. The replay command prints it
+// as JSON.
 type Event struct {
 	Session  string `json:"session"`
 	Protocol string `json:"protocol"`
 	Phase    string `json:"phase"`
-	Round    int    `json:"round"` // that the reducer was in; the subject of a vote has a number of its own
-	Name     string `json:"name"`  // of the round
-	Purpose  string `json:"-"`     // of the round
+	Round    int    `json:"round"` // the machine's round, which differs from the number in a vote's subject
+	Name     string `json:"name"`  // round name
+	Purpose  string `json:"-"`     // purpose of the round
 
-	// Kind is head, page, vote or abort for a signed record; part for a part of a broadcast, and sealed
-	// for one that is for a single member; unsigned; or fault, which only points to a record or a round.
+	// Kind is "head", "page", "vote" or "abort" for a signed record, "part" for a broadcast part,
+	// "sealed" for a part sent to one member, or "unsigned" for an invalid head. A "fault" event
+	// only points to a faulty record or round.
 	Kind     string    `json:"kind"`
 	From     string    `json:"from,omitempty"`
 	To       string    `json:"to,omitempty"`
 	Subject  string    `json:"subject,omitempty"`
 	Bytes    int       `json:"bytes"`
-	Sequence uint64    `json:"sequence,omitempty"` // of a head, in the log's order
-	Time     time.Time `json:"time,omitzero"`      // of a head, by the log's clock
+	Sequence uint64    `json:"sequence,omitempty"` // position in the log (heads only)
+	Time     time.Time `json:"time,omitzero"`      // log timestamp (heads only)
 
-	Content string       `json:"content,omitempty"` // what a part holds, in plain words
+	Content string       `json:"content,omitempty"` // human-readable description of a part
 	Head    *DecodedHead `json:"head,omitempty"`
 	Part    *DecodedPart `json:"part,omitempty"`
 
-	Note      string      `json:"note,omitempty"`      // why it does not count, or why a member has left
-	Fault     string      `json:"fault,omitempty"`     // why the session cannot go on, or fails verification
-	Completes bool        `json:"completes,omitempty"` // the round: State is that of the next one
+	Note      string      `json:"note,omitempty"`      // why the record was ignored or a member left
+	Fault     string      `json:"fault,omitempty"`     // why the session cannot continue or fails verification
+	Completes bool        `json:"completes,omitempty"` // the record completed its round; State describes the next
 	State     party.State `json:"state"`
 }
 
 // DecodedHead is the content of a record whose signature is valid. Digests are in hex.
 type DecodedHead struct {
-	Transcript string       `json:"transcript"` // that the sender has signed
+	Transcript string       `json:"transcript"` // transcript hash signed by the sender
 	Software   string       `json:"software,omitempty"`
 	Parts      []ListedPart `json:"parts,omitempty"`
-	Absent     []string     `json:"absent,omitempty"`  // of a vote
-	Reason     string       `json:"reason,omitempty"`  // of an abort, in the sender's words
-	Culprit    string       `json:"culprit,omitempty"` // whom it blames
+	Absent     []string     `json:"absent,omitempty"`  // members that a vote declares absent
+	Reason     string       `json:"reason,omitempty"`  // sender's stated reason for an abort
+	Culprit    string       `json:"culprit,omitempty"` // member blamed by an abort
 }
 
-// ListedPart is a part as a head lists it.
+// ListedPart is an entry in a head's list of parts.
 type ListedPart struct {
 	To     string `json:"to"`
 	Bytes  int    `json:"bytes"`
@@ -67,14 +69,14 @@ type ListedPart struct {
 
 // DecodedPart is the content of a part of a broadcast: a list of numbers, or a manifest.
 type DecodedPart struct {
-	First    int         `json:"first"` // index of its first number in the message
+	First    int         `json:"first"` // index in the message of the part's first number
 	Count    int         `json:"count"`
-	Width    int         `json:"width"`            // of a number, in bytes
-	Values   []string    `json:"values,omitempty"` // the first few, in hex and shortened
+	Width    int         `json:"width"`            // bytes per number
+	Values   []string    `json:"values,omitempty"` // first few numbers, in abbreviated hex
 	Manifest []Parameter `json:"manifest,omitempty"`
 }
 
-// The kinds of events that are not those of a head.
+// Values of Event.Kind for events other than signed records.
 const (
 	kindPart     = "part"
 	kindSealed   = "sealed"
@@ -82,7 +84,7 @@ const (
 	kindFault    = "fault"
 )
 
-// addressed returns the event with a subject, and with its sender and recipient if it is valid.
+// withSubject returns e with Subject set, and also From and To if subject is valid.
 func (e Event) addressed(subject string) Event {
 	e.Subject = subject
 	if slot, err := schema.ParseSubject(subject); err == nil {
@@ -91,7 +93,7 @@ func (e Event) addressed(subject string) Event {
 	return e
 }
 
-// setHead fills in a signed record.
+// setHead fills in e from a signed record.
 func (e *Event) setHead(record bus.Record, head *schema.Head) {
 	e.Sequence, e.Time = record.Seq, record.Time.UTC()
 	e.Head = &DecodedHead{Transcript: fmt.Sprintf("%x", head.Transcript), Software: head.Software, Absent: head.Absent}
@@ -113,7 +115,7 @@ func (e *Event) setHead(record bus.Record, head *schema.Head) {
 
 // decodePart returns the content of a part of a broadcast, or nil if it is malformed.
 func decodePart(raw []byte) *DecodedPart {
-	const shown, edge = 3, 4 // numbers, and bytes at either end of one
+	const shown, edge = 3, 4 // how many numbers to show, and how many bytes from each end
 	body, err := schema.Decode[schema.PartBody](raw, schema.MaxRecord)
 	width := int(body.Width)
 	if err != nil || width <= 0 {

@@ -14,38 +14,38 @@ import (
 	"riskprop/schema"
 )
 
-// witness is a log on which a party is replayed. The party runs as always, and computes everything
-// that it sends. What it writes is not stored: it is compared with what the log has.
+// witness wraps a log in order to replay a party. The party runs normally and recomputes its
+// messages, but its writes are compared with the log instead of being stored.
 //
-// In the first round everything is compared before the replay ends, and what the party sends itself
-// is kept, since that tells which of its data have changed.
+// In the first round, a differing part does not stop the replay immediately. The party's messages
+// to itself are collected, because they show which of its data changed.
 //
-// A vote or an abort depends on the time as well, so it is not compared.
+// Votes and aborts depend on timing, so they are not compared.
 type witness struct {
 	bus.Log
 	machine    *party.Machine
-	keyless    bool // there is no share of the key, so the party cannot decrypt anything again
+	keyless    bool // no key share is available, so decryption cannot be replayed
 	firstRound bool // the replay ends after the first round
 
 	mu         sync.Mutex
 	records    int
 	bytes      int64
-	difference string       // the first one
-	missing    string       // a record of the party that the log has lost
-	own        []bus.Record // what the party sends itself in the first round
+	difference string       // first record that differs from the log
+	missing    string       // subject of a part that the party signed but the log lost
+	own        []bus.Record // the party's first-round messages to itself
 }
 
-// errReplayed ends a replay at the end of the log, or of the first round.
+// errReplayed stops a replay at the end of the log or, if firstRound is set, after the first round.
 var errReplayed = errors.New("everything was replayed")
 
-// errLost ends a replay on a log that lacks a record of the party.
+// errLost stops a replay when one of the party's records is missing from the log.
 var errLost = errors.New("a record is missing from the log")
 
-// errDiffers ends a replay whose party has sent something else than it must have.
+// errDiffers stops a replay when a recomputed record does not match the log.
 var errDiffers = errors.New("the replay differs")
 
-// Tail delivers the heads as the party has read them: before a head of its own the party has to
-// write the same.
+// Tail delivers the heads in log order. Before one of the party's own heads, it calls caughtUp so
+// that the party recomputes and writes that head.
 func (w *witness) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error) error {
 	return w.Log.Tail(ctx, after, filter, func(r bus.Record) error {
@@ -61,8 +61,8 @@ func (w *witness) Tail(ctx context.Context, after uint64, filter string,
 	}, func() error { return errReplayed })
 }
 
-// precedes reports whether the party has to compute what it sent before a record. The rounds that
-// majorities decide are those in which it needs its share of the key.
+// mustSendBefore reports whether the party must recompute its messages before it receives r. A
+// keyless replay skips this in rounds decided by majority vote, which require the key share.
 func (w *witness) precedes(r bus.Record) bool {
 	event, err := schema.Open(r.Subject, r.Data, w.machine.Session().Roster)
 	return err == nil && event.Slot.From == w.machine.Self() && event.Slot.Round == w.machine.Number() &&
@@ -70,8 +70,9 @@ func (w *witness) precedes(r bus.Record) bool {
 		!(w.keyless && w.machine.Majority())
 }
 
-// Get reads a record. If a withheld part is not there, it will not come. The party finds its later
-// heads only while it awaits such parts, so the replay skips no round.
+// Get reads a record. A missing withheld part ends the replay, since it will never arrive. Unless
+// the party is waiting for other members, Get hides the party's own later heads so that no round is
+// skipped.
 func (w *witness) Get(ctx context.Context, subject string) ([]byte, error) {
 	slot, invalid := schema.ParseSubject(subject)
 	if invalid == nil && slot.Part == schema.HeadPart && len(w.machine.Waiting()) == 0 &&
@@ -86,13 +87,13 @@ func (w *witness) Get(ctx context.Context, subject string) ([]byte, error) {
 	return data, err
 }
 
-// lost reports whether the party's head lists a part that is not there, exactly as the replay has
-// made it.
+// isLost reports whether the party's head lists part with the digest of data. The caller has found
+// part missing, so a match means that the log lost it.
 func (w *witness) lost(ctx context.Context, part schema.Slot, data []byte) bool {
 	head := part
 	head.To, head.Part = schema.All, schema.HeadPart
 	event, err := node.ReadHead(ctx, w.Log, w.machine.Session().Roster, head)
-	if err != nil || w.machine.HeadsComplete() { // then it is a withheld part
+	if err != nil || w.machine.HeadsComplete() { // parts written after all heads are withheld parts
 		return false
 	}
 	for slot, ref := range event.Listed() {
@@ -103,7 +104,7 @@ func (w *witness) lost(ctx context.Context, part schema.Slot, data []byte) bool 
 	return false
 }
 
-// Append compares a record with the log.
+// Append compares data with the log's record for subject. It writes nothing.
 func (w *witness) Append(ctx context.Context, subject string, data []byte) error {
 	slot, err := schema.ParseSubject(subject)
 	if err != nil {
@@ -137,7 +138,7 @@ func (w *witness) Append(ctx context.Context, subject string, data []byte) error
 		w.bytes += int64(len(data))
 		return nil
 	case err != nil && w.machine.HeadsComplete():
-		return nil // a withheld part that the party had no time to publish; everybody sees that it is missing
+		return nil // the party stopped before publishing this withheld part, as any reader can see
 	case w.difference == "" && err != nil:
 		w.difference = subject + ", which is not on the log,"
 	case w.difference == "":

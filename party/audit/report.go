@@ -8,33 +8,35 @@ import (
 	"riskprop/schema"
 )
 
-// reportVersion is that of [Report]. It rises when a field changes its meaning or goes away.
+// reportVersion is the format version of [Report]. Increment it when a field is removed or changes
+// meaning.
 const reportVersion = 1
 
-// Report is the result of [Verify]; the command audit prints it as JSON. Times are those of the
-// log, which nobody has signed.
+// Report is the result of [Verify]. The audit command prints it as JSON. Session times come from
+// the log and are not signed.
 type Report struct {
 	Version    int        `json:"version"`
-	Holds      bool       `json:"holds"`           // the log of every session; with the bank, its data and scores too
-	Verdict    string     `json:"verdict"`         // the same in a sentence
-	Warnings   []string   `json:"warnings"`        // what people should know before they rely on it
-	Source     string     `json:"source"`          // the files, or the log, that were audited
-	Reader     string     `json:"reader"`          // who could read what was audited
+	Holds      bool       `json:"holds"`           // all sessions and any bank data and scores passed verification
+	Verdict    string     `json:"verdict"`         // human-readable summary of the result
+	Warnings   []string   `json:"warnings"`        // caveats to read before relying on the verdict
+	Source     string     `json:"source"`          // names of the audited files or log
+	Reader     string     `json:"reader"`          // participant whose view of the log was audited
 	Software   string     `json:"software"`        // version of this program
-	Protocol   int        `json:"protocol"`        // the highest protocol of the sessions
-	Now        time.Time  `json:"now"`             // by the clock of this machine
-	Files      []File     `json:"files,omitempty"` // that were read, with their digests
+	Protocol   int        `json:"protocol"`        // highest protocol version among the sessions
+	Now        time.Time  `json:"now"`             // time of the audit, by the local clock
+	Files      []File     `json:"files,omitempty"` // input files and their digests
 	Consortium Consortium `json:"consortium"`
 	Sessions   []*Session `json:"sessions"` // a key generation comes before the propagation that uses its key
 	Answers    []Answer   `json:"answers"`
 
-	// OtherConsortia are those of further sessions, if the files span a change of the consortium.
+	// OtherConsortia lists the remaining consortia if the consortium changed between the audited
+	// sessions.
 	OtherConsortia []Consortium `json:"other_consortia,omitempty"`
 
 	// Invitation is the fingerprint of the invitation with which the keys were compared, if any.
 	Invitation string `json:"invitation,omitempty"`
 
-	live bool // a log was read, which may go on, and not a file
+	live bool // the source is a live log, which may still grow
 }
 
 // File identifies a file that was audited.
@@ -44,76 +46,77 @@ type File struct {
 	SHA256 string `json:"sha256"`
 }
 
-// Consortium is who has signed, and with which keys.
+// Consortium identifies the members that signed a session, and their keys.
 type Consortium struct {
-	Fingerprint string   `json:"fingerprint"` // not that of an invitation
-	Compared    bool     `json:"compared"`    // the public file was given, and not only taken from the evidence
+	Fingerprint string   `json:"fingerprint"` // consortium fingerprint, not the invitation fingerprint
+	Compared    bool     `json:"compared"`    // the keys were checked against a trusted consortium file
 	Members     []string `json:"members"`
-	Threshold   int      `json:"threshold"` // so many members together cannot decrypt; one more can
+	Threshold   int      `json:"threshold"` // decryption requires Threshold+1 members
 }
 
-// Session is what the audit has found about a session.
+// Session is the audit result for one session.
 type Session struct {
 	Session      string          `json:"session"`
 	Protocol     string          `json:"protocol"`             // keygen or propagate
-	Holds        bool            `json:"holds"`                // the log of the session does
-	Unfinished   bool            `json:"unfinished,omitempty"` // it does not hold because it has not ended
-	Outcome      string          `json:"outcome"`              // how it ended, in a sentence
-	Problem      string          `json:"problem,omitempty"`    // why it does not hold, and where
+	Holds        bool            `json:"holds"`                // the session's log passed verification
+	Unfinished   bool            `json:"unfinished,omitempty"` // Holds is false because the session has not ended
+	Outcome      string          `json:"outcome"`              // description of how the session ended
+	Problem      string          `json:"problem,omitempty"`    // why and where verification failed
 	State        session.State   `json:"state"`
-	Code         string          `json:"code,omitempty"` // of the abort; see schema.AbortDeadline
+	Code         string          `json:"code,omitempty"` // abort code, such as schema.AbortDeadline
 	Began        time.Time       `json:"began"`
-	Ended        time.Time       `json:"ended"` // the last head or vote
+	Ended        time.Time       `json:"ended"` // time of the last head or vote
 	Parameters   []Parameter     `json:"parameters"`
-	History      string          `json:"history"` // digest of all heads that count, to be compared with other copies
+	History      string          `json:"history"` // transcript hash, for comparison with other copies
 	Key          string          `json:"key,omitempty"`
 	KeyBits      int             `json:"key_bits,omitempty"`
-	Threshold    int             `json:"threshold,omitempty"` // of the key
-	Accounts     map[string]int  `json:"accounts,omitempty"`  // announced by each member: no more scores were opened
+	Threshold    int             `json:"threshold,omitempty"` // the key's decryption threshold
+	Accounts     map[string]int  `json:"accounts,omitempty"`  // announced count per member; limits the scores opened
 	Software     []Program       `json:"software"`
 	Waits        []Wait          `json:"waits"`
-	Without      []string        `json:"without,omitempty"` // members without which the scores were opened
-	Left         []string        `json:"left,omitempty"`    // why some of them have left
+	Without      []string        `json:"without,omitempty"` // members excluded from decrypting the scores
+	Left         []string        `json:"left,omitempty"`    // reasons why members left the session
 	Contents     Contents        `json:"contents"`
-	Findings     []Finding       `json:"findings"`                // records that count for nothing, or are missing
-	MoreFindings int             `json:"more_findings,omitempty"` // that are not listed
+	Findings     []Finding       `json:"findings"`                // ignored, altered or missing records
+	MoreFindings int             `json:"more_findings,omitempty"` // number of findings omitted from Findings
 	Rounds       []session.Round `json:"rounds"`
-	Bank         *Bank           `json:"bank,omitempty"` // with the bank
+	Bank         *Bank           `json:"bank,omitempty"` // set if a bank's side was replayed
 
-	// Alerts has, with alert_share, the cap of each bank and how much was released for it.
+	// Alerts lists each bank's alert limit and number of released scores, if alert_share is set.
 	Alerts []propagate.AlertCount `json:"alerts,omitempty"`
 
-	// Ceilings has the most accounts that each member may announce, if the audit knows of any.
+	// Ceilings is the maximum number of accounts that each member may announce, where known.
 	Ceilings map[string]int `json:"ceilings,omitempty"`
 
-	// Subset is set if the session left out some members of its month.
+	// Subset is set if the session ran without some of the month's members.
 	Subset *Subset `json:"subset,omitempty"`
 
-	// With an invitation, Deviations say how the session departs from the terms of its month, and
-	// OtherRuns names the month's further sessions in which scores were sent. Neither affects Holds.
+	// Deviations lists the session's departures from its month's terms, and OtherRuns lists the
+	// month's other sessions in which scores were sent. Both require an invitation, and neither
+	// affects Holds.
 	Deviations []string `json:"deviations,omitempty"`
 	OtherRuns  []string `json:"other_runs,omitempty"`
 
-	breach string // how it breaks the terms of its month
-	doubts texts  // about those terms
+	breach string // how the session violates its month's terms, if it does
+	doubts texts  // warnings about the month's terms
 
-	// accusation is the outcome of an abort that blames a member, without the last sentence. A
-	// replay of the accuser's side replaces that sentence with what it finds.
+	// accusation is Outcome without its last sentence, if an abort blamed a member. A replay of the
+	// accuser's side appends its own conclusion instead.
 	accusation string
 
 	settings string // see session.Description.Settings
 	manifest schema.PropagateManifest
 
 	members []string
-	enders  []string // members that have signed the end, if there is no result
-	opening bool     // the replay has stopped in a round in which the members decrypt
-	voting  bool     // the replay has stopped without a result, in a round that votes decide
+	enders  []string // members that aborted where the replay stopped
+	opening bool     // the replay stopped in a decryption round
+	voting  bool     // the replay stopped without a result, in a round decided by vote
 	status  session.Status
 	signed  signed
 	stages  []Stage
 
-	encrypting  bool // the replay has stopped in the first round of scores
-	withholding bool // the replay has stopped in a round whose broadcasts wait for a missing head
+	encrypting  bool // the replay stopped in the round that encrypts the initial scores
+	withholding bool // the replay stopped while broadcasts were withheld pending a missing head
 }
 
 // Parameter is a field of the manifest, which all members have signed.
@@ -122,83 +125,83 @@ type Parameter struct {
 	Value string `json:"value"`
 }
 
-// Program is the version of a member's program, as it says itself.
+// Program is a member's self-reported software version.
 type Program struct {
 	Party   string `json:"party"`
 	Version string `json:"version"`
 }
 
-// Wait is how long all others have waited for a member that was the last one in a round.
+// Wait is the time that the other members spent waiting for one late or absent member.
 type Wait struct {
 	Party   string  `json:"party"`
 	Seconds float64 `json:"seconds"`
 	Longest float64 `json:"longest_seconds"`
-	Round   string  `json:"round"` // of the longest wait
+	Round   string  `json:"round"` // name of the round with the longest wait
 }
 
 // Contents counts the records of a session.
 type Contents struct {
-	Records     int   `json:"records"` // that were read
+	Records     int   `json:"records"` // number of records read
 	Bytes       int64 `json:"bytes"`
-	Sealed      int   `json:"sealed"` // parts for others, of which only the signed digest is known
+	Sealed      int   `json:"sealed"` // parts sealed for others, known only by their signed digests
 	SealedBytes int64 `json:"sealed_bytes"`
 }
 
-// Finding is a record that is not as it should be.
+// Finding describes an ignored, altered or missing record.
 type Finding struct {
-	Sequence uint64 `json:"sequence,omitempty"` // of a head, in the log's order
+	Sequence uint64 `json:"sequence,omitempty"` // position in the log (heads only)
 	Subject  string `json:"subject"`
-	Party    string `json:"party"` // under whose name it stands
+	Party    string `json:"party"` // sender named in the subject
 	Text     string `json:"text"`
-	Serious  bool   `json:"serious"` // the session does not hold if it has gone on with that
+	Serious  bool   `json:"serious"` // whether the finding makes the session fail verification
 
-	unsigned bool // anybody may have written it
+	unsigned bool // no valid signature covers the record, so anyone could have written it
 }
 
-// Bank is what the replay of a bank's side has found.
+// Bank is the result of replaying one bank's side of a session.
 type Bank struct {
 	Party        string  `json:"party"`
-	Granted      bool    `json:"granted"`        // with the keys of this session alone
-	Data         string  `json:"data,omitempty"` // folder with the accounts and transactions that were used
-	Records      int     `json:"records"`        // computed again, and equal
+	Granted      bool    `json:"granted"`        // replayed with a grant, which holds only this session's keys
+	Data         string  `json:"data,omitempty"` // folder containing the replayed accounts and transactions
+	Records      int     `json:"records"`        // number of recomputed records that match the log
 	Bytes        int64   `json:"bytes"`
-	Difference   string  `json:"difference,omitempty"` // the first one, in a record or in the data
-	OtherData    bool    `json:"other_data,omitempty"` // the data are not those with which the bank has taken part
-	Unscored     int     `json:"unscored"`             // own accounts that pay others and have no score
-	SingleSource int     `json:"single_source"`        // accounts with a single foreign source
-	Withheld     int     `json:"withheld"`             // accounts whose scores min_sources has kept closed
-	NotOpened    int     `json:"not_opened,omitempty"` // accounts that open_share or alert_share has kept closed
+	Difference   string  `json:"difference,omitempty"` // first mismatch in the records or the data
+	OtherData    bool    `json:"other_data,omitempty"` // the supplied data differ from the session's input
+	Unscored     int     `json:"unscored"`             // bank's accounts that pay others but have no score
+	SingleSource int     `json:"single_source"`        // accounts with exactly one payer at other member banks
+	Withheld     int     `json:"withheld"`             // accounts whose scores min_sources suppressed
+	NotOpened    int     `json:"not_opened,omitempty"` // scores not released because of open_share or alert_share
 	Small        int     `json:"edges_below_min_amount,omitempty"`
 	HubLimit     uint32  `json:"hub_limit,omitempty"`
 	Peers        []Peer  `json:"peers,omitempty"`
 	Scores       *Scores `json:"scores,omitempty"`
 
-	opened     bool // the replay has come to scores
-	margin     bool // the replay has used margin.csv
-	reconciled bool // by the matching rules of protocol 5
+	opened     bool // the replay produced scores
+	margin     bool // the replay used margin.csv
+	reconciled bool // the session used the matching rules of protocol 5
 }
 
-// Peer counts the transactions with another bank.
+// Peer summarizes the matching of transactions with another bank.
 type Peer struct {
 	Peer          string `json:"peer"`
 	Agreed        int    `json:"agreed"`
 	OnlyHere      int    `json:"only_here"`
 	OnlyThere     int    `json:"only_there"`
 	AmountsDiffer int    `json:"amounts_differ"`
-	LeftOut       int    `json:"left_out"`  // by the rules of the session
+	LeftOut       int    `json:"left_out"`  // transactions excluded by the session's rules
 	InMargin      int    `json:"in_margin"` // listed by one bank in the period, and by the other in its margin
 }
 
-// Scores is what the replay says of the bank's scores.
+// Scores is the result of checking the bank's scores against the replay.
 type Scores struct {
 	Accounts   int    `json:"accounts"`
-	File       string `json:"file,omitempty"`       // that was compared
-	Difference string `json:"difference,omitempty"` // the first one
-	// NotChecked are columns of the file that riskprop does not write.
+	File       string `json:"file,omitempty"`       // scores file that was compared, if any
+	Difference string `json:"difference,omitempty"` // first mismatch found
+	// NotChecked lists the columns that were ignored because riskprop does not write them.
 	NotChecked []string `json:"not_checked,omitempty"`
 }
 
-// Answer is the answer to a question of an auditor.
+// Answer pairs a standard audit question with its answer.
 type Answer struct {
 	Question string   `json:"question"`
 	From     string   `json:"from"` // "from the log", or "with the bank"

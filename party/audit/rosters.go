@@ -9,7 +9,8 @@ import (
 	"riskprop/party/config"
 )
 
-// locate gives a log the consortium of the sessions with an id. A file has only one.
+// resolveConsortium sets s.consortium to the consortium that ran session id. It does nothing for an
+// exported file, which has only one.
 func (s *source) locate(ctx context.Context, id string) error {
 	if s.known == nil || s.index != nil {
 		return nil
@@ -25,8 +26,9 @@ func (s *source) sameRoster(other *source) bool {
 	return s.consortium.Roster().Digest() == other.consortium.Roster().Digest()
 }
 
-// trust replaces the consortium that a file states by the one with the same roster in known, which
-// was read from path. The two may differ in their operator, auditor and server credentials.
+// trust replaces the consortium declared by an exported file with the trusted one in known that has
+// the same roster. The two may differ in operator, auditor and server credentials. known was loaded
+// from path.
 func (s *source) trust(known *config.Consortium, path string) error {
 	roster := s.stated.Roster()
 	trusted := known.WithRoster(roster)
@@ -58,8 +60,9 @@ func (s *source) trust(known *config.Consortium, path string) error {
 	return nil
 }
 
-// checkThreshold returns an error if a file states a threshold that is neither the signed one nor
-// one of the invitation. signed is 0 before version 3, whose sessions can predate the invitation.
+// checkThreshold returns an error if the file's declared threshold matches neither signed, the
+// manifest's threshold, nor the invitation. Sessions before version 3, for which signed is 0, are
+// exempt because they can predate the invitation.
 func (s *source) checkThreshold(signed int) error {
 	if signed == 0 || s.known == nil || s.known.Invitation == nil {
 		return nil
@@ -71,13 +74,14 @@ func (s *source) checkThreshold(signed int) error {
 		"use another copy of the file, or the latest invitation", ErrRefuted, s.name, s.stated.Threshold, s.knownPath)
 }
 
-// addConsortium notes the consortium of an audited session. That of a member's replay comes first.
+// addConsortium records the consortium of audited. A session in which a member's side was replayed
+// takes precedence for r.Consortium.
 func (r *Report) addConsortium(s *source, audited *Session) {
 	if s.known != nil && s.known.Invitation != nil {
 		r.Invitation = s.known.Invitation.Fingerprint()
 	}
 	whole := s.consortium
-	if audited.Subset != nil { // so a file that conceals an absence has another fingerprint
+	if audited.Subset != nil { // include absent members, so that concealing one changes the fingerprint
 		whole = audited.Subset.consortium
 	}
 	c := Consortium{whole.Fingerprint(), s.compared, whole.Roster().Names(), whole.Threshold}
@@ -85,7 +89,7 @@ func (r *Report) addConsortium(s *source, audited *Session) {
 	switch {
 	case r.Consortium.Members == nil:
 		r.Consortium = c
-	case !s.compared: // all have the same roster
+	case !s.compared: // checkUncompared ensured that all files share one roster
 	case audited == r.replayed():
 		r.OtherConsortia = slices.DeleteFunc(r.consortia(), same)
 		r.Consortium = c
@@ -98,7 +102,7 @@ func (r *Report) consortia() []Consortium {
 	return append([]Consortium{r.Consortium}, r.OtherConsortia...)
 }
 
-// Two fingerprints have the same form. These texts tell them apart.
+// Invitation and consortium fingerprints look alike. These messages help users tell them apart.
 const (
 	ofInvitation  = "The members compare it when they join."
 	notInvitation = "If you have no invitation, ask a member for the consortium fingerprint (not the invitation " +

@@ -25,12 +25,13 @@ import (
 
 const headsSuffix = ".rpheads"
 
-// SaveHeads writes the heads and manifests of a log to p.HeadsFile(name), with the result of
-// replaying each session. The handle may be that of any role. If the common stream lags, the error
+// SaveHeads writes the heads and manifests of log to p.HeadsFile(name), with the result of
+// replaying each session. log may be opened under any role. If the common stream lags, the error
 // wraps [client.ErrLagging].
 //
-// A file that has all records of the log stays as it is. If each has records that the other lacks,
-// as after a restore, the old file is kept beside the new one as NAME.DIGEST.rpheads.
+// An existing file that already contains all these records is left unchanged. If the file and the
+// log have diverged, as after a restore, the old file is kept beside the new one as
+// NAME.DIGEST.rpheads.
 func SaveHeads(ctx context.Context, p *config.Party, log *jet.Log, name string, hooks client.Hooks) error {
 	known, err := config.Load(p.Consortium, config.ParseConsortium)
 	if err != nil {
@@ -51,7 +52,7 @@ func SaveHeads(ctx context.Context, p *config.Party, log *jet.Log, name string, 
 	return saveHeads(ctx, newReplayer(sources, hooks, Trace{}), p.HeadsFile(name), name)
 }
 
-// membersOn returns those members of one of the known consortia that a log has streams for.
+// membersOn returns the members of c that have streams on the named log.
 func membersOn(known, c *config.Consortium, name string) []string {
 	members := c.Roster().Names()
 	if known.Invitation == nil {
@@ -65,10 +66,10 @@ func membersOn(known, c *config.Consortium, name string) []string {
 	return members
 }
 
-// saveHeads saves the heads of the log that a replayer reads.
+// saveHeads writes the heads of replayer's log to path.
 func saveHeads(ctx context.Context, replayer *replayer, path, name string) error {
 	log := replayer.sources.first()
-	if err := log.snapshot(ctx); err != nil { // so that the replays fit the saved heads
+	if err := log.snapshot(ctx); err != nil { // keeps the replays consistent with the saved heads
 		return err
 	}
 	records, err := headsAndManifests(ctx, log.log)
@@ -93,7 +94,7 @@ func saveHeads(ctx context.Context, replayer *replayer, path, name string) error
 	switch {
 	case old == nil:
 	case len(added) == 0:
-		return disk.SyncFolder(filepath.Dir(path)) // an earlier call may have died after its rename
+		return disk.SyncFolder(filepath.Dir(path)) // an earlier invocation may have crashed between rename and sync
 	case len(records)-len(added) == len(saved):
 		reusable = slices.DeleteFunc(old.Replays, func(r evidence.Replay) bool { return isOutdated(r, added) })
 	default:
@@ -115,12 +116,12 @@ func isOutdated(replay evidence.Replay, added []bus.Record) bool {
 	})
 }
 
-// headsAndManifests returns the heads of a log, and before each first head its manifest. It verifies
-// no signature, so that the sessions of an earlier consortium are kept too.
+// headsAndManifests returns the heads in log, with each first-round head preceded by its manifest.
+// It does not verify signatures, so that an earlier consortium's sessions are included.
 func headsAndManifests(ctx context.Context, log bus.Log) (records []bus.Record, err error) {
 	err = bus.ReadAll(ctx, log, 0, bus.Heads, func(r bus.Record) error {
 		slot, invalid := schema.ParseSubject(r.Subject)
-		head, _ := schema.DecodeHead(r.Data) // a malformed one lists no parts
+		head, _ := schema.DecodeHead(r.Data) // a malformed head is treated as listing no parts
 		if invalid == nil && slot.Round == 0 && slot.Page == 0 && len(head.Parts) > 0 {
 			slot.Part = 0
 			data, err := log.Get(ctx, slot.Subject())
@@ -149,7 +150,8 @@ func isManifest(proto string, part []byte) bool {
 	return err == nil
 }
 
-// replayAll replays the joint sessions. The heads say all about the others.
+// replayAll returns a replay summary for each joint session (see [heads.Chain.IsJoint]), taken from
+// reusable if possible. Other sessions are fully described by their heads.
 func (r *replayer) replayAll(ctx context.Context, log *source, reusable []evidence.Replay) ([]evidence.Replay, error) {
 	sessions, _, err := heads.Sessions(ctx, log.log, log.known, time.Time{})
 	if err != nil {
@@ -178,13 +180,13 @@ func (r *replayer) replayAll(ctx context.Context, log *source, reusable []eviden
 	return replays, nil
 }
 
-// keepCopy copies a file of heads that the log no longer has in full.
+// keepCopy backs up a heads file containing records that the log has lost.
 func keepCopy(path, digest string, hooks client.Hooks) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	defer file.Close() // it is only read
+	defer file.Close() // read-only, so a close error loses no data
 	name := fmt.Sprintf("%s.%.12s%s", strings.TrimSuffix(filepath.Base(path), headsSuffix), digest, headsSuffix)
 	hooks.Notify(client.Warning, "the log has lost records that %s has: keeping them beside it in %s", path, name)
 	text := func(w io.Writer) error {

@@ -22,35 +22,36 @@ import (
 	"riskprop/schema"
 )
 
-// partTimeout is how long to wait for a part that a head lists and the servers' log does not hold,
-// as replicas may lag behind.
+// partTimeout is how long to wait for a listed part to appear on a live log, whose replicas may
+// lag.
 const partTimeout = 5 * time.Second
 
-// filePartTimeout is the same for a file, where a missing part cannot arrive later.
+// filePartTimeout replaces partTimeout for files, where a missing part cannot arrive later.
 const filePartTimeout = time.Nanosecond
 
-// source is a log or a file that has sessions.
+// source is a live log or a file from which sessions are read.
 type source struct {
 	name       string
-	reader     string // who could read it; what is for all can be read by everybody
+	reader     string // participant whose sealed parts are available, in addition to broadcasts
 	consortium *config.Consortium
-	known      *config.Consortium // the trusted file, with all its rosters; may be nil
-	knownPath  string             // of that file, if a file of evidence was compared with it
-	stated     *config.Consortium // what a file says itself, with any absent members
-	month      *evidence.Month    // the terms that a file states; may be nil
-	compared   bool               // the consortium is not only what the source says itself
+	known      *config.Consortium // trusted consortium file, including former rosters; may be nil
+	knownPath  string             // path of known, if an exported file was checked against it
+	stated     *config.Consortium // consortium declared by the file, including absent members
+	month      *evidence.Month    // terms declared by the file; may be nil
+	compared   bool               // the consortium is confirmed by a trusted file
 	log        bus.Log
 	live       *jet.Log                  // nil for a file
-	outage     func() (jet.Outage, bool) // of a log on servers
-	sessions   []party.Session           // nil: any
-	index      *index                    // of a file; a log is read for each session
+	outage     func() (jet.Outage, bool) // reports server outages; nil for a file
+	sessions   []party.Session           // sessions in an exported file; nil means unrestricted
+	index      *index                    // set for exported files; a live log is indexed per session
 
-	logName string // empty if a file does not tell it
+	logName string // empty if the file does not name its log
 }
 
 func (s *source) isExport() bool { return s.index != nil }
 
-// snapshot prepares a log or saved heads for reading many sessions. The source then gets no new heads.
+// snapshot indexes a live log or saved heads so that many sessions can be read efficiently. Heads
+// written afterwards are not visible.
 func (s *source) snapshot(ctx context.Context) (err error) {
 	if !s.isExport() {
 		s.log, err = heads.Index(ctx, s.log)
@@ -66,15 +67,15 @@ func (s *source) forRegister() *register.Source {
 	return r
 }
 
-// has reports whether a file has a session.
+// has reports whether the exported file lists session.
 func (s *source) has(session party.Session) bool {
 	return slices.ContainsFunc(s.sessions, func(one party.Session) bool { return same(one, session) })
 }
 
-// same reports whether two sessions are the same one, whoever knows its members.
+// sameSession reports whether a and b identify the same session, ignoring their rosters.
 func same(a, b party.Session) bool { return a.ID == b.ID && a.Proto == b.Proto }
 
-// search returns the sessions with an id, each with the roster that it began with.
+// search returns the sessions with the given id, each with its original roster.
 func (s *source) search(ctx context.Context, id string) ([]*session.Description, error) {
 	if err := s.locate(ctx, id); err != nil {
 		return nil, err
@@ -82,7 +83,7 @@ func (s *source) search(ctx context.Context, id string) ([]*session.Description,
 	return session.Find(ctx, s.log, s.consortium.Roster(), id)
 }
 
-// find is search for an id that must have a session.
+// find is like search but returns an error if no session matches.
 func (s *source) find(ctx context.Context, id string) ([]*session.Description, error) {
 	found, err := s.search(ctx, id)
 	if err == nil && len(found) == 0 {
@@ -91,12 +92,13 @@ func (s *source) find(ctx context.Context, id string) ([]*session.Description, e
 	return found, err
 }
 
-// explainNoSession returns the error for a session that was not found in the sources called name.
+// explainNoSession returns the error to report when session id is not found. name describes the
+// sources searched.
 func (s *source) explainNoSession(ctx context.Context, id, name string) error {
 	if s.live == nil || schema.ValidateSession(id) != nil {
 		return errNoSession(id, name)
 	}
-	begun := false // under another consortium's keys
+	begun := false // whether the session was started under another consortium's keys
 	err := bus.ReadAll(ctx, s.log, 0, "risk."+id+".*.0.all.*.head", func(bus.Record) error {
 		begun = true
 		return nil
@@ -108,19 +110,19 @@ func (s *source) explainNoSession(ctx context.Context, id, name string) error {
 		"riskprop replay --follow waits for it, and riskprop audit sessions lists the others", id, name)
 }
 
-// openFile opens a file and checks that it has nothing but its sessions.
+// openFile opens an exported file and checks that every record belongs to a session it lists.
 func openFile(ctx context.Context, path string) (*source, error) {
 	return readFile(ctx, path, evidence.Open)
 }
 
-// opener opens a file of evidence, and calls each for its records.
+// An opener opens an evidence file and passes every record to the callback.
 type opener func(path string, each func(bus.Record) error) (*evidence.File, error)
 
 func readFile(ctx context.Context, path string, open opener) (*source, error) {
 	x := newIndex()
 	f, err := open(path, func(r bus.Record) error {
 		if err := ctx.Err(); err != nil {
-			return err // large files take minutes
+			return err // allow cancellation, since large files take minutes
 		}
 		return x.Add(r)
 	})
@@ -147,8 +149,8 @@ func readFile(ctx context.Context, path string, open opener) (*source, error) {
 	return s, nil
 }
 
-// identifyFiles returns the sizes and digests of all files that were read, for a report that is
-// kept.
+// identifyFiles returns the sizes and digests of the evidence, data and scores files, if a.Digests
+// is set.
 func (a *audit) identifyFiles(r *Report) ([]File, error) {
 	if !a.Digests {
 		return nil, nil
@@ -182,7 +184,7 @@ func identify(path string) (File, error) {
 	if err != nil {
 		return File{}, err
 	}
-	defer file.Close() // it was only read
+	defer file.Close() // read-only, so a close error loses no data
 	digest := sha256.New()
 	size, err := io.Copy(digest, file)
 	return File{Name: path, Bytes: size, SHA256: fmt.Sprintf("%x", digest.Sum(nil))}, err

@@ -20,13 +20,13 @@ import (
 	"riskprop/party/internal/prose"
 )
 
-// collector opens the sources of a register, and surveys them.
+// collector opens and scans the logs and files from which a register is built.
 type collector struct {
 	known     *config.Consortium
 	knownPath string
 	hooks     client.Hooks
 
-	register *Register // gets the names of the sources, and the findings about files
+	register *Register // receives source names and findings about files
 	survey   *register.Survey
 	sources  map[*register.Source]*source
 	files    []io.Closer
@@ -34,11 +34,12 @@ type collector struct {
 
 func (c *collector) close() {
 	for _, file := range slices.Backward(c.files) {
-		_ = file.Close() // it was only read
+		_ = file.Close() // read-only, so a close error loses no data
 	}
 }
 
-// collect surveys the live logs, and then the files. A file that fails verification is a deviation.
+// collect scans logs and then the files in paths. A file that fails verification is skipped and
+// reported as a deviation.
 func (c *collector) collect(ctx context.Context, logs []*source, paths []string) error {
 	if logs == nil && paths == nil {
 		return errors.New("none of the invitation's logs responds: ask the operator whether the servers are running, " +
@@ -67,7 +68,7 @@ func (c *collector) collect(ctx context.Context, logs []*source, paths []string)
 	return nil
 }
 
-// addSource surveys a source. saved is the summary of saved heads, and otherwise nil.
+// addSource scans s. saved is the file's summary if s is a heads file, and nil otherwise.
 func (c *collector) addSource(ctx context.Context, s *source, saved *evidence.Summary) error {
 	if err := s.snapshot(ctx); err != nil {
 		return err
@@ -89,16 +90,16 @@ func (c *collector) addSource(ctx context.Context, s *source, saved *evidence.Su
 
 func isHeads(path string) bool { return strings.EqualFold(filepath.Ext(path), headsSuffix) }
 
-// findFiles returns the exports and then the saved heads, from some folders and from the party's
-// own. p is nil offline.
+// findFiles searches folders and p's heads folder, and returns the exported files followed by the
+// heads files. p is nil in an offline audit.
 func (c *collector) findFiles(folders []string, p *config.Party) ([]string, error) {
 	var exports, heads, skipped []string
 	walk := func(folder string) error {
-		root := folder + string(filepath.Separator) // which follows a symbolic link
+		root := folder + string(filepath.Separator) // the separator makes WalkDir follow a symlinked root
 		return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 			switch {
 			case err != nil || d.IsDir():
-			case strings.HasPrefix(d.Name(), "._"): // macOS keeps attributes under the file's own suffix
+			case strings.HasPrefix(d.Name(), "._"): // macOS metadata file with the original's extension
 				skipped = append(skipped, path)
 			case isHeads(path):
 				heads = append(heads, path)
@@ -148,7 +149,7 @@ func (c *collector) openExport(ctx context.Context, path string) (*source, error
 	return s, err
 }
 
-// open opens an export, or saved heads with their summary.
+// open opens an exported file or a heads file. The summary is nil for an exported file.
 func (c *collector) open(ctx context.Context, path string) (*source, *evidence.Summary, error) {
 	if !isHeads(path) {
 		s, err := c.openExport(ctx, path)

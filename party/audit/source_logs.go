@@ -18,7 +18,7 @@ func liveSource(p *config.Party, known *config.Consortium, log *jet.Log, name st
 		compared: true, live: log, log: client.Reader(log), outage: log.Outage}
 }
 
-// openLogs returns those of some logs that answer, in the same order.
+// openLogs returns a source for each log that responds, preserving their order.
 func openLogs(ctx context.Context, p *config.Party, connected *source, logs []config.Log) ([]*source, error) {
 	open, err := client.OpenLogs(ctx, connected.live, logs)
 	return liveSources(p, connected, logs, open), err
@@ -32,17 +32,18 @@ func liveSources(p *config.Party, connected *source, logs []config.Log, open map
 			continue
 		}
 		s := liveSource(p, connected.known, open[log.Name], log.Name)
-		if log.Name == connected.logName { // its handle may have cached the heads
+		if log.Name == connected.logName { // reuse the existing handle, which may have cached the heads
 			s = connected
 		}
-		s.consortium = cmp.Or(s.known.Invited(log.Until), s.known) // later members have no streams there
+		// Use the log's last consortium: members that joined later have no streams on it.
+		s.consortium = cmp.Or(s.known.Invited(log.Until), s.known)
 		sources = append(sources, s)
 	}
 	return sources
 }
 
 func hasSavedHeads(p *config.Party, log string) bool {
-	saved, _ := p.HasHeads(log) // in case of doubt, the log is looked for
+	saved, _ := p.HasHeads(log) // on error, assume that the log has not been retired
 	return saved
 }
 
@@ -55,8 +56,8 @@ func (a *audit) wantedMonth(p *config.Party) string {
 	return cmp.Or(a.Month, p.Invitation.MonthOf(a.Session))
 }
 
-// findLog returns the log that has a.Session or a.Month. If nobody has begun such a session, that
-// is own, the log on which the invitation expects it.
+// findLog returns the log that contains a.Session or a.Month. If no such session has started, it
+// returns expected, the log that the invitation assigns to it.
 func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*source, error) {
 	if len(p.Logs(a.now())) < 2 || a.Session+a.Month == "" || (a.Follow && a.wantedMonth(p) != "") {
 		return own, nil
@@ -64,7 +65,8 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 	logs := register.ReadableLogs(p, a.now())
 	candidates := logs
 	isMember := slices.ContainsFunc(logs, func(l config.Log) bool { return l.Name == own.logName })
-	if invited := own.known.Invited(a.wantedMonth(p)); !isMember && invited != nil { // a future month
+	// The party may be invited for a future month, whose log is not listed yet.
+	if invited := own.known.Invited(a.wantedMonth(p)); !isMember && invited != nil {
 		_, isMember = invited.Find(p.Name)
 		if isMember {
 			candidates = append(candidates, config.Log{Name: own.logName, Members: invited.Roster().Names()})
@@ -97,8 +99,8 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 		"or ask the operator", own.name)
 }
 
-// liveLogs returns the logs that answer, once it has checked that they deliver all heads. It also
-// returns the names of all logs that the party can ask for.
+// liveLogs returns the logs that respond, after checking that none is lagging. readable names all
+// the logs that the party may read.
 func (a *audit) liveLogs(ctx context.Context) (sources []*source, readable []string, err error) {
 	if a.client == nil {
 		return a.sources.list, nil, nil

@@ -55,7 +55,7 @@ func (a *audit) open(ctx context.Context) error {
 	return a.loadGrant(ctx)
 }
 
-// openFiles opens all files. Each must have a roster of known, unless that is nil.
+// openFiles opens a.Files. If known is not nil, it must contain each file's roster.
 func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 	open := evidence.Open
 	if a.Trace.View != nil {
@@ -67,7 +67,7 @@ func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 		if err != nil {
 			return err
 		}
-		a.closers = append(a.closers, func() { _ = s.log.(io.Closer).Close() }) // it was only read
+		a.closers = append(a.closers, func() { _ = s.log.(io.Closer).Close() }) // read-only, so the error is harmless
 		a.sources.list = append(a.sources.list, s)
 		if known != nil {
 			err = s.trust(known, a.Consortium)
@@ -82,7 +82,7 @@ func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 	return a.findMonth(ctx)
 }
 
-// dial connects to the log of a configuration.
+// dial connects to p's servers and selects the log to audit.
 func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consortium) error {
 	p = p.OnLog(p.LogOf(a.wantedMonth(p)))
 	log, done, err := a.connect(ctx, p)
@@ -107,17 +107,17 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 	return err
 }
 
-// checkLag verifies that a log on servers delivers all heads of a session.
+// checkLag verifies that a live log delivers all of the session's heads.
 func (a *audit) checkLag(ctx context.Context, session string) error {
 	s := a.sources.first()
 	if s.live == nil || (session != client.AnySession && schema.ValidateSession(session) != nil) {
-		return nil // the search reports an invalid id
+		return nil // an invalid id is reported later, by the session lookup
 	}
 	return a.client.CheckLag(ctx, s.live, a.IgnoreLag, session)
 }
 
-// connect logs in with the configuration's identity, even if a former one is replayed: the servers
-// admit only the current one.
+// connect logs in with p's current identity even when replaying a former identity, which the
+// servers no longer accept.
 func (a *audit) connect(ctx context.Context, p *config.Party) (*jet.Log, func(), error) {
 	if a.bank != nil && a.Identity == "" {
 		a.client = a.bank.client
@@ -135,7 +135,7 @@ func (a *audit) connect(ctx context.Context, p *config.Party) (*jet.Log, func(),
 	return client.Dial(ctx, p, a.client.Identity, a.Hooks.Logger)
 }
 
-// login loads the identity of a configuration.
+// login loads p's identity into a client, whose secrets are wiped when the audit closes.
 func (a *audit) login(ctx context.Context, p *config.Party) (*client.Client, error) {
 	c, err := client.Open(ctx, p, a.Hooks)
 	if err == nil {

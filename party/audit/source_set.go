@@ -15,12 +15,12 @@ import (
 	"riskprop/party/session"
 )
 
-// sourceSet is the files that are audited together, or a live log. It says which of them has a
-// session, and checks that they agree with each other.
+// sourceSet holds either a live log or the files that are audited together. It finds the source of
+// a session and checks that the sources are consistent.
 type sourceSet struct {
 	list   []*source
-	files  []string // as the user named them, for messages
-	damage error    // of the first file that was salvaged
+	files  []string // paths as given by the user, for error messages
+	damage error    // error from the first damaged file; see salvage
 }
 
 func newSourceSet(list ...*source) *sourceSet { return &sourceSet{list: list} }
@@ -28,8 +28,8 @@ func newSourceSet(list ...*source) *sourceSet { return &sourceSet{list: list} }
 // first returns the live log, or the first file.
 func (set *sourceSet) first() *source { return set.list[0] }
 
-// salvage is an [opener] that returns the records before any damage, so that a [View] can show
-// them. It keeps the error, with which the audit then ends.
+// salvage is an [opener] that reads a damaged file as far as possible, so that a [View] can show
+// the intact records. It saves the error in set.damage, and the audit later fails with it.
 func (set *sourceSet) salvage(path string, each func(bus.Record) error) (*evidence.File, error) {
 	f, err := evidence.Salvage(path, each)
 	if f == nil {
@@ -39,7 +39,7 @@ func (set *sourceSet) salvage(path string, each func(bus.Record) error) (*eviden
 	return f, nil
 }
 
-// with returns the first source that has a session.
+// sourceOf returns the first source that contains session. A live log always matches.
 func (set *sourceSet) with(session party.Session) (*source, error) {
 	for _, s := range set.list {
 		if s.sessions == nil || s.has(session) {
@@ -50,7 +50,7 @@ func (set *sourceSet) with(session party.Session) (*source, error) {
 		session.ID, cmp.Or(strings.Join(set.files, ", "), "the evidence"))}
 }
 
-// withID returns the file that has a session with an id, or else the first source.
+// sourceOfID returns the file that contains session id, falling back to the first source.
 func (set *sourceSet) withID(id string) *source {
 	for _, s := range set.list {
 		if slices.ContainsFunc(s.sessions, func(one party.Session) bool { return one.ID == id }) {
@@ -60,7 +60,8 @@ func (set *sourceSet) withID(id string) *source {
 	return set.list[0]
 }
 
-// describe returns the sessions of a source with an id. In a file, "" stands for all.
+// describe returns the sessions in s with the given id. For an exported file, an empty id selects
+// all sessions.
 func (set *sourceSet) describe(ctx context.Context, s *source, id string) ([]*session.Description, error) {
 	if s.sessions == nil {
 		return s.search(ctx, id)
@@ -89,8 +90,8 @@ func (set *sourceSet) describe(ctx context.Context, s *source, id string) ([]*se
 	return found, nil
 }
 
-// checkCopies returns an error if a file has a session of another file under another roster, or
-// on other terms.
+// checkCopies returns an error if s shares a session with another file but declares a different
+// roster or terms.
 func (set *sourceSet) checkCopies(s *source) error {
 	for _, other := range set.list {
 		switch {
@@ -111,8 +112,8 @@ func errOtherConsortium(s, other *source) error {
 		other.name, cmp.Or(other.stated, other.consortium).Fingerprint())
 }
 
-// checkUncompared returns an error if the files have several rosters that no trusted file has. The
-// user would compare the fingerprint of one, and rely on all.
+// checkUncompared returns an error if files not checked against a trusted consortium have different
+// rosters. Otherwise a user might verify one fingerprint and trust all the files.
 func (set *sourceSet) checkUncompared() error {
 	for _, s := range set.list {
 		if first := set.list[0]; !s.compared && s.stated.Roster().Digest() != first.stated.Roster().Digest() {
@@ -136,7 +137,8 @@ func (set *sourceSet) checkRoster(s *source, described *session.Description) err
 	return s.checkThreshold(int(described.Propagate.Threshold))
 }
 
-// checkCopy compares a session that was audited with the copy in a second file.
+// checkCopy compares the audited session s with its copy in other, and marks s as failed if they
+// differ.
 func (set *sourceSet) checkCopy(ctx context.Context, s *Session, other *source, session party.Session) error {
 	first, err := set.with(session)
 	if err != nil {
@@ -158,7 +160,8 @@ func (set *sourceSet) checkCopy(ctx context.Context, s *Session, other *source, 
 	return nil
 }
 
-// checkReader returns an error if a source lacks what is sealed for a member.
+// checkReader returns an error unless every source was read as member, and so includes the parts
+// sealed for it.
 func (set *sourceSet) checkReader(member string) error {
 	for _, s := range set.list {
 		if s.reader != member {
@@ -169,7 +172,7 @@ func (set *sourceSet) checkReader(member string) error {
 	return nil
 }
 
-// readGrant reads a grant with each roster of the sources, until one fits.
+// readGrant reads the grant at path, trying each source's roster until one succeeds.
 func (set *sourceSet) readGrant(path string, passphrase []byte) (grant config.Grant, err error) {
 	for i, s := range set.list {
 		if slices.ContainsFunc(set.list[:i], s.sameRoster) {

@@ -11,24 +11,24 @@ import (
 	"riskprop/party/internal/prose"
 )
 
-// Subset describes an attempt at a month that left out some members. It is verified if the session
-// holds.
+// Subset describes a monthly session that ran without some members. Its contents are verified only
+// if Session.Holds is true.
 type Subset struct {
-	Members   []string             `json:"members"` // all that the terms have
+	Members   []string             `json:"members"` // all members named in the terms
 	Absent    []string             `json:"absent"`
-	Threshold int                  `json:"threshold"`         // the agreed one
-	Quorum    int                  `json:"quorum"`            // the fewest members that may run the month
-	Earliest  time.Time            `json:"earliest,omitzero"` // start_by plus grace
+	Threshold int                  `json:"threshold"`         // agreed decryption threshold
+	Quorum    int                  `json:"quorum"`            // minimum number of members for a run
+	Earliest  time.Time            `json:"earliest,omitzero"` // earliest permitted start: start_by plus grace
 	Signed    map[string]time.Time `json:"signed"`            // when each member agreed to begin, by its clock
 
-	consortium *config.Consortium // with all members
+	consortium *config.Consortium // full consortium, including absent members
 }
 
 func (g *agreement) subset() *Subset {
 	members := g.Consortium.Roster().Names()
 	s := &Subset{Members: members, Absent: g.absentNames(), Threshold: g.Threshold(),
 		Quorum: len(members) - g.Spare(), Signed: make(map[string]time.Time), consortium: g.Consortium}
-	if earliest := g.earliest(); g.Spare() > 0 && earliest.Year() <= 9999 { // JSON has no later times
+	if earliest := g.earliest(); g.Spare() > 0 && earliest.Year() <= 9999 { // later years cannot be marshalled to JSON
 		s.Earliest = earliest
 	}
 	for name, start := range g.starts {
@@ -37,7 +37,8 @@ func (g *agreement) subset() *Subset {
 	return s
 }
 
-// absence says who was left out, and what was verified about that.
+// absence returns report lines that name the absent members and say what was verified about their
+// exclusion.
 func (s *Session) absence() []string {
 	sub := s.Subset
 	if sub == nil {
@@ -65,7 +66,7 @@ func (s *Session) absence() []string {
 	return list
 }
 
-// setCeilings notes for each member its own ceiling, or else the manifest's.
+// setCeilings sets each member's ceiling from perMember, defaulting to the manifest's MaxAccounts.
 func (s *Session) setCeilings(own map[string]int) {
 	if s.Ceilings == nil {
 		s.Ceilings = make(map[string]int)
@@ -77,8 +78,9 @@ func (s *Session) setCeilings(own map[string]int) {
 	}
 }
 
-// announced has a line for each bank with a ceiling or with alerts. The replay has derived the
-// alerts from the flags, and has checked that the members released their masks for no other positions.
+// announced returns a report line for each bank with a ceiling or alerts. The replay has already
+// derived the alerts from the flags and checked that members released masks only for those
+// positions.
 func (s *Session) announced() (list texts) {
 	for _, name := range s.members {
 		count, announced := s.Accounts[name]
@@ -100,7 +102,7 @@ func (s *Session) announced() (list texts) {
 	return list
 }
 
-// released says how far the cap of alert_share is verified.
+// released describes the extent to which the alert_share limit was verified.
 func (s *Session) released() string {
 	bound := "No bank announced more accounts than its agreed ceiling."
 	for _, a := range s.Alerts {
@@ -115,7 +117,7 @@ func (s *Session) released() string {
 	return "No bank got more than alert_share of the accounts that it announced. " + bound
 }
 
-// unverifiable says what no evidence shows about the terms.
+// unverifiable lists the questions about the terms that no evidence can answer.
 func (s *Session) unverifiable() (list texts) {
 	if s.Subset != nil {
 		list.addf("Whether %s really missed the start of %s, since the servers can make a bank look absent, "+

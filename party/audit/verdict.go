@@ -11,7 +11,7 @@ import (
 	"riskprop/schema"
 )
 
-// conclude fills in what follows from the sessions.
+// conclude derives the overall verdict, warnings and answers from r.Sessions.
 func (r *Report) conclude() {
 	r.Holds = r.logsHold() && !r.differs()
 	r.Verdict = r.verdict()
@@ -19,21 +19,21 @@ func (r *Report) conclude() {
 	r.Answers = r.answers()
 }
 
-// logsHold reports whether the log of every session holds.
+// logsHold reports whether every session's log passed verification.
 func (r *Report) logsHold() bool {
 	return !slices.ContainsFunc(r.Sessions, func(s *Session) bool { return !s.Holds })
 }
 
-// broken reports whether the log of a session does not hold, whatever may follow.
+// broken reports whether any session failed verification for a reason other than being unfinished.
 func (r *Report) broken() bool {
 	return slices.ContainsFunc(r.Sessions, func(s *Session) bool { return !s.Holds && !s.Unfinished })
 }
 
-// differs reports whether a member has sent something else than it must have, or its data or scores are
-// others.
+// differs reports whether replaying a member's side found a mismatch in its messages, data or
+// scores.
 func (r *Report) differs() bool { return r.finding() != "" }
 
-// finding returns the first finding of a replay of a member's side, or "".
+// finding describes the first mismatch found by replaying a member's side, or returns "".
 func (r *Report) finding() string {
 	for _, s := range r.Sessions {
 		if s.Bank != nil && s.Bank.finding() != "" {
@@ -43,7 +43,7 @@ func (r *Report) finding() string {
 	return ""
 }
 
-// finding says what a replay has found to be wrong, or "".
+// finding describes the mismatch that the replay found, or returns "".
 func (b *Bank) finding() string {
 	switch {
 	case b.Difference != "":
@@ -54,7 +54,7 @@ func (b *Bank) finding() string {
 	return ""
 }
 
-// verdict says in a sentence whether everything holds.
+// verdict returns a short summary of the audit's result.
 func (r *Report) verdict() string {
 	var without []string
 	for _, s := range r.Sessions {
@@ -89,7 +89,7 @@ func (r *Report) verdict() string {
 	return text
 }
 
-// sessionTitles lists the sessions for a sentence.
+// sessionTitles formats the session titles as an English list.
 func (r *Report) sessionTitles() string {
 	var titles []string
 	for _, s := range r.Sessions {
@@ -98,7 +98,7 @@ func (r *Report) sessionTitles() string {
 	return human.List(titles)
 }
 
-// verified says what was verified, for a report that holds.
+// verified describes what a successful audit has verified.
 func (r *Report) verified() string {
 	verb := "is"
 	if len(r.Sessions) > 1 {
@@ -120,22 +120,22 @@ func (r *Report) bankVerified() string {
 	return fmt.Sprintf(". A replay of the side of %s matches what it sent", s.Bank.Party)
 }
 
-// holdsPrefix begins the verdict on verified sessions. The JSON and the fixtures of every release
-// have these words, so scripts may look for them.
+// holdsPrefix starts the verdict of a successful audit. It appears in every release's JSON output
+// and fixtures, so scripts may depend on it.
 const holdsPrefix = "It holds: "
 
-// failedOpening reports whether the replay has found that the shares of the alerts give no result.
-// A bank may have stored scores all the same, from a part of the shares.
+// failedOpening reports whether the replay failed to reconstruct the alerts from the members'
+// shares. A bank may still have stored scores computed from a subset of the shares.
 func (s *Session) failedOpening() bool {
 	return s.voting && s.State == session.Failed && s.manifest.AlertShare > 0
 }
 
-// awaited says for whom a session waits, and where.
+// awaited describes which members the session is waiting for, and in which round.
 func (s *Session) awaited() string {
 	return fmt.Sprintf("%s in round %d (%s)", human.List(s.status.Awaited), s.status.Round, s.status.Name)
 }
 
-// warnings are what people should know before they rely on the verdict.
+// warnings returns the caveats that apply to the verdict.
 func (r *Report) warnings() []string {
 	list := texts{}
 	if !r.Consortium.Compared {
@@ -161,12 +161,13 @@ func (r *Report) warnings() []string {
 	return list
 }
 
-// kind returns the kind of a session in words.
+// kind returns the human-readable name of proto.
 func kind(proto string) string {
 	return map[string]string{schema.Keygen: "key generation", schema.Propagate: "propagation"}[proto]
 }
 
-// title names a session with its kind. The demo's sessions have their kinds as ids.
+// title returns the session's kind and id. It omits an id that equals the protocol name, as in the
+// demo.
 func (s *Session) title() string {
 	if s.Session == s.Protocol {
 		return kind(s.Protocol)
@@ -174,8 +175,8 @@ func (s *Session) title() string {
 	return kind(s.Protocol) + " " + s.Session
 }
 
-// replayed returns the session in which a bank's side was replayed, a propagation if possible, or
-// nil.
+// replayed returns the session in which a bank's side was replayed, preferring a propagation, or
+// nil if there is none.
 func (r *Report) replayed() (bank *Session) {
 	for _, s := range r.Sessions {
 		if s.Bank != nil && (bank == nil || s.Protocol == schema.Propagate) {
