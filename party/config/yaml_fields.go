@@ -18,35 +18,36 @@ import (
 	"riskprop/schema"
 )
 
-// maxText is the largest number of bytes in a value. The longest values are the numbers of a key.
+// maxText is the maximum size of a value in bytes. The longest values are the numbers in
+// cryptographic keys.
 const maxText = 8192
 
-// document is a file that is being parsed. It keeps the first error, so that the methods of its
-// mappings can be called one after another, and the error checked once at the end.
+// document is a YAML file being parsed. It records the first error, so callers can read many fields
+// and check for an error once at the end.
 type document struct {
 	file   string
-	secret bool   // no error may contain a value or a key of the file
-	limits limits // zero: fileLimits
-	newest uint8  // the highest version of this kind of file; 0 means fileVersion
+	secret bool   // errors must not quote the file's keys or values
+	limits limits // parser limits; the zero value means fileLimits
+	newest uint8  // highest supported file version; 0 means fileVersion
 	err    error
 }
 
-// mapping is a mapping in a document. Its methods return the fields. If there is an error, they
-// return zero values or unchecked ones.
+// mapping is a YAML mapping with typed accessors for its fields. After an error, the accessors
+// return zero or unvalidated values.
 type mapping struct {
 	doc    *document
-	prefix string // before the names of its fields in errors, such as "members[2]."
+	prefix string // prepended to field names in errors, such as "members[2]."
 	token  *token.Token
 	fields map[string]ast.Node
 }
 
-// parse returns the mapping at the top of a file. It may have only the given keys, and version,
-// which must be 1.
+// parse returns a file's top-level mapping. It allows only the given keys and "version", which must
+// be 1.
 func parse(file string, data []byte, keys ...string) *mapping {
 	return open(&document{file: file}, data, keys)
 }
 
-// parseSecret is parse for a file whose content must not appear in errors.
+// parseSecret is like parse, but keeps the file's content out of errors.
 func parseSecret(file string, data []byte, keys ...string) *mapping {
 	return open(&document{file: file, secret: true}, data, keys)
 }
@@ -63,7 +64,7 @@ func open(doc *document, data []byte, keys []string) *mapping {
 		return &mapping{doc: doc}
 	}
 	m := doc.mapping("", top, append([]string{"version"}, keys...))
-	other := doc.err // if the version is another one, that is the error to report
+	other := doc.err // an unsupported version takes precedence over this error
 	doc.err = nil
 	switch version := int(m.count("version", 1<<31-1)); {
 	case doc.err != nil || version == fileVersion:
@@ -79,7 +80,7 @@ func open(doc *document, data []byte, keys []string) *mapping {
 	return m
 }
 
-// mapping returns a node as a mapping, which may have only the given keys.
+// mapping converts node to a mapping, allowing only the given keys.
 func (d *document) mapping(name string, node ast.Node, keys []string) *mapping {
 	m := &mapping{doc: d, token: node.GetToken(), fields: map[string]ast.Node{}}
 	if name != "" {
@@ -105,7 +106,7 @@ func (d *document) mapping(name string, node ast.Node, keys []string) *mapping {
 	return m
 }
 
-// entries returns the pairs of a mapping. Other nodes have none.
+// entries returns the key-value pairs of node, or nil if it is not a mapping.
 func entries(node ast.Node) []*ast.MappingValueNode {
 	switch node := node.(type) {
 	case *ast.MappingNode:
@@ -116,7 +117,7 @@ func entries(node ast.Node) []*ast.MappingValueNode {
 	return nil
 }
 
-// plain returns the text of a scalar as it is written. It returns false for null and for other
+// scalarText returns the text of a scalar as written. It returns false for null and non-scalar
 // nodes.
 func plain(node ast.Node) (string, bool) {
 	switch node := node.(type) {
@@ -128,17 +129,17 @@ func plain(node ast.Node) (string, bool) {
 	return "", false
 }
 
-// fail keeps an error with its place, if it is the first.
+// fail records an error at the given token, unless one is already recorded.
 func (d *document) fail(at *token.Token, why string) {
 	if d.err == nil {
 		d.err = errorAt(d.file, at, why)
 	}
 }
 
-// has reports whether there is a field.
+// has reports whether the field is present.
 func (m *mapping) has(key string) bool { return m.fields[key] != nil }
 
-// require reports whether a field is there. If it is not, that is an error.
+// require reports whether the field is present, and records an error if not.
 func (m *mapping) require(key string) bool {
 	switch {
 	case m.has(key):
@@ -152,14 +153,14 @@ func (m *mapping) require(key string) bool {
 	return false
 }
 
-// refuse reports what is wrong with a field.
+// refuse records an error explaining why the field is invalid.
 func (m *mapping) refuse(key, why string) {
-	if m.require(key) { // otherwise its default or zero value was refused
+	if m.require(key) { // an absent field is reported as missing instead
 		m.doc.fail(m.fields[key].GetToken(), m.prefix+key+": "+why)
 	}
 }
 
-// exclude refuses each of some fields that is there.
+// forbid records an error if any of keys is present.
 func (m *mapping) exclude(why string, keys ...string) {
 	for _, key := range keys {
 		if m.has(key) {
@@ -168,8 +169,8 @@ func (m *mapping) exclude(why string, keys ...string) {
 	}
 }
 
-// check refuses a field if err is not nil. The text of err may contain the value, so it is left out
-// if the file is secret.
+// check records a non-nil err against the field. Secret files get a generic message, since err may
+// quote the value.
 func (m *mapping) check(key string, err error) {
 	switch {
 	case err == nil:
@@ -180,7 +181,7 @@ func (m *mapping) check(key string, err error) {
 	}
 }
 
-// text is a required field with a text of one line.
+// text returns a required field as a single-line string.
 func (m *mapping) text(key string) string {
 	if !m.require(key) {
 		return ""
@@ -188,7 +189,7 @@ func (m *mapping) text(key string) string {
 	return m.scalar(key, m.fields[key])
 }
 
-// scalar returns the text of a node that belongs to a field.
+// scalar validates and returns the text of node. key names the field in errors.
 func (m *mapping) scalar(key string, node ast.Node) string {
 	text, ok := plain(node)
 	why := ""
@@ -210,7 +211,7 @@ func (m *mapping) scalar(key string, node ast.Node) string {
 	return ""
 }
 
-// textOr is a field with a text that may be missing.
+// textOr is like text, but returns fallback if the field is missing.
 func (m *mapping) textOr(key, otherwise string) string {
 	if !m.has(key) {
 		return otherwise
@@ -218,7 +219,7 @@ func (m *mapping) textOr(key, otherwise string) string {
 	return m.text(key)
 }
 
-// choice is a field with one of the given values. If it is missing, it has the first one.
+// choice returns a field that must be one of values. The default is values[0].
 func (m *mapping) choice(key string, values ...string) string {
 	text := m.textOr(key, values[0])
 	if !slices.Contains(values, text) {
@@ -227,24 +228,24 @@ func (m *mapping) choice(key string, values ...string) string {
 	return text
 }
 
-// flag is a field with true or false. If it is missing, it is false.
+// flag parses a boolean field, which defaults to false.
 func (m *mapping) flag(key string) bool { return m.choice(key, "false", "true") == "true" }
 
-// name is a field with the name of a party.
+// name parses a field as a party name.
 func (m *mapping) name(key string) string {
 	name := m.text(key)
 	m.check(key, schema.ValidateName(name))
 	return name
 }
 
-// session is a field with the id of a session.
+// session parses a field as a session ID.
 func (m *mapping) session(key string) string {
 	id := m.text(key)
 	m.check(key, schema.ValidateSession(id))
 	return id
 }
 
-// count is a field with a whole number from 0 to limit.
+// count parses a field as an integer from 0 to limit.
 func (m *mapping) count(key string, limit uint64) uint64 {
 	text := m.text(key)
 	number, err := strconv.ParseUint(text, 10, 64)
@@ -255,7 +256,7 @@ func (m *mapping) count(key string, limit uint64) uint64 {
 	return number
 }
 
-// hex32 is a field with 64 hexadecimal digits.
+// hex32 parses a field as 64 lower-case hexadecimal digits.
 func (m *mapping) hex32(key string) (value Hex32) {
 	text := m.text(key)
 	n, err := hex.Decode(value[:], []byte(text[:min(len(text), 2*len(value))]))
@@ -266,7 +267,7 @@ func (m *mapping) hex32(key string) (value Hex32) {
 	return value
 }
 
-// number is a field with an integer of any size, in hexadecimal digits.
+// number parses a field as a big integer in hexadecimal.
 func (m *mapping) number(key string) *big.Int {
 	number, err := parseNumber(m.text(key))
 	if err != nil {
@@ -275,7 +276,7 @@ func (m *mapping) number(key string) *big.Int {
 	return number
 }
 
-// numbers is a field with a list of 1 to limit such integers.
+// numbers parses a field as a list of 1 to limit hexadecimal integers.
 func (m *mapping) numbers(key string, limit int) []*big.Int {
 	var numbers []*big.Int
 	m.texts(key, limit, func(text string) error {
@@ -294,7 +295,7 @@ func parseNumber(text string) (*big.Int, error) {
 	return number, nil
 }
 
-// instant is a field with a time.
+// instant parses a field as an RFC 3339 time, with optional seconds, and returns it in UTC.
 func (m *mapping) instant(key string) time.Time {
 	text := m.text(key)
 	text = strings.Replace(text, " ", "T", 1)
@@ -310,7 +311,7 @@ func (m *mapping) instant(key string) time.Time {
 	return at.UTC()
 }
 
-// duration is a field with a duration from 0 to limit.
+// duration parses a field as a duration from 0 to limit.
 func (m *mapping) duration(key string, limit time.Duration) time.Duration {
 	text := m.text(key)
 	d, err := time.ParseDuration(text)
@@ -320,7 +321,7 @@ func (m *mapping) duration(key string, limit time.Duration) time.Duration {
 	return d
 }
 
-// nodes returns the elements of a field with a list of 1 to limit elements.
+// nodes returns the elements of a list field, whose length must be 1 to limit.
 func (m *mapping) nodes(key string, limit int) []ast.Node {
 	if !m.require(key) {
 		return nil
@@ -337,8 +338,7 @@ func (m *mapping) nodes(key string, limit int) []ast.Node {
 	return list.Values
 }
 
-// texts is a field with a list of texts. The function valid returns an error for a text that is not
-// valid.
+// texts parses a field as a list of 1 to limit strings, checking each with validate.
 func (m *mapping) texts(key string, limit int, valid func(string) error) []string {
 	var texts []string
 	for i, node := range m.nodes(key, limit) {
@@ -354,7 +354,7 @@ func (m *mapping) texts(key string, limit int, valid func(string) error) []strin
 	return texts
 }
 
-// mapping is a field with a mapping that has the given keys.
+// mapping parses a field as a nested mapping, allowing only the given keys.
 func (m *mapping) mapping(key string, keys ...string) *mapping {
 	if !m.require(key) {
 		return &mapping{doc: m.doc}
@@ -362,7 +362,7 @@ func (m *mapping) mapping(key string, keys ...string) *mapping {
 	return m.doc.mapping(m.prefix+key, m.fields[key], keys)
 }
 
-// mappings is a field with a list of mappings that have the given keys.
+// mappings parses a field as a list of 1 to limit mappings, allowing only the given keys.
 func (m *mapping) mappings(key string, limit int, keys ...string) []*mapping {
 	var all []*mapping
 	for i, node := range m.nodes(key, limit) {
@@ -371,8 +371,8 @@ func (m *mapping) mappings(key string, limit int, keys ...string) []*mapping {
 	return all
 }
 
-// verdict returns the first error of the document, or else err with the name of the file. For a
-// secret file err must be nil, since its text could contain a value.
+// verdict returns the document's first error, or else err prefixed with the file name. For a secret
+// file err must be nil, since it could quote a value.
 func (m *mapping) verdict(err error) error {
 	switch {
 	case m.doc.err != nil:

@@ -7,7 +7,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// kinds are the files of this package, by a key that no other one has.
+// kinds identifies the types of configuration file, each by a top-level key unique to it.
 var kinds = []struct{ key, what string }{
 	{"seed", "the SECRET identity of a party, with which anybody can act in its name: if it has left its owner, " +
 		"destroy this copy and tell the owner, who needs a new identity (riskprop init)"},
@@ -18,7 +18,8 @@ var kinds = []struct{ key, what string }{
 	{"transactions", "a mapping, for --map"},
 }
 
-// checkKind returns an error that says what a file is, if it is not the one with the given keys.
+// checkKind detects a file of the wrong type, whose identifying key is not in keys. The error names
+// the actual type.
 func checkKind(file string, top *ast.MappingNode, keys []string) error {
 	for _, kind := range kinds {
 		has := slices.ContainsFunc(top.Values, func(v *ast.MappingValueNode) bool {

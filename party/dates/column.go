@@ -17,15 +17,15 @@ var (
 	monthAndYear = regexp.MustCompile(`^(\d\d?|\pL{3,})[-/. ]+((?:19|20)\d\d)$`)
 )
 
-// Column reads the days and months in a column that people may have typed.
+// Column parses the dates and months in a table column, which may have been typed by hand.
 type Column struct {
 	layout   string
-	parsers  map[string]*Parser // by layout
-	excluded map[string]bool    // the layouts that a date of the column rules out
+	parsers  map[string]*Parser // cached parsers, keyed by layout
+	excluded map[string]bool    // layouts ruled out by some date in the column
 }
 
-// NewColumn returns a reader for a column with these values. The layout may be empty, unix, or lack
-// the day. Without one, the order of day and month must follow from the values.
+// NewColumn returns a parser for a column containing values. layout is "unix" or a date layout,
+// which may omit the day. If it is empty, the order of day and month is inferred from values.
 func NewColumn(layout string, values []string) *Column {
 	c := &Column{layout: layout, parsers: make(map[string]*Parser), excluded: make(map[string]bool)}
 	for _, text := range values {
@@ -67,9 +67,10 @@ func (c *Column) candidates(text string) []string {
 	return layouts
 }
 
-// Day returns a date as the number YYYYMMDD, in the zone in which it is written. A month has the
-// day 0, and what databases write for no date, such as 9999-12-31, is 0. If only the other values
-// have decided the order of day and month, inferred is that layout.
+// Day parses text and returns the date as the number YYYYMMDD, without converting time zones. A
+// bare month gives YYYYMM00, and a placeholder for a missing date, such as 9999-12-31, gives 0. If
+// the column's other values were needed to determine the order of day and month, inferred is the
+// chosen layout.
 func (c *Column) Day(text string) (day uint32, inferred string, err error) {
 	readings := make(map[uint32]bool)
 	remaining := make(map[uint32]string)
@@ -107,7 +108,8 @@ func (c *Column) Day(text string) (day uint32, inferred string, err error) {
 	return day, inferred, nil
 }
 
-// midMonth turns a month that cannot be misread into its 15th, and returns other text unchanged.
+// midMonth expands an unambiguous year and month to the 15th of that month. Other text is returned
+// unchanged.
 func midMonth(text string) string {
 	if found := yearAndMonth.FindStringSubmatch(text); found != nil {
 		return fmt.Sprintf("%s-%s-15", found[1], found[2])
@@ -118,7 +120,7 @@ func midMonth(text string) string {
 	return text
 }
 
-// parse returns 0 for a text that does not fit the layout.
+// parse returns text as the number YYYYMMDD, or 0 if it cannot be parsed with layout.
 func (c *Column) parse(layout, text string) uint32 {
 	if layout == "unix" {
 		s, ok := ParseUnix(text)

@@ -12,26 +12,27 @@ import (
 	"time"
 )
 
-// Stamp is a date as a table has it, perhaps with a time of day and a zone.
+// Stamp is a parsed date with an optional time of day and time zone.
 type Stamp struct {
-	Wall   time.Time      // as written, held in UTC
-	Timed  bool           // there is a time of day
-	Zone   *time.Location // nil: none is written
-	Unread bool           // the date is followed by text that is no time or known zone
+	Wall   time.Time      // wall-clock time as written, stored as if it were UTC
+	Timed  bool           // whether a time of day was given
+	Zone   *time.Location // nil if no known time zone was given
+	Unread bool           // whether there was trailing text other than a time or known zone
 }
 
 // dateForm matches dates of one layout.
 type dateForm struct {
-	pattern *regexp.Regexp // groups: a time before the date, the three fields, the rest
-	order   string         // of the fields, such as DMY
+	pattern *regexp.Regexp // captures a leading time, the three date fields and any trailing text
+	order   string         // order of the date fields, such as "DMY"
 }
 
 func newDateForm(order, date string) dateForm {
-	const before = `^(?:\pL+\.?,? )??(\d\d?[:.]?\d\d(?:[:.]?\d\d)?[ T])??` // a weekday, a time
+	const before = `^(?:\pL+\.?,? )??(\d\d?[:.]?\d\d(?:[:.]?\d\d)?[ T])??` // optional weekday and time before the date
 	return dateForm{regexp.MustCompile(before + date + `(\D.*|\d{4}(?:\d\d)?(?:\D.*)?)?$`), order}
 }
 
-// Forms that cannot be misread, and are therefore accepted under any layout.
+// Date formats that a Parser accepts in addition to its layout, unless the layout makes them
+// ambiguous.
 var (
 	yearFirst   = newDateForm("YMD", `(\d{4})[-/.](\d\d?|\pL+)[-/.](\d\d?)`)
 	compactDate = newDateForm("YMD", `((?:19|20)\d\d)(\d\d)(\d\d)`)
@@ -39,17 +40,17 @@ var (
 	nameAndDay  = newDateForm("MDY", `(\pL+)[-/. ]+(\d\d?)(?:st|nd|rd|th)?[-/., ]+(\d{4})`)
 )
 
-// IsDayAndName reports whether a text has the form of 5 March 2026.
+// IsDayAndName reports whether text looks like "5 March 2026".
 func IsDayAndName(text string) bool { return dayAndName.pattern.MatchString(text) }
 
 var layoutField = regexp.MustCompile(`Y+|M+|D+`)
 
-// Parser parses the dates of a layout. It never guesses the order of day and month.
+// Parser parses dates in a given layout. It never guesses the order of day and month.
 type Parser struct {
 	forms  []dateForm
-	serial bool                      // numbers are serial dates
-	zones  map[string]*time.Location // a cache
-	Typed  bool                      // the text is from a date cell, to which the layout does not apply
+	serial bool                      // treat numbers as spreadsheet serial dates
+	zones  map[string]*time.Location // cache of time zone lookups
+	Typed  bool                      // input is from a date-typed cell: accept ISO dates under any layout
 }
 
 // NewParser returns a parser for a layout such as DD.MM.YYYY, or for the layout "serial": the numbers
@@ -85,7 +86,7 @@ func NewParser(layout string) *Parser {
 	return d
 }
 
-// Parse parses a date in the layout, or in a form that cannot be misread.
+// Parse parses a date in the parser's layout or another unambiguous format.
 func (d *Parser) Parse(text string) (Stamp, bool) {
 	const longest = 80
 	if len(text) > longest {
@@ -109,7 +110,7 @@ func (d *Parser) Parse(text string) (Stamp, bool) {
 		month := monthOf(field('M'))
 		day := digits(field('D'))
 		if len(field('Y')) == 2 {
-			year = 1969 + (year+31)%100 // as in POSIX: 1969 to 2068
+			year = 1969 + (year+31)%100 // two-digit years map to 1969 through 2068, as in POSIX
 		}
 		date := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
 		if date.Month() != month || date.Day() != day {
@@ -120,8 +121,8 @@ func (d *Parser) Parse(text string) (Stamp, bool) {
 	return Stamp{}, false
 }
 
-// ParseUnix parses the seconds since 1970. A number of 13, 16 or 19 digits is in milliseconds,
-// microseconds or nanoseconds, and must be before the year 2100.
+// ParseUnix parses a Unix timestamp in seconds. A number of 13, 16 or 19 digits is read as
+// milliseconds, microseconds or nanoseconds, and must be before the year 2100.
 func ParseUnix(text string) (Stamp, bool) {
 	const year2100 = "4102444800"
 	if whole := strings.TrimSuffix(text, ".0"); len(whole) == 13 || len(whole) == 16 || len(whole) == 19 {
@@ -130,7 +131,7 @@ func ParseUnix(text string) (Stamp, bool) {
 		}
 	}
 	seconds, _ := strconv.ParseFloat(text, 64)
-	if !(seconds >= 1e8 && seconds < 1e10) { // excludes YYYYMMDD, with or without a time of day
+	if !(seconds >= 1e8 && seconds < 1e10) { // the range excludes YYYYMMDD dates, with or without a time of day
 		return Stamp{}, false
 	}
 	return Stamp{Wall: time.Unix(int64(seconds), 0).UTC(), Timed: true, Zone: time.UTC}, true
@@ -175,7 +176,8 @@ var (
 	zoneOffset = regexp.MustCompile(`^(?:UTC|GMT)? ?([+-])(1[0-4]|0?\d)(?::?([0-5]\d))?(?:[ \[(].*)?$`)
 )
 
-// WithTime adds what follows a date. Seconds cannot change the day and are dropped.
+// WithTime combines date with the time of day and zone in text. Seconds are dropped, since they
+// cannot change the day.
 func (d *Parser) WithTime(date time.Time, text string) (Stamp, bool) {
 	found := timeOfDay.FindStringSubmatch(text)
 	if found == nil {
@@ -191,19 +193,19 @@ func (d *Parser) WithTime(date time.Time, text string) (Stamp, bool) {
 	case "PM":
 		hour = hour%12 + 12
 	}
-	minutes := min(60*hour+minute, 24*60-1) // 24:00 belongs to the day that it ends
+	minutes := min(60*hour+minute, 24*60-1) // clamp 24:00 to 23:59 to stay on the same day
 	zone := d.zone(found[4])
 	return Stamp{date.Add(time.Duration(minutes) * time.Minute), true, zone, zone == nil && found[4] != ""}, true
 }
 
-// zoneHours are the offsets of abbreviations. Those with several meanings, such as IST,
-// are left out.
+// zoneHours maps time zone abbreviations to UTC offsets in hours. Ambiguous ones, such as IST, are
+// omitted.
 var zoneHours = map[string]int{
 	"Z": 0, "UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "MEZ": 1, "CEST": 2, "MESZ": 2, "EET": 2, "EEST": 3,
 	"EST": -5, "EDT": -4, "UTC UTC": 0, "GMT GMT": 0, "CET CET": 1, "CET CEST": 2,
 }
 
-// zone returns the zone that an offset, an abbreviation or an IANA name stands for, or nil.
+// zone resolves a UTC offset, abbreviation or IANA name. It returns nil for an unknown zone.
 func (d *Parser) zone(text string) *time.Location {
 	zone, known := d.zones[text]
 	if known {
@@ -214,8 +216,8 @@ func (d *Parser) zone(text string) *time.Location {
 	} else if found := zoneOffset.FindStringSubmatch(text); found != nil {
 		zone = time.FixedZone("", digits(found[1]+"60")*(60*digits(found[2])+digits(found[3])))
 	} else if strings.Contains(text, "/") {
-		name, _, _ := strings.Cut(text, " ")                                            // an abbreviation may follow
-		zone, _ = time.LoadLocation(zoneWord.ReplaceAllStringFunc(name, spellZoneWord)) // nil if it is unknown
+		name, _, _ := strings.Cut(text, " ")                                            // drop any abbreviation
+		zone, _ = time.LoadLocation(zoneWord.ReplaceAllStringFunc(name, spellZoneWord)) // nil for an unknown zone
 	}
 	if len(d.zones) < 1000 {
 		d.zones[strings.Clone(text)] = zone
@@ -225,7 +227,7 @@ func (d *Parser) zone(text string) *time.Location {
 
 var zoneWord = regexp.MustCompile(`[A-Za-z]+`)
 
-// spellZoneWord returns a word of a zone's name in the case that the IANA database has.
+// spellZoneWord capitalizes one word of a zone name as the IANA database does.
 func spellZoneWord(word string) string {
 	const irregular = "US GMT UTC UCT ACT LHI NSW IN au es of McMurdo DumontDUrville ComodRivadavia DeNoronha " +
 		"EasterIsland BajaNorte BajaSur"
@@ -237,13 +239,13 @@ func spellZoneWord(word string) string {
 	return strings.ToUpper(word[:1]) + strings.ToLower(word[1:])
 }
 
-// digits returns the value of a group that has matched digits, or else 0.
+// intOrZero parses a decimal integer, returning 0 for empty or non-numeric text.
 func digits(text string) int {
 	n, _ := strconv.Atoi(cmp.Or(text, "0"))
 	return n
 }
 
-// monthNames are English, German, Dutch and French.
+// monthNames lists each month's English, German, Dutch and French names.
 var monthNames = [12]string{
 	" january januar jänner januari janvier", " february februar februari février fevrier",
 	" march märz maerz mrz maart mrt mars",
@@ -252,7 +254,8 @@ var monthNames = [12]string{
 	" october oktober octobre", " november novembre", " december dezember décembre decembre",
 }
 
-// monthOf returns the month of a number, a name or an unambiguous abbreviation, or else 0.
+// monthOf parses a month number, name or unambiguous abbreviation. It returns 0 for an unknown
+// name.
 func monthOf(text string) (month time.Month) {
 	if len(text) < 3 {
 		return time.Month(digits(text))

@@ -1,5 +1,5 @@
-// Package export lists the files of a bank's export, and has a child process convert them, so that
-// the process with the bank's identity parses no table.
+// Package export lists the files of a bank's data export and converts them in a child process, so
+// that the process holding the bank's secret identity does not parse the tables.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -21,60 +21,66 @@ import (
 )
 
 var (
-	// marker matches the files that lie beside tables and hold no rows: markers of jobs, checksums,
-	// signatures, mappings, and what file managers, editors and spreadsheets leave.
+	// marker matches the names of non-data files: job markers, checksums, signatures, mappings, and
+	// files left by file managers, editors and spreadsheets.
 	marker = regexp.MustCompile(`(?i)^(_SUCCESS|_(common_)?metadata|\.DS_Store|\.directory|\.localized|` +
 		`\.(git)?keep|\.git(ignore|attributes)|Thumbs\.db|desktop\.ini|(\._|~\$|\.~lock\.).*|\..*\.sw[op]|` +
 		`\.nfs[0-9a-f]+|(md5|sha\d*|check)sums?(\.txt)?|readme(\.md|\.txt)?)$|` +
 		`(\.(crc|cksum|checksum|(md5|sha\d*)(sum)?|sig|ya?ml)|_\$folder\$|:Zone\.Identifier)$`)
-	// systemFolder matches the folders of file systems and tools. Kubernetes keeps a volume's files
-	// below names with two dots, and links each from the top.
+	// systemFolder matches folders created by file systems and tools. These include the
+	// ".."-prefixed folders of a Kubernetes volume, whose files are also linked from the volume's
+	// root.
 	systemFolder = regexp.MustCompile(`^(\.\.(data|\d{4}_).*|lost\+found|__MACOSX|@eaDir|\$RECYCLE\.BIN|` +
 		`System Volume Information|\.(git|snapshots?|stfolder|fseventsd|Spotlight-V100|Trash.*))$`)
-	// trigger matches the files with which a job announces a delivery.
+	// trigger matches the names of files that signal a completed delivery.
 	trigger = regexp.MustCompile(`(?i)(^_?|\.)(done|ok|ready|rdy|trg|trigger|flag|flg|fin|finished|end|eot|` +
 		`completed?|success|ctl|ctrl|log|manifest(\.json)?)$`)
-	// twoRows matches text with two lines of three fields, and binary data.
+	// twoRows matches likely table content: two lines of at least three fields, or binary data.
 	twoRows = regexp.MustCompile(`(?s)([,;|\t][^\r\n]*){2}[\r\n].*([,;|\t][^\r\n]*){2}|\x00`)
-	// backup matches the ending of a copy that an editor has kept.
+	// backup matches the suffix of an editor's backup file.
 	backup = regexp.MustCompile(`(?i)(~|\.(bak|old|orig))$`)
 	// started and commit match the markers of a Databricks job.
 	started = regexp.MustCompile(`^_started_(vacuum)?\d+$`)
 	commit  = regexp.MustCompile(`^_committed_(vacuum)?\d+$`)
 	// protobuf matches the content of Athena's .metadata files, which has control characters.
 	protobuf = regexp.MustCompile(`(?s)^[\x00-\x1e].*[\x02-\x08\x0e-\x19\x1b]`)
-	// textPart matches what Spark, BigQuery, Hive and Redshift call a part that is not Parquet.
+	// textPart matches the names of non-Parquet part files from Spark, BigQuery, Hive and Redshift.
 	textPart = regexp.MustCompile(`^(part-[\w-]+|.*0{6}\d{6}|00\d{4}_\d+|.*\d{4}_part_\d+)` +
 		`(\.c\d+)?(\.(csv|tsv|txt))?(\.(gz|zst))?$`)
-	// upload matches what WinSCP, rclone, Aspera, Hadoop, gsutil and browsers call a partial file.
+	// upload matches the suffixes that WinSCP, rclone, Aspera, Hadoop, gsutil and browsers give to
+	// partially transferred files.
 	upload = regexp.MustCompile(`(?i)\.(filepart|part|partial|aspera-ckpt|_COPYING_|gstmp|crdownload|` +
 		`in[-_]?progress|incomplete|uploading|writing)$`)
-	// transient matches temporary names and locks. Those of rsync, AzCopy and FTP servers are hidden.
+	// transient matches temporary files and lock files. It includes hidden names, which rsync,
+	// AzCopy and FTP servers use during transfers.
 	transient = regexp.MustCompile(`(?i)^\.|\.(te?mp|download|lock|lck)$|^_temporary$`)
-	// awsDownload matches the random ending of the AWS CLI. One without a letter may be a date.
+	// awsDownload matches the random suffix of an unfinished AWS CLI download. An all-digit suffix
+	// may be a date instead.
 	awsDownload = regexp.MustCompile(`(?i)\.(?:csv|tsv|txt|gz|zst|parquet|xlsx|json)\.([0-9a-f]{8})$`)
 )
 
-// ErrUnfinished says that files may still be arriving.
+// ErrUnfinished indicates that an export's files may still be arriving.
 var ErrUnfinished = errors.New("unfinished")
 
-// File is a file of an export.
+// File describes one file in an export.
 type File struct {
-	Name    string // relative to the export, with slashes
+	Name    string // slash-separated path relative to the export
 	Size    int64
 	ModTime time.Time
 }
 
-// List returns the files in and below dir, in the order of [fs.WalkDir]. It follows symbolic links,
-// passes over what holds no data, and parses no table. While an upload or a job is unfinished, or
-// the parts differ from their manifest, it returns the files with an error that wraps
-// [ErrUnfinished], and leaves out those with temporary names. A missing dir has no files, but a
-// dangling link is an error that wraps [fs.ErrNotExist]. If dir is a file, its name is ".".
+// List returns the files under dir in [fs.WalkDir] order. It follows symbolic links, skips non-data
+// files and does not parse tables.
+//
+// If an upload or job is unfinished, or part files do not match their manifest, List returns the
+// files, omitting those with temporary names, and an error wrapping [ErrUnfinished]. A missing dir
+// yields no files, but a dangling link is an error wrapping [fs.ErrNotExist]. If dir is a file, it
+// is listed as ".".
 func List(dir string) ([]File, error) {
 	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if isManifest(dir) || filepath.Base(dir) == symlinks { // a shell pattern has named it
+	if isManifest(dir) || filepath.Base(dir) == symlinks { // a shell glob can pass a manifest directly
 		_, err := List(filepath.Dir(filepath.Clean(dir)))
 		return nil, err
 	}
@@ -85,7 +91,8 @@ func List(dir string) ([]File, error) {
 	return l.files, cmp.Or(l.unfinished, l.checkParts(dir))
 }
 
-// listing collects the files to read, and the first one to wait for.
+// listing accumulates an export's data files and manifests, and an error for the first unfinished
+// file.
 type listing struct {
 	files      []File
 	unfinished error
@@ -97,7 +104,8 @@ func (l *listing) waitFor(file string) {
 	l.unfinished = cmp.Or(l.unfinished, fmt.Errorf(format, file, ErrUnfinished))
 }
 
-// add lists a file or folder, given its name in the export and the folders that lead to it.
+// add adds a file or folder to the listing. name is its path within the export, and parents holds
+// its ancestors, to detect link cycles.
 func (l *listing) add(file, name string, parents []fs.FileInfo) error {
 	info, err := os.Stat(file)
 	switch {
@@ -116,7 +124,7 @@ func (l *listing) add(file, name string, parents []fs.FileInfo) error {
 		if _, err := os.Stat(filepath.Join(filepath.Dir(file), committed)); err != nil {
 			l.waitFor(file)
 		}
-	case upload.MatchString(info.Name()): // a shell pattern has named it
+	case upload.MatchString(info.Name()): // a shell glob can pass a partial file directly
 		l.waitFor(file)
 	case marker.MatchString(info.Name()), isTrigger(file), info.Size() == 0 && MayBeEmptyPart(info):
 	default:
@@ -161,10 +169,10 @@ func isUnfinished(name string) bool {
 	return (upload.MatchString(name) || transient.MatchString(name)) && !marker.MatchString(name)
 }
 
-const maxTrigger = 64 << 10 // bytes
+const maxTrigger = 64 << 10 // maximum size of a trigger file in bytes
 
-// isTrigger reports whether a file only announces or describes others. Its name does not tell,
-// since some jobs rename the table itself to payments.csv.done.
+// isTrigger reports whether file is a completion signal or metadata rather than a table. It checks
+// the content too, since some jobs rename the table itself to payments.csv.done.
 func isTrigger(file string) bool {
 	if filepath.Ext(file) == ".metadata" {
 		start, ok := readStart(file)
@@ -191,26 +199,29 @@ func readStart(path string) (start []byte, ok bool) {
 	return start, err == nil
 }
 
-// MayBeEmptyPart reports whether a file has the name and size of what a task without rows leaves.
-// Unless the size is 0, only its content tells.
+// MayBeEmptyPart reports whether a file's name and size suggest a part file with no rows. If the
+// size is not 0, the caller must check the content.
 func MayBeEmptyPart(info fs.FileInfo) bool {
-	if ext := filepath.Ext(info.Name()); info.Size() == 0 && (ext == ".gz" || ext == ".zst") { // a failed copy
+	// A zero-byte compressed file is a failed copy, not an empty part.
+	if ext := filepath.Ext(info.Name()); info.Size() == 0 && (ext == ".gz" || ext == ".zst") {
 		return false
 	}
 	return info.Mode().IsRegular() && info.Size() <= 64 && textPart.MatchString(info.Name())
 }
 
-// logs match what shows that a folder may have superseded files.
+// tableLogs lists glob patterns for transaction logs, whose presence means that a folder may
+// contain superseded files.
 var logs = []string{"_delta_log", ".hoodie", "metadata/*.metadata.json", "_spark_metadata"}
 
 const superseded = "%s: the files of an overwriting job, a stream, or a Delta, " +
 	"Hudi or Iceberg table may have duplicate or missing rows: export the table to a new folder"
 
-// inner matches the folders of a table that a user or a shell pattern may name in its place:
-// partitions, logs, and Iceberg's data.
+// tableSubfolder matches subfolders that a user or shell glob may pass instead of the table's root:
+// partitions, logs and Iceberg's data folder.
 var inner = regexp.MustCompile(`=|^_|^data$`)
 
-// checkFolder refuses a folder that has one of the logs, or is an inner folder of one that has.
+// checkFolder rejects the root or a subfolder of a table with a transaction log. A _temporary entry
+// marks the listing as unfinished.
 func (l *listing) checkFolder(folder string) error {
 	job := filepath.Join(folder, "_temporary")
 	if _, err := os.Lstat(job); err == nil {

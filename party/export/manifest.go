@@ -14,16 +14,18 @@ import (
 	"riskprop/party/config"
 )
 
-// symlinks is the folder in which Delta and Druid keep the manifests of the folder above it.
+// symlinkManifestDir is the subfolder in which Delta and Druid keep a table's manifests.
 const symlinks = "_symlink_format_manifest"
 
 var (
 	// manifestName matches the files in which Redshift, Athena, Hive and Hadoop list a job's parts.
 	manifestName = regexp.MustCompile(`(?i)manifest(\.(json|csv|txt))?$|^(symlink\.txt|_SUCCESS)$`)
-	// jsonObject and urlLine match how a manifest begins, unlike a table with such a name.
+	// jsonObject and urlLine match the start of a manifest, to distinguish it from a similarly
+	// named table.
 	jsonObject = regexp.MustCompile(`^\x{feff}?\s*\{\s*(["}]|$)`)
 	urlLine    = regexp.MustCompile(`^\x{feff}?(\w+:)?/[^,;|~\t\x01\n]*(\n|$)`)
-	// series matches a part's name without what is random in those of Spark, Hive and Athena.
+	// series matches a part file's name, excluding the random suffix added by Spark, Hive or
+	// Athena.
 	series    = regexp.MustCompile(`^(part-\d|00\d{4}_\d|\d{8}_\d{6}_\d{5}_|.*\d{4}_part_|.*)`)
 	digit     = regexp.MustCompile(`\d`)
 	partition = regexp.MustCompile(`[^/]*=[^/]*/`)
@@ -31,13 +33,13 @@ var (
 
 // manifest lists the parts that a job has written.
 type manifest struct {
-	Entries        []part   // Redshift
-	Added, Removed []string // Databricks
-	Filenames      []string // Hadoop: at most 100, and only those of the last job
+	Entries        []part   // written by Redshift
+	Added, Removed []string // written by Databricks
+	Filenames      []string // written by Hadoop; lists at most 100 files, from the last job only
 }
 
 type part struct {
-	manifest string // the file that names it
+	manifest string // path of the manifest that lists this part
 	URL      string
 	Meta     struct {
 		Size *int64 `json:"content_length"`
@@ -50,17 +52,23 @@ func isManifest(file string) bool {
 		return commit.MatchString(name)
 	}
 	start, ok := readStart(file)
-	return ok && (jsonObject.Match(start) || urlLine.Match(start) || (len(start) == 0 && !trigger.MatchString(name)))
+	if !ok {
+		return false
+	}
+	isEmptyManifest := len(start) == 0 && !trigger.MatchString(name)
+	return jsonObject.Match(start) || urlLine.Match(start) || isEmptyManifest
 }
 
-// readManifest returns a manifest with all its parts in Entries. JSON of another form names none.
+// readManifest parses a manifest and collects all its parts in Entries. Unrelated JSON yields no
+// parts.
 func readManifest(file string) (m manifest, err error) {
 	text, err := config.ReadFile(file, 16<<20)
 	if err != nil {
 		return m, fmt.Errorf("%w: copy the manifest again, or remove it to read the parts unchecked", err)
 	}
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
-	decode := func(into any) error { return json.NewDecoder(bytes.NewReader(text)).Decode(into) } // the first value
+	// Use a Decoder to ignore anything after the first JSON value.
+	decode := func(into any) error { return json.NewDecoder(bytes.NewReader(text)).Decode(into) }
 	if urlLine.Match(text) {
 		m.Added = strings.FieldsFunc(string(text), func(c rune) bool { return c == '\r' || c == '\n' })
 	} else if decode(&m) != nil && (decode(new(json.RawMessage)) != nil || commit.MatchString(filepath.Base(file))) {
@@ -72,7 +80,8 @@ func readManifest(file string) (m manifest, err error) {
 	return m, nil
 }
 
-// checkParts fails if the export in dir lacks a part that its manifests name, or has a stale one.
+// checkParts compares the export in dir with its manifests, and fails if a part is missing, stale
+// or the wrong size.
 func (l *listing) checkParts(dir string) error {
 	var parts []part
 	removedBy := make(map[string]string)
@@ -89,16 +98,19 @@ func (l *listing) checkParts(dir string) error {
 		for _, name := range m.Removed {
 			removedBy[filepath.Join(file, "..", name)] = file
 		}
-		if m.Filenames != nil || strings.Contains(file, "_committed_vacuum") { // a vacuum deletes old commits
+		// Hadoop's file lists can be incomplete, and a Databricks vacuum deletes old commit files.
+		if m.Filenames != nil || strings.Contains(file, "_committed_vacuum") {
 			partial[filepath.Dir(file)] = true
 		}
 	}
-	named := make(map[string]part)      // by file
-	exhaustive := make(map[string]bool) // by series
+	named := make(map[string]part)      // listed parts, keyed by local path
+	exhaustive := make(map[string]bool) // whether the manifests list every part, keyed by seriesOf
 	for _, p := range parts {
 		switch file, size := p.locate(); {
 		case p.URL == "", removedBy[filepath.Join(p.manifest, "..", p.URL)] != "":
-		case file == "", named[file].manifest == p.manifest && named[file].URL != p.URL: // partitions repeat names
+		// File names repeat across partitions, so a missing part can resolve to another part's
+		// file.
+		case file == "", named[file].manifest == p.manifest && named[file].URL != p.URL:
 			return fmt.Errorf("%s: %w: the part %.300q is missing from this folder: wait for its upload to finish, "+
 				"or copy it again; if it was renamed or unpacked, remove the manifest",
 				p.manifest, ErrUnfinished, p.URL)
@@ -123,17 +135,19 @@ func (l *listing) checkParts(dir string) error {
 	return nil
 }
 
-// seriesOf returns what the paths of a table's parts share: t/day=3/part-17-a.csv gives t/part-0.
+// seriesOf returns a key shared by the part files of one table. For example, t/day=3/part-17-a.csv
+// gives t/part-0.
 func seriesOf(file string) string {
 	folder, name := filepath.Split(filepath.ToSlash(file))
 	name = digit.ReplaceAllString(series.FindString(name), "0")
 	return partition.ReplaceAllString(folder, "") + name
 }
 
-// locate returns the file near the manifest whose path is the longest ending of the URL, or "".
+// locate finds the part's local file by resolving the longest possible suffix of its URL against
+// the folder that the manifest describes. It returns "" if no file matches.
 func (p part) locate() (file string, size int64) {
 	folder, _, _ := strings.Cut(filepath.Dir(p.manifest), symlinks)
-	root := os.DirFS(filepath.Clean(folder)) // refuses ".."
+	root := os.DirFS(filepath.Clean(folder)) // DirFS rejects ".." path elements
 	const maxURL = 2048
 	for url, more := p.URL, len(p.URL) <= maxURL; more; _, url, more = strings.Cut(url, "/") {
 		if info, err := fs.Stat(root, url); err == nil && !info.IsDir() {

@@ -20,7 +20,8 @@ var (
 // from the mapping in use.
 func StrayMappings(dir, inUse string) (warnings []string) {
 	const limit = 1 << 20
-	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, _ error) error { // List reports errors
+	// Ignore errors here, since List reports them.
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, _ error) error {
 		if !yamlFile.MatchString(name) {
 			return nil
 		}

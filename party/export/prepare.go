@@ -11,42 +11,42 @@ import (
 	"unicode/utf8"
 )
 
-// The contract between [Prepare] and [Serve], which docs/formats.md describes.
+// Constants of the protocol between [Prepare] and [Serve]; see docs/formats.md.
 const (
 	command     = "prepare-export"
 	version     = 1
-	statusUsage = 2 // of a release without the command
+	statusUsage = 2 // exit status of a release that does not know the command
 
-	maxMessage  = 8 << 20 // bytes of a request or a reply
+	maxMessage  = 8 << 20 // maximum size of a request or reply in bytes
 	maxWarnings = 200
-	maxText     = 4000 // characters of a warning or an error
+	maxText     = 4000 // maximum characters in a warning or error
 )
 
 // Request asks for an export to be converted into the folder Out/Bank.
 type Request struct {
 	Bank       string `json:"bank"`
 	Month      string `json:"month"`
-	Export     string `json:"export"`             // folder
-	Mapping    string `json:"mapping"`            // file
-	Invitation string `json:"invitation"`         // file
-	Previous   string `json:"previous,omitempty"` // data of an earlier month, to compare with
+	Export     string `json:"export"`             // path of the export folder
+	Mapping    string `json:"mapping"`            // path of the mapping file
+	Invitation string `json:"invitation"`         // path of the invitation file
+	Previous   string `json:"previous,omitempty"` // folder with an earlier month's data, for comparison
 	Out        string `json:"out"`
 
-	// Progress is told what percentage of the work is done. It is optional for [Prepare], and [Serve]
+	// Progress is called with the percentage completed. It is optional for [Prepare], and [Serve]
 	// sets it.
 	Progress func(percent int) `json:"-"`
 }
 
 // Reply is the outcome of a [Request]. Warnings and Error may name accounts.
 type Reply struct {
-	Read     int      `json:"read"`               // rows
-	Kept     int      `json:"kept"`               // rows that count
+	Read     int      `json:"read"`               // number of rows read
+	Kept     int      `json:"kept"`               // number of rows included in the output
 	Alarms   []string `json:"alarms,omitempty"`   // large changes from the earlier month
-	Warnings []string `json:"warnings,omitempty"` // with the problems that Error sums up, without the alarms
-	Error    string   `json:"error,omitempty"`    // why the export is refused
+	Warnings []string `json:"warnings,omitempty"` // includes the problems summarized by Error, but not Alarms
+	Error    string   `json:"error,omitempty"`    // why the export was rejected
 }
 
-// envelope is the same in all versions of the contract.
+// envelope wraps each message. Its format is the same in all protocol versions.
 type envelope[T any] struct {
 	Version int `json:"version"`
 	Percent int `json:"percent,omitempty"` // if set, the message only reports progress
@@ -59,8 +59,8 @@ func send[T any](w io.Writer, body T) error {
 	return json.NewEncoder(w).Encode(envelope[T]{Version: version, Body: body})
 }
 
-// receive returns the body of the next message that has one. Percentages before it must rise, and go
-// to progress unless that is nil.
+// receive returns the body of the next request or reply. Any preceding progress percentages must
+// increase, and are passed to progress if it is non-nil.
 func receive[T any](r io.Reader, progress func(percent int)) (body T, err error) {
 	decoder := json.NewDecoder(io.LimitReader(r, maxMessage))
 	for done := 0; ; {
@@ -84,17 +84,18 @@ func receive[T any](r io.Reader, progress func(percent int)) (body T, err error)
 }
 
 // Prepare converts an export in a child process, which is given neither the configuration nor the
-// identity. program is the riskprop binary; the default is that on the PATH. An export that is
-// refused gives [Reply.Error]. An error means that the child has failed, and names no account.
+// identity. program is the riskprop binary; if empty, it is looked up in PATH. A rejected export is
+// reported in [Reply.Error]. A non-nil error means that the child failed or could not run, and does
+// not name any account.
 func Prepare(ctx context.Context, program string, r Request) (Reply, error) {
 	for _, path := range []string{r.Export, r.Mapping, r.Invitation, r.Previous, r.Out} {
-		if !utf8.ValidString(path) { // JSON would alter it
+		if !utf8.ValidString(path) { // JSON encoding would corrupt the path
 			return Reply{}, fmt.Errorf("the path %q is not UTF-8: rename it", path)
 		}
 	}
 	program = cmp.Or(program, "riskprop")
-	child := exec.CommandContext(ctx, program, command) // standard error is dropped: a crash may quote data
-	input, err := child.StdinPipe()                     // open until the child or this process ends
+	child := exec.CommandContext(ctx, program, command) // stderr is discarded, since a crash may print bank data
+	input, err := child.StdinPipe()                     // kept open so that the child can detect this process exiting
 	if err != nil {
 		return Reply{}, err
 	}
@@ -105,9 +106,11 @@ func Prepare(ctx context.Context, program string, r Request) (Reply, error) {
 	if err := child.Start(); err != nil {
 		return Reply{}, fmt.Errorf("cannot start riskprop to prepare the export: %w", err)
 	}
-	stop := context.AfterFunc(ctx, func() { _ = output.Close() }) // a wrapper's child outlives the kill
+	// Unblock the read on cancellation. If program is a wrapper, killing it leaves its child
+	// holding the pipe open.
+	stop := context.AfterFunc(ctx, func() { _ = output.Close() })
 	defer stop()
-	_ = send(input, r) // a child that does not read gives no reply
+	_ = send(input, r) // a failed write shows up as a missing reply
 	reply, unread := receive[Reply](output, r.Progress)
 	_ = input.Close()
 	_ = output.Close()
@@ -127,8 +130,9 @@ func Prepare(ctx context.Context, program string, r Request) (Reply, error) {
 	return reply, nil
 }
 
-// Serve is the child's side of [Prepare]: it answers one request with convert. If ctx or the input
-// ends, as when the parent dies, it returns without waiting for convert, and the process must exit.
+// Serve is the child's side of [Prepare]: it answers one request by calling convert. If ctx is
+// cancelled or in is closed, as when the parent dies, Serve returns without waiting for convert,
+// and the process must exit.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, convert func(context.Context, Request) Reply) error {
 	request, err := receive[Request](in, nil)
 	if err != nil {
@@ -162,7 +166,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, convert func(contex
 				return err
 			}
 		case reply := <-replies:
-			if ctx.Err() == nil { // an interruption is no fault of the export
+			if ctx.Err() == nil { // do not report an interruption as a rejected export
 				return send(out, reply.shortened())
 			}
 		}
@@ -170,11 +174,11 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, convert func(contex
 	return context.Cause(ctx)
 }
 
-// shortened returns a reply that fits into a message.
+// shortened returns r with its warnings and error truncated to fit in a message.
 func (r Reply) shortened() Reply {
 	all := r.Warnings
 	r.Warnings = nil
-	if omitted := len(all) - maxWarnings; omitted > 0 { // the problems come last
+	if omitted := len(all) - maxWarnings; omitted > 0 { // keep the last warnings, which explain r.Error
 		r.Warnings = []string{fmt.Sprintf("earlier warnings omitted (run riskprop prepare to see them): %d", omitted)}
 		all = all[omitted:]
 	}

@@ -1,4 +1,5 @@
-// Package human formats values for people, in the same way in errors, reports and terminals.
+// Package human formats values in a consistent, human-readable way for errors, reports and
+// terminals.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -12,7 +13,7 @@ import (
 	"unicode"
 )
 
-// List joins names: "a, b and c".
+// List joins names as in "a, b and c". An empty list gives "nobody".
 func List(names []string) string {
 	if len(names) == 0 {
 		return "nobody"
@@ -23,7 +24,7 @@ func List(names []string) string {
 	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }
 
-// Capitalize begins a sentence.
+// Capitalize upper-cases the first character of text, which must be ASCII.
 func Capitalize(text string) string {
 	if text == "" {
 		return ""
@@ -31,7 +32,7 @@ func Capitalize(text string) string {
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 
-// Duration returns seconds in words, with at most two units.
+// Duration formats seconds using at most two units, such as "3 min 20 s".
 func Duration(seconds float64) string {
 	d := time.Duration(seconds * float64(time.Second))
 	switch {
@@ -47,10 +48,10 @@ func Duration(seconds float64) string {
 	return fmt.Sprintf("%d days %d h", d/(24*time.Hour), d%(24*time.Hour)/time.Hour)
 }
 
-// Time is how a time of the log is shown.
+// Time is the layout for displaying UTC timestamps.
 const Time = "2006-01-02 15:04:05 UTC"
 
-// Size returns a number of bytes in words.
+// Size formats a byte count in decimal units, such as "1.5 MB".
 func Size(bytes int64) string {
 	switch {
 	case bytes < 1000:
@@ -63,8 +64,8 @@ func Size(bytes int64) string {
 	return fmt.Sprintf("%.2f GB", float64(bytes)/1e9)
 }
 
-// Printable returns text from outside in a form that is fit for a terminal: at most 40 characters, and
-// quoted if some are not printable.
+// Printable makes untrusted text safe for a terminal. It truncates text to 40 characters and quotes
+// the result if any are unprintable.
 func Printable(text string) string {
 	const limit = 40
 	if runes := []rune(text); len(runes) > limit {
@@ -73,7 +74,7 @@ func Printable(text string) string {
 	return Uncut(text)
 }
 
-// Uncut is like [Printable] without the limit, for text that is of use only in full, such as a path.
+// Uncut is like [Printable] but does not truncate. Use it for text needed in full, such as a path.
 func Uncut(text string) string {
 	if strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return strconv.Quote(text)
@@ -81,10 +82,11 @@ func Uncut(text string) string {
 	return text
 }
 
-// OneLine returns the text of an error in one line. Several servers make several lines.
+// OneLine joins the lines of an error message with semicolons. Combined errors, such as from
+// several servers, span multiple lines.
 func OneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
 
-// Percent formats a share without rounding a small one to zero.
+// Percent formats a fraction as a percentage, without rounding small positive values to zero.
 func Percent(share float64) string {
 	if share > 0 && share < 0.001 {
 		return "< 0.1 %"
@@ -92,7 +94,7 @@ func Percent(share float64) string {
 	return fmt.Sprintf("%.1f %%", 100*share)
 }
 
-// Iterations says how often scores are updated.
+// Iterations formats an iteration count, such as "2 iterations in each of 3 periods".
 func Iterations(iterations, periods int) string {
 	if periods > 1 {
 		return fmt.Sprintf("%s in each of %d periods", Count(iterations, "iteration"), periods)
@@ -100,7 +102,7 @@ func Iterations(iterations, periods int) string {
 	return Count(iterations, "iteration")
 }
 
-// Count puts a number before a noun.
+// Count formats n followed by noun, adding "s" unless n is 1.
 func Count(n int, noun string) string {
 	if n != 1 {
 		noun += "s"

@@ -8,7 +8,7 @@ import (
 
 // Table is a list of rows whose cells are aligned in columns.
 type Table struct {
-	Left []int // columns that are flush left, from 0; nil: only the first. The others are flush right
+	Left []int // indexes of left-aligned columns (nil means column 0); the rest are right-aligned
 	rows [][]string
 }
 
@@ -50,5 +50,5 @@ func (t *Table) String() string {
 	return strings.Join(t.lines(), "\n") + "\n"
 }
 
-// Unknown is the cell for what is not known, or means nothing.
+// Unknown is the table cell for an unknown or inapplicable value.
 const Unknown = "-"

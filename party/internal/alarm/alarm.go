@@ -1,8 +1,8 @@
-// Package alarm describes the doubts about a bank's inputs that stop a month until a person accepts
-// them.
+// Package alarm represents anomalies in a bank's inputs that block the monthly run until a person
+// accepts them.
 //
 // An alarm is stored in monthly.json as its message, "SUBJECT: DETAILS". Every release reads that
-// form, and an acceptance holds for those very words. Only this package takes a message apart; all
+// format, and an acceptance applies to the exact message text. Only this package parses messages;
 // others use the fields of [Alarm].
 package alarm
 
@@ -11,23 +11,24 @@ import (
 	"strings"
 )
 
-// Kind says which input an alarm doubts.
+// Kind identifies the input that raised an alarm.
 type Kind int
 
 // The kinds of alarms.
 const (
-	Export Kind = iota // the export looks wrong, mostly in comparison with the month before
-	Fall               // the labels have lost many of their reports
+	Export Kind = iota // the export looks wrong, usually compared with the previous month
+	Fall               // the number of accounts labelled as reported fell sharply
 )
 
-// Alarm is one doubt. Two alarms are equal if they have the same message.
+// Alarm describes one anomaly. Two alarms are equal if they have the same message.
 type Alarm struct {
 	Kind    Kind
-	Subject string // what was measured, without the figures
-	Message string // for people
+	Subject string // name of the measurement, without its values
+	Message string // full human-readable text
 }
 
-// fallSubject identifies a [Fall] in stored records, also for earlier releases. It must not change.
+// fallSubject identifies a [Fall] in stored records. It must not change, since earlier releases
+// also rely on it.
 const fallSubject = "the reported accounts in the labels fell"
 
 // NewFall returns the alarm about a fall in the number of reported accounts.
@@ -37,16 +38,16 @@ func NewFall(from, to int) Alarm {
 	return Alarm{Kind: Fall, Subject: fallSubject, Message: message}
 }
 
-// NewExport returns the alarm for a message of the child process that prepares an export.
+// NewExport builds an alarm from a message sent by the child process that converts exports.
 func NewExport(message string) Alarm {
 	subject, _, _ := strings.Cut(message, ": ")
 	return Alarm{Kind: Export, Subject: subject, Message: message}
 }
 
-// MarshalText returns the stored form.
+// MarshalText encodes the alarm as its message.
 func (a Alarm) MarshalText() ([]byte, error) { return []byte(a.Message), nil }
 
-// UnmarshalText reads the stored form of any release.
+// UnmarshalText decodes an alarm stored by any release.
 func (a *Alarm) UnmarshalText(text []byte) error {
 	if message := string(text); strings.HasPrefix(message, fallSubject) {
 		*a = Alarm{Kind: Fall, Subject: fallSubject, Message: message}
@@ -56,7 +57,7 @@ func (a *Alarm) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// List has the alarms of a month. It is nil if there are none.
+// List holds a month's alarms. It is nil if there are none.
 type List []Alarm
 
 // OfKind returns the alarms of one kind.

@@ -1,15 +1,15 @@
-// Package behaviour has what the model and the report must agree on: the names of the behaviours
-// that pass between them in reasons.csv, and the rule for widely used accounts. Stored models hold
-// these names, so they never change.
+// Package behaviour holds definitions shared by the model and the report: the names of account
+// behaviours in reasons.csv, and the rule for widely used accounts. The names appear in stored
+// models, so they must not change.
 package behaviour
 
-// The sides of an account, as prefixes of a name.
+// Behaviour name prefixes for incoming and outgoing payments.
 const (
 	In  = "in_"
 	Out = "out_"
 )
 
-// The behaviours of one side.
+// Behaviours measured separately for incoming and outgoing payments.
 const (
 	Counterparties = "counterparties"
 	OneOff         = "one_off"
@@ -19,7 +19,7 @@ const (
 	AmountMax      = "amount_max"
 )
 
-// The behaviours of a whole account.
+// Behaviours measured for an account as a whole.
 const (
 	Quick    = "quick"
 	Passed   = "passed"
@@ -27,12 +27,13 @@ const (
 	Mutual   = "mutual"
 )
 
-// The levels of a behaviour, against the mean of the month.
+// Levels of a behaviour relative to the month's mean.
 const (
 	High = "high"
 	Low  = "low"
 )
 
-// WidelyUsed reports whether a counterparty that deals with reach of a bank's accounts is a card
-// processor, the tax office, or a stand-in for the world outside.
+// WidelyUsed reports whether a counterparty is so common that it is probably a card processor, the
+// tax office or a placeholder for outside accounts. reach is the number of the bank's accounts it
+// deals with, and accounts is the bank's total.
 func WidelyUsed(reach, accounts uint32) bool { return reach >= max(100, accounts/10) }

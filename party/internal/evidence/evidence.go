@@ -1,20 +1,19 @@
-// Package evidence writes and opens the file that an auditor keeps of a session.
+// Package evidence reads and writes evidence files, which preserve a session's records for
+// auditing.
 //
-// The file is an archive as package bus/archive describes it: tar within gzip. It begins with two
-// documents:
+// An evidence file is a gzipped tar archive in the format of package bus/archive. It begins with
+// two documents:
 //
-//   - consortium.yaml has the public keys of all members, with which their signatures are verified
-//   - evidence.json says which sessions the file has, for which protocol, and who has exported it; see
-//     [Contents]
+//   - consortium.yaml holds all members' public keys, for verifying their signatures
+//   - evidence.json lists the sessions, their protocol and who exported them; see [Contents]
 //
-// The records of the sessions follow: the heads in the log's order, and before each head the parts
-// that it lists. Other parts are left out, since no member has signed them. An auditor's file has
-// what everybody may read. A member's file also has what is sealed for this member, and what it has
-// sealed for others, so that its side can be replayed. All else that is sealed is in the file only
-// as a digest, which its sender has signed.
+// The sessions' records follow: the heads in log order, each preceded by the parts it lists.
+// Unlisted parts are omitted, since no member has signed them. An auditor's file contains the
+// records that everyone may read. A member's file also contains the sealed (encrypted) parts that
+// the member sent or received, so that its side can be replayed. Other sealed parts appear only as
+// digests signed by their senders.
 //
-// No record in a file is trusted for being there. Who audits it verifies all signatures and
-// digests.
+// The records in a file are untrusted: an audit verifies all signatures and digests.
 package evidence
 
 import (
@@ -33,29 +32,29 @@ import (
 	"riskprop/schema"
 )
 
-// The documents of a file.
+// Names of the documents in an evidence file.
 const (
 	consortiumFile = "consortium.yaml"
 	contentsFile   = "evidence.json"
 )
 
-// version is that of the documents of a file with [Terms]. Others keep version 1, which earlier
-// releases read.
+// version is the format version of files with [Terms]. Other files use version 1, so that earlier
+// releases can read them.
 const version = 2
 
-// maxSessions is the largest number of sessions in a file. An export has at most three. With
-// thousands, a small file could keep an auditor busy for days.
+// maxSessions limits the sessions in a file. A genuine export has at most three, but a small file
+// listing thousands could take days to audit.
 const maxSessions = 8
 
-// Contents says what is in a file.
+// Contents describes an evidence file. It is stored as evidence.json.
 type Contents struct {
-	Version  int    `json:"version"`  // of this document
-	Protocol int    `json:"protocol"` // the highest protocol of the sessions
-	Software string `json:"software"` // version of the program that has written the file
-	Reader   string `json:"reader"`   // who has exported the file, and could read what is in it
+	Version  int    `json:"version"`  // format version of evidence.json
+	Protocol int    `json:"protocol"` // highest protocol version among the sessions
+	Software string `json:"software"` // version of the program that wrote the file
+	Reader   string `json:"reader"`   // party that exported the file and may read its records
 	Sessions []Name `json:"sessions"` // a key generation comes before the propagation that uses its key
 
-	Terms *Terms `json:"terms,omitempty"` // of a month with absent members or ceilings
+	Terms *Terms `json:"terms,omitempty"` // set for a month with absent members or ceilings
 }
 
 // Name identifies a session.
@@ -64,30 +63,31 @@ type Name struct {
 	Session  string `json:"session"`
 }
 
-// File is an open file.
+// File is an open evidence file.
 type File struct {
 	Contents
-	Consortium *config.Consortium // with any absent members
-	Month      *Month             // nil without Terms
+	Consortium *config.Consortium // includes any absent members
+	Month      *Month             // parsed Terms, or nil if there are none
 	Log        *archive.Log
 }
 
-// ErrOther is wrapped when a file is sound, but not one that this program can audit.
+// ErrOther indicates that a file is of a type or version that this program cannot audit, rather
+// than damaged.
 var ErrOther = errors.New("cannot audit the file")
 
-// Open checks a whole file and opens it. It calls each for every record, unless each is nil; see
-// [archive.Open].
+// Open opens an evidence file and checks all of it for damage. If each is non-nil, it is called for
+// every record; see [archive.Open].
 func Open(path string, each func(bus.Record) error) (*File, error) {
 	f, err := Salvage(path, each)
 	if f != nil && err != nil {
-		f.Log.Close() // it was only read
+		f.Log.Close() // read-only, so a close error loses no data
 		return nil, err
 	}
 	return f, err
 }
 
-// Salvage is [Open], except that it returns both the error and the file if the damage lies after
-// the documents. The file then has the records before the damage.
+// Salvage is like [Open], but if the damage comes after the leading documents, it returns both the
+// error and a File with the records before the damage.
 func Salvage(path string, each func(bus.Record) error) (*File, error) {
 	if err := checkKind(path); err != nil {
 		return nil, err
@@ -103,26 +103,26 @@ func Salvage(path string, each func(bus.Record) error) (*File, error) {
 	return f, damage
 }
 
-// checkKind returns an error if a file does not even begin like one from Write.
+// checkKind returns an error unless the file starts with the gzip magic number.
 func checkKind(path string) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	defer file.Close() // it is only read
+	defer file.Close() // read-only, so a close error loses no data
 	begin := make([]byte, 2)
 	_, err = io.ReadFull(file, begin)
 	if errors.Is(err, io.EOF) {
 		return fmt.Errorf("%w: %s is empty: use another copy, or export it again", ErrOther, path)
 	}
-	if err != nil || begin[0] != 0x1f || begin[1] != 0x8b { // gzip
+	if err != nil || begin[0] != 0x1f || begin[1] != 0x8b {
 		return fmt.Errorf("%w: %s is not a file from riskprop audit export or demo --evidence", ErrOther, path)
 	}
 	return nil
 }
 
-// readDocuments reads what the file says of itself. Unless the file is of another kind or version,
-// an error wraps [archive.ErrDamaged].
+// readDocuments parses evidence.json and consortium.yaml. Errors wrap [ErrOther] for an unsupported
+// file type or version, and [archive.ErrDamaged] otherwise.
 func (f *File) readDocuments() error {
 	text, consortium := f.Log.Document(contentsFile), f.Log.Document(consortiumFile)
 	if text == nil && f.Log.Document(headsFile) != nil {
@@ -157,7 +157,7 @@ func (f *File) readDocuments() error {
 	return nil
 }
 
-// validate returns an error unless Write can have written the contents.
+// validate checks that c is well formed.
 func (c Contents) validate() error {
 	if c.Version < 1 || c.Protocol < 1 {
 		return errors.New("the version or protocol is missing")

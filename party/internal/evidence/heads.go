@@ -19,23 +19,24 @@ const (
 
 var logName = regexp.MustCompile(`^[\w-]{1,100}$`)
 
-// Summary is what the saver of a log's heads says about them. Nobody has signed it.
+// Summary is the unsigned metadata in a file of saved heads.
 type Summary struct {
 	Version  int      `json:"version"`
 	Software string   `json:"software"`
 	Saver    string   `json:"saver"`
 	Log      string   `json:"log"`
-	Digest   string   `json:"digest"` // of all records in the file
+	Digest   string   `json:"digest"` // hash chain over all records in the file
 	Replays  []Replay `json:"replays"`
 }
 
-// Replay is what the saver has found about a session while the log had its parts.
+// Replay is the result of replaying a session while its parts were still in the log, as reported by
+// the party that saved the heads.
 type Replay struct {
 	Name
 	Status     string         `json:"status"`
 	Outcome    string         `json:"outcome"`
-	Run        bool           `json:"run"`               // scores were sent
-	Without    []string       `json:"without,omitempty"` // members without which they were opened
+	Run        bool           `json:"run"`               // whether any scores were sent
+	Without    []string       `json:"without,omitempty"` // members left out of the decryption of the scores
 	Transcript string         `json:"transcript,omitempty"`
 	Released   map[string]int `json:"released,omitempty"`
 }
@@ -46,7 +47,8 @@ type Heads struct {
 	Records *archive.Log
 }
 
-// OpenHeads checks a whole file and opens it. It calls each for every record; see [archive.Open].
+// OpenHeads opens a file of saved heads and checks all of it for damage. It calls each for every
+// record; see [archive.Open].
 func OpenHeads(path string, each func(bus.Record) error) (*Heads, error) {
 	var digest chain
 	log, err := archive.Open(path, func(r bus.Record) error {
@@ -79,7 +81,8 @@ func parseSummary(text []byte) (Summary, error) {
 	return s, nil
 }
 
-// WriteHeads writes a new file. It sets the summary's version and digest.
+// WriteHeads writes records and s to a new file of saved heads, filling in the summary's version
+// and digest.
 func WriteHeads(path string, s Summary, records []bus.Record) error {
 	var digest chain
 	for _, r := range records {

@@ -16,36 +16,36 @@ import (
 // Reader reads sessions from a log.
 type Reader struct {
 	Log  bus.Log
-	Name string // of the party that reads; see [MayRead]. Empty: only what is for all is read
+	Name string // name of the reading party (see [MayRead]); if empty, only broadcast parts are read
 
-	// Patience is how long to look for parts that are not there, as replicas may lag behind. It is
-	// for all parts together, since any member can list parts that do not exist.
+	// Patience is how long to wait for missing parts, since replicas may lag. The timeout is shared
+	// by all parts, because any member can list parts that do not exist.
 	Patience time.Duration
 
-	// Terms are what the party knows of the session's month, for [Write]. They may be nil.
+	// Terms, if non-nil, are the terms of the session's month, which [Write] includes in the file.
 	Terms *Terms
 
-	// Missing is called for each listed part that was looked for in vain. It may be nil.
+	// Missing, if non-nil, is called for each listed part that was requested but not found.
 	Missing func(subject string)
 }
 
-// Store takes what a Reader finds.
+// Store receives the records that a Reader reads.
 type Store interface {
 	Has(subject string) bool
 	Add(bus.Record) error
 }
 
-// MayRead reports whether a party may read a part: what is for all or for the party itself, and
-// what it has sent.
+// MayRead reports whether reader may read the part in slot: it must be a broadcast, or sent to or
+// by reader.
 func MayRead(slot schema.Slot, reader string) bool {
 	return slot.To == schema.All || slot.To == reader || slot.From == reader
 }
 
-// Read reads the heads of some sessions of one consortium, and adds them to a store in the log's
-// order. Before each head it adds the parts that the head lists, unless the store has them.
+// Read adds the heads of sessions to out in log order, each preceded by the readable parts it lists
+// that are not yet in out. The sessions must belong to one consortium.
 func (r *Reader) Read(ctx context.Context, sessions []party.Session, out Store) error {
 	filter := bus.Heads
-	if len(sessions) == 1 { // of a log that can have many more
+	if len(sessions) == 1 { // avoid scanning the log's other sessions
 		filter = schema.HeadFilter(sessions[0].ID, sessions[0].Proto)
 	}
 	return bus.ReadAll(ctx, r.Log, 0, filter, func(head bus.Record) error {
@@ -62,14 +62,14 @@ func (r *Reader) Read(ctx context.Context, sessions []party.Session, out Store) 
 	})
 }
 
-// mostMissing is how many parts for one recipient are looked for in vain, one after another. An
-// honest member writes them in order. But any member can sign a head that lists thousands that do
-// not exist.
+// maxMissing is the number of consecutive missing parts after which readParts gives up on a
+// recipient. Honest members write parts in order, but any member can sign a head that lists
+// thousands of nonexistent parts.
 const mostMissing = 10
 
-// readParts adds the parts that a head lists.
+// readParts adds the readable parts listed by head to out.
 func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) error {
-	missing := make(map[string]int) // by recipient
+	missing := make(map[string]int) // consecutive missing parts per recipient
 	slots := func(yield func(schema.Slot) bool) {
 		for slot := range head.Listed() {
 			switch {
@@ -84,7 +84,7 @@ func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) er
 	return bus.GetEach(ctx, r.Log, slots, func(slot schema.Slot, data []byte, err error) error {
 		subject := slot.Subject()
 		if missing[slot.To] >= mostMissing {
-			return nil // the result must not depend on how far the log was read ahead
+			return nil // the result must not depend on how many parts were prefetched
 		}
 		if errors.Is(err, bus.ErrNone) {
 			data, err = r.await(ctx, subject)
@@ -104,7 +104,7 @@ func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) er
 	})
 }
 
-// await looks for a missing part again as long as there is patience.
+// await polls for a missing part until it appears or r.Patience is used up.
 func (r *Reader) await(ctx context.Context, subject string) ([]byte, error) {
 	const pause = 50 * time.Millisecond
 	for r.Patience > 0 {

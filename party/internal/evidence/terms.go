@@ -8,14 +8,15 @@ import (
 	"riskprop/schema"
 )
 
-// Terms are the terms of a month as a file states them. The events sign their digest.
+// Terms are a month's terms as stored in an evidence file. The members' signed Events contain the
+// digest of the terms.
 type Terms struct {
 	config.Excerpt
 	Absent schema.Members `json:"absent"`
 	Events []Event        `json:"events"`
 }
 
-// Event is the record with which a member has agreed to begin the session.
+// Event is the signed record in which a member agreed to start the session.
 type Event struct {
 	Subject string `json:"subject"`
 	Record  []byte `json:"record"`
@@ -24,11 +25,11 @@ type Event struct {
 // Month is the parsed form of [Terms]. No signature has been verified.
 type Month struct {
 	Terms   config.Terms
-	Present *config.Consortium // without the absent members
+	Present *config.Consortium // the consortium without its absent members
 	Events  []bus.Record
 }
 
-// readMonth parses the terms of a file that has some.
+// readMonth parses f.Terms, which must not be nil.
 func (f *File) readMonth() (*Month, error) {
 	terms, err := f.Terms.Excerpt.Terms(f.Consortium)
 	if err != nil {

@@ -13,10 +13,10 @@ import (
 	"riskprop/schema"
 )
 
-// Write writes sessions to a new file, as far as their reader may read them. A key generation comes
-// before the propagation that uses its key. If an earlier call was interrupted, Write goes on where
-// that has stopped. It reads all heads again, since a member may have published withheld parts
-// meanwhile. It calls progress with the number of bytes so far, now and then.
+// Write exports sessions to a new evidence file, including only the records that reader may read. A
+// key generation must precede the propagation that uses its key. Write resumes an interrupted
+// export, but rereads all heads, since a member may have published withheld parts in the meantime.
+// It calls progress periodically with the bytes written so far.
 func Write(ctx context.Context, path string, c *config.Consortium, reader Reader, sessions []party.Session,
 	progress func(bytes int64)) error {
 	contents := Contents{Version: 1, Protocol: schema.Protocol, Software: config.Build(), Reader: reader.Name}
@@ -47,7 +47,7 @@ func Write(ctx context.Context, path string, c *config.Consortium, reader Reader
 	return errors.Join(w.Finish(), w.Close())
 }
 
-// counted is a file that counts the bytes of the records that it takes.
+// countingWriter is an archive writer that reports the total size of the records added so far.
 type counted struct {
 	*archive.Writer
 	bytes    int64

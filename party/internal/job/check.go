@@ -11,12 +11,14 @@ import (
 	"riskprop/crypto/modular"
 )
 
-// Check decodes the answer to one of the caller's own jobs, or says what is wrong with it. It
-// recomputes the items that pick chooses among n. The author of the answer must not know them.
+// Check decodes and verifies answer, a worker's response to the job in data, which the caller must
+// have built itself. It recomputes a sample of the items. pick returns an index below n, which the
+// worker must not be able to predict.
 //
-// Of randomizers it also checks the product, which any accidental error changes: the product of
-// the powers is the power of the sum. Sums and packs have no such shortcut. They must be units,
-// as their operands are, or the other members would blame the party for them.
+// For randomizers, Check also verifies the product of all results, which any accidental error
+// changes: the product of the powers is the power of the sum. Sums and packs have no such shortcut.
+// Their results must be invertible modulo N², like their operands, or the other members would blame
+// this party.
 func (c *Computer) Check(data, answer []byte, pick func(n int) int) (*modular.Vector, error) {
 	j, err := c.parse(data)
 	if err != nil {
@@ -43,7 +45,7 @@ func (c *Computer) Check(data, answer []byte, pick func(n int) int) (*modular.Ve
 var errSample = errors.New("the recomputed sample differs")
 
 func (j parsed) checkRandomizers(v *modular.Vector, sample int) error {
-	var want *modular.Vector // the sample and the product
+	var want *modular.Vector // expected values of the sampled result and the product of all results
 	if numbers := j.numbers(); j.kind == units {
 		want = j.ring.Vector([]*big.Int{numbers[sample], j.ring.Vector(numbers).Product()}).Exp(j.n)
 	} else {
@@ -62,11 +64,12 @@ func (j parsed) checkRandomizers(v *modular.Vector, sample int) error {
 	return nil
 }
 
-// itemsPerSample is how many sums or packs there are for each one that is recomputed, at most.
+// itemsPerSample sets the sampling rate: Check recomputes one sum or pack in each block of this
+// size.
 const itemsPerSample = 128
 
 func (j parsed) checkCombined(v *modular.Vector, pick func(n int) int) error {
-	var sample []int // one of each run of items
+	var sample []int // one index from each block of items
 	for from := 0; from < v.Len(); from += itemsPerSample {
 		sample = append(sample, from+pick(min(itemsPerSample, v.Len()-from)))
 	}
@@ -82,7 +85,8 @@ func (j parsed) checkCombined(v *modular.Vector, pick func(n int) int) error {
 	return nil
 }
 
-// only returns a job with some items, in ascending order, and only the operands that these need.
+// subset returns a job with only the given items and the operands they need. The indexes must be in
+// ascending order.
 func (j parsed) only(items []int) parsed {
 	part, width := parsed{key: j.key, kind: j.kind, group: j.group, shift: j.shift}, j.codec.Width()
 	for _, i := range items {

@@ -1,9 +1,9 @@
-// Package job cuts the heavy arithmetic of a propagation into jobs that another machine can
-// compute, and checks the answers. A job carries all its operands, so it can be repeated anywhere.
+// Package job splits the heavy arithmetic of a propagation into jobs that another machine can
+// compute, and checks the answers. A job carries all its operands, so it can be retried anywhere.
 //
 // A job is a header and a list of items. Its answer is one residue modulo N² for each item. All
-// numbers are big-endian. Residues are encoded by a [modular.Codec], in the radix that the party's
-// machine computes with, so a worker of the same kind converts nothing.
+// numbers are big-endian. Residues are encoded by a [modular.Codec] in the radix of the party's
+// backend, so a worker with the same backend needs no conversion.
 //
 //	header   the kind (1 byte), the size of N (2 bytes), N, the radix (2 bytes), and h_s, which has
 //	         twice the size of N
@@ -11,12 +11,12 @@
 //	kind       item                                                          result
 //	1 powers   an exponent α with half as many bits as N, rounded up         h_s^α
 //	2 units    a number ρ of the size of N                                   ρ^N
-//	3 sums     a count (1 byte), and so many terms: a weight w (8 bytes)     ∏ c^w
+//	3 sums     a count (1 byte), and that many terms: a weight w (8 bytes)   ∏ c^w
 //	           and the number of an operand c (2 bytes)
 //	4 packs    g residues c_i, or fewer in the last item                     ∏ c_i^(2^(i·s))
 //
-// The header of sums goes on with a count (2 bytes) and so many residues, the operands. That of
-// packs goes on with g (1 byte) and s (2 bytes).
+// For sums, the header continues with a count (2 bytes) and that many residues, the operands. For
+// packs, it continues with g (1 byte) and s (2 bytes).
 package job
 
 import (
@@ -46,10 +46,10 @@ const (
 	termSize = 10
 )
 
-// ErrMalformed is wrapped by the errors for what is not a job.
+// ErrMalformed is wrapped by the errors returned for invalid jobs.
 var ErrMalformed = errors.New("malformed job")
 
-// header returns the beginning of a job, and the codec of its residues.
+// header returns the encoded job header and the codec for the job's residues.
 func header(k kind, key *paillier.Key) ([]byte, *modular.Codec) {
 	n, radix := key.N.Bytes(), key.Ring().Radix()
 	data := append(binary.BigEndian.AppendUint16([]byte{byte(k)}, uint16(len(n))), n...)
@@ -57,35 +57,35 @@ func header(k kind, key *paillier.Key) ([]byte, *modular.Codec) {
 	return append(data, key.HS.FillBytes(make([]byte, 2*len(n)))...), key.Ring().Codec(radix)
 }
 
-// Probe returns a job without secrets: 2^3 modulo 15².
+// Probe returns a test job that contains no secrets. It computes 2^3 modulo 15².
 func Probe() []byte { return []byte{byte(powers), 0, 1, 15, 0, 0, 0, 2, 3} }
 
-// Computer computes jobs and checks answers. It keeps the tables of the last few keys. The zero
-// value is ready, and safe for concurrent use.
+// Computer computes jobs and checks answers. It caches precomputed tables for a few recent keys.
+// The zero value is ready to use, and safe for concurrent use.
 type Computer struct {
 	mu   sync.Mutex
-	keys map[string]*key // by the header without its kind
+	keys map[string]*key // cache indexed by the encoded N, radix and h_s
 }
 
 const maxKeys = 8
 
-// key is what a job needs of a public key.
+// key holds a Paillier modulus and the precomputed state that jobs need.
 type key struct {
 	n     *big.Int
 	ring  *modular.Ring
 	codec *modular.Codec
-	table func() *modular.FixedBase // for an exponent
-	wide  func() *modular.FixedBase // for the sum of all exponents of a job
+	table func() *modular.FixedBase // lazily built table for raising h_s to one item's exponent
+	wide  func() *modular.FixedBase // like table, but wide enough for the sum of a job's exponents
 }
 
-// parsed is a job whose structure has been checked. Its items share the job's memory.
+// parsed is a job whose structure has been validated. Its slices alias the encoded job.
 type parsed struct {
 	*key
 	kind  kind
-	items [][]byte // of a sum, the terms without their count
+	items [][]byte // encoded items; for sums, without the leading term count
 
-	operands     []byte // of sums, and all items of packs
-	group, shift int    // of packs
+	operands     []byte // encoded input residues of a sums or packs job
+	group, shift int    // for packs: residues per pack, and bits per packed value
 }
 
 func (c *Computer) parse(data []byte) (parsed, error) {
@@ -131,7 +131,8 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 	return j, nil
 }
 
-// parameters takes the rest of the header, which depends on the kind, and returns the items.
+// parseParameters parses the kind-specific part of the header and returns the remaining bytes,
+// which hold the items.
 func (j *parsed) parameters(data []byte) (items []byte, ok bool) {
 	switch {
 	case j.randomizers():
@@ -152,7 +153,8 @@ func (j *parsed) parameters(data []byte) (items []byte, ok bool) {
 	return data[end:], true
 }
 
-// key returns the key whose encoding is N, of the given size, the radix and h_s.
+// key returns the cached key for modulus n, creating it if necessary. encoded holds N (size bytes),
+// the radix and h_s.
 func (c *Computer) key(n *big.Int, encoded []byte, size int) *key {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -181,7 +183,7 @@ func (c *Computer) Compute(data []byte) (*modular.Vector, error) {
 	return j.compute()
 }
 
-// Answer is [Computer.Compute] with the results encoded.
+// Answer is like [Computer.Compute], but encodes the results.
 func (c *Computer) Answer(data []byte) ([]byte, error) {
 	j, err := c.parse(data)
 	if err != nil {
@@ -220,7 +222,7 @@ func (j parsed) numbers() []*big.Int {
 	return numbers
 }
 
-// combine computes a job of sums or packs.
+// combine computes the results of a sums or packs job.
 func (j parsed) combine() (*modular.Vector, error) {
 	v, err := j.codec.Decode(j.operands)
 	if err != nil {

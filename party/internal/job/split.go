@@ -12,22 +12,23 @@ import (
 	"riskprop/crypto/sample"
 )
 
-// Runner has jobs computed. It cannot fail: what nobody else computes, it computes itself.
+// Runner distributes jobs to workers. It cannot fail, because it falls back to computing jobs
+// locally.
 type Runner interface {
-	// Run returns the results of jobs 0 to n-1. It calls encode, concurrently, for each job whose
-	// turn has come, to append it to a buffer.
+	// Run returns the results of jobs 0 to n-1. It calls encode, possibly concurrently, to append
+	// job i to buffer when that job is about to run.
 	Run(n int, encode func(i int, buffer []byte) []byte) []*modular.Vector
-	// Limit returns the largest size of a job or an answer, which is at least [MinLimit].
+	// Limit returns the maximum size of a job or answer in bytes, which is at least [MinLimit].
 	Limit() int
-	// Capacity returns the number of jobs that may be under way.
+	// Capacity returns the maximum number of jobs in flight.
 	Capacity() int
 }
 
-// MinLimit is enough for the longest item under the largest key.
+// MinLimit is the lowest job size limit allowed. It fits the longest item under the largest key.
 const MinLimit = 192 << 10
 
-// A job should take a core about a second at most, and have enough items that recomputing one of
-// them costs little. So a longer sum is cut into pieces.
+// A job should take at most about a second on one core, yet have enough items that rechecking one
+// is relatively cheap. Sums longer than termsPerItem are therefore split.
 const (
 	powersPerJob = 1024
 	unitsPerJob  = 128
@@ -35,9 +36,9 @@ const (
 	termsPerItem = 128
 )
 
-// Randomizers returns the factors by which [paillier.Key.RerandomizeEach], or with full
-// [paillier.Key.RerandomizeFullEach], multiplies n ciphertexts. A job has only the numbers that are
-// drawn from the streams.
+// Randomizers returns the factors by which [paillier.Key.RerandomizeEach] (or
+// [paillier.Key.RerandomizeFullEach], if full is set) multiplies n ciphertexts. Workers receive
+// only the public key and the numbers drawn from the streams.
 func Randomizers(r Runner, key *paillier.Key, full bool, stream func(i int) io.Reader, n int) *modular.Vector {
 	if full {
 		return raise(r, key, units, n, func(i int) *big.Int { return sample.Unit(stream(i), key.N) })
@@ -47,7 +48,7 @@ func Randomizers(r Runner, key *paillier.Key, full bool, stream func(i int) io.R
 	})
 }
 
-// raise runs jobs of the kind powers or units for n numbers.
+// exponentiate computes n randomizers using jobs of kind k, which is powers or units.
 func raise(r Runner, key *paillier.Key, k kind, n int, number func(i int) *big.Int) *modular.Vector {
 	perJob, size := powersPerJob, (paillier.RandomizerBits(key.N)+7)/8
 	if k == units {
@@ -64,7 +65,8 @@ func raise(r Runner, key *paillier.Key, k kind, n int, number func(i int) *big.I
 	}))
 }
 
-// Sums is [modular.Vector.MultiExp] over ciphertexts, which must be units.
+// Sums computes [modular.Vector.MultiExp] using r. The ciphertexts in sources must be invertible
+// modulo N².
 func Sums(r Runner, key *paillier.Key, sources *modular.Vector, s modular.Sums) *modular.Vector {
 	begin, codec := header(sums, key)
 	width := codec.Width()
@@ -83,21 +85,22 @@ func Sums(r Runner, key *paillier.Key, sources *modular.Vector, s modular.Sums) 
 			return pieces.MultiExp(join)
 		}
 	}
-	return pieces // every row is one item
+	return pieces // each row was a single item, so there is nothing to join
 }
 
-// sumsJob is a job of sums without its header, whose operands are still to be copied.
+// sumsJob is a partly encoded sums job. The header and operands are added when it runs.
 type sumsJob struct {
-	sources []int // of the operands
+	sources []int // index of each operand in the source vector
 	items   []byte
-	count   int // of the items
+	count   int // number of items
 }
 
-// cut distributes sums over jobs whose operands and items, and whose answers, have at most so many
-// bytes. It also returns the sums that join the results of the items into those of the rows.
+// splitSums divides s into jobs, so that neither a job's operands and items nor its answer exceed
+// capacity bytes. width is the size of a residue. The join sums combine the items' results into one
+// per row.
 func cut(s modular.Sums, width, room int) (jobs []*sumsJob, join modular.Sums) {
 	var j *sumsJob
-	operands := make(map[uint32]uint16) // of j, by source
+	operands := make(map[uint32]uint16) // maps a source index to its operand index in j
 	join.Offsets = []int{0}
 	for row := range s.Rows() {
 		for from := s.Offsets[row]; from < s.Offsets[row+1]; from += termsPerItem {
@@ -127,7 +130,8 @@ func cut(s modular.Sums, width, room int) (jobs []*sumsJob, join modular.Sums) {
 	return jobs, join
 }
 
-// Packs is [modular.Vector.Horner] for units whose groups fit into a plaintext.
+// Packs computes [modular.Vector.Horner] using r. The elements of v must be invertible modulo N²,
+// and each group must fit in a plaintext.
 func Packs(r Runner, key *paillier.Key, v *modular.Vector, group, shift int) *modular.Vector {
 	begin, codec := header(packs, key)
 	begin = binary.BigEndian.AppendUint16(append(begin, byte(group)), uint16(shift))

@@ -1,5 +1,5 @@
-// Package page makes reports as HTML pages to be filed and printed. Each is one file, which loads
-// nothing and needs no script to be read.
+// Package page renders HTML reports for archiving and printing. Each is a self-contained file that
+// is readable without JavaScript.
 package page
 
 import (
@@ -17,11 +17,13 @@ import (
 //go:embed page.css
 var style string
 
-// Render fills in a template. Text from outside is escaped by the template; unprintable characters,
-// which could turn the text around them, are replaced. It panics if the template does not fit the data.
+// Render executes the HTML template text with data. Untrusted text is escaped, and unprintable
+// characters, which could reverse the text direction, are replaced. It panics if the template fails
+// to parse or execute.
 //
-// Three functions are there: style, with the rules that all pages share; groups; and each, which fills
-// in a named template for all elements of a list concurrently, and returns the list of the results.
+// Besides funcs, templates can call "style" for the shared CSS, "groups" to split a digest, and
+// "each" to render a named template concurrently for every element of a list and return the
+// results.
 func Render(text string, funcs template.FuncMap, data any) []byte {
 	page := template.New("page")
 	each := func(name string, list reflect.Value) []template.HTML {
@@ -48,8 +50,8 @@ func execute(page *template.Template, name string, data any) []byte {
 	return b.Bytes()
 }
 
-// groups cuts a digest into groups of four digits, which can be read aloud. A fingerprint has
-// hyphens for that.
+// groups splits digest into groups of four digits for reading aloud. Fingerprints are already
+// hyphenated and are returned whole.
 func groups(digest string) []string {
 	if strings.Contains(digest, "-") {
 		return []string{digest}

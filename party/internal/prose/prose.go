@@ -14,7 +14,8 @@ import (
 	"riskprop/party/human"
 )
 
-// Percent formats a share in whole percent, and never rounds a positive one to 0.
+// Percent formats a fraction as a whole percentage. Positive values below 0.5 % are shown as "< 1
+// %".
 func Percent(share float64) string {
 	if share > 0 && share < 0.005 {
 		return "< 1 %"
@@ -22,13 +23,13 @@ func Percent(share float64) string {
 	return fmt.Sprintf("%.0f %%", 100*share)
 }
 
-// english formats numbers with commas between the thousands.
+// english formats numbers with commas as thousands separators.
 var english = message.NewPrinter(language.English)
 
 // Money formats an amount with two decimals.
 func Money(x float64) string { return english.Sprintf("%.2f", x) }
 
-// Roughly formats an amount for a glance: without decimals, unless it is small.
+// Roughly formats an amount without decimals, unless it is fractional and below 100.
 func Roughly(x float64) string {
 	if x < 100 && x != math.Trunc(x) {
 		return Money(x)
@@ -36,17 +37,17 @@ func Roughly(x float64) string {
 	return english.Sprintf("%.0f", x)
 }
 
-// Count is [human.Count] with commas between the thousands.
+// Count is like [human.Count], but with thousands separators.
 func Count(n int, noun string) string {
 	_, noun, _ = strings.Cut(human.Count(n, noun), " ")
 	return english.Sprintf("%d %s", n, noun)
 }
 
-// Integer formats a number with commas between the thousands.
+// Integer formats n with thousands separators.
 func Integer(n int) string { return english.Sprint(n) }
 
-// Listed returns how many items a list with a limit names. It exceeds the limit by one rather than
-// end in "and 1 more".
+// Listed returns how many items to show in a list capped at limit. It allows one extra item to
+// avoid ending in "and 1 more".
 func Listed(items, most int) int {
 	if items == most+1 {
 		return items
@@ -54,7 +55,7 @@ func Listed(items, most int) int {
 	return min(items, most)
 }
 
-// Shorten lists the first 20 names, and counts the rest.
+// Shorten joins the first 20 names and summarizes any others as "and N more".
 func Shorten(names []string) string {
 	const most = 20
 	if len(names) <= most {
@@ -63,7 +64,7 @@ func Shorten(names []string) string {
 	return fmt.Sprintf("%s, and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// Timestamp formats a time in UTC. The zero time is unknown.
+// Timestamp formats t in UTC. The zero time gives "an unknown time".
 func Timestamp(t time.Time) string {
 	if t.IsZero() {
 		return "an unknown time"

@@ -23,8 +23,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Missing ends a test that lacks the program of a Debian package: it fails if slow tests are
-// enabled, and is skipped otherwise.
+// Missing ends a test because a required Debian package is not installed. The test fails if slow
+// tests are enabled, and is skipped otherwise.
 func Missing(t *testing.T, debian string, err error) {
 	t.Helper()
 	stop := t.Skipf
@@ -37,7 +37,7 @@ func Missing(t *testing.T, debian string, err error) {
 // Browser is a headless Chromium.
 type Browser struct{ ctx context.Context }
 
-// NewBrowser starts a browser, which ends with the test.
+// NewBrowser starts a browser that is stopped when the test ends.
 func NewBrowser(t *testing.T) Browser {
 	t.Helper()
 	path, err := exec.LookPath("chromium")
@@ -48,7 +48,7 @@ func NewBrowser(t *testing.T) Browser {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = os.RemoveAll(home) }) // children of the browser may still write to it
+	t.Cleanup(func() { _ = os.RemoveAll(home) }) // may fail while browser subprocesses are still writing
 	ctx, stop := chromedp.NewExecAllocator(t.Context(), append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(path), chromedp.UserDataDir(home), chromedp.Env("HOME="+home, "TMPDIR="+home),
 		chromedp.StartTimeout(2*time.Minute), chromedp.DisableGPU, chromedp.Flag("disable-component-update", true),
@@ -62,15 +62,15 @@ func NewBrowser(t *testing.T) Browser {
 	return Browser{ctx}
 }
 
-// Tab shows a page. Its methods end the test if they fail.
+// Tab is a browser tab with a loaded page. Its methods fail the test on error.
 type Tab struct {
 	t   *testing.T
 	ctx context.Context
 }
 
-// Open serves a page and loads it, after some steps of preparation. The test fails if the page
-// makes a request, opens a dialog or writes to the console, as a violation of its content security
-// policy does. It replaces the page that was open, whose test must have ended.
+// Open serves html, runs the prepare actions and loads the page. The test fails if the page makes a
+// request, opens a dialog or writes to the console, which includes content security policy
+// violations. Open replaces the previous page, whose test must have ended.
 func (b Browser) Open(t *testing.T, html []byte, prepare ...chromedp.Action[chromedp.Void]) Tab {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -85,7 +85,7 @@ func (b Browser) Open(t *testing.T, html []byte, prepare ...chromedp.Action[chro
 		defer mu.Unlock()
 		switch e := event.(type) {
 		case *network.EventRequestWillBeSent:
-			if !strings.HasSuffix(e.Request.URL, "/favicon.ico") { // browsers ask for it unasked
+			if !strings.HasSuffix(e.Request.URL, "/favicon.ico") { // browsers request the favicon automatically
 				events = append(events, "request "+e.Request.URL)
 			}
 		case *log.EventEntryAdded:
@@ -96,7 +96,7 @@ func (b Browser) Open(t *testing.T, html []byte, prepare ...chromedp.Action[chro
 			events = append(events, (&chromedp.ExceptionError{ExceptionDetails: e.ExceptionDetails}).Error())
 		case *page.EventJavascriptDialogOpening:
 			events = append(events, "dialog "+e.Message)
-			stop() // it blocks the page
+			stop() // an open dialog would block the page
 		}
 	})
 	t.Cleanup(func() {
@@ -125,7 +125,8 @@ func Run[T any](tab Tab, action chromedp.Action[T]) T {
 	return result
 }
 
-// Values returns a JavaScript expression in e for each rendered element e that matches a selector.
+// Values evaluates a JavaScript expression for each visible element matching selector. The
+// expression refers to the element as e.
 func (tab Tab) Values(selector, expression string) []string {
 	tab.t.Helper()
 	const script = `[...document.querySelectorAll(%q)].filter(e => e.checkVisibility()).map(e => String(%s))`
@@ -147,8 +148,7 @@ func (tab Tab) Printed() string {
 	return string(text)
 }
 
-// Browse opens a page in a browser of its own; see [Browser.Open]. It returns the page as the
-// browser has understood it.
+// Browse opens a page in a new browser and returns the resulting DOM as HTML; see [Browser.Open].
 func Browse(t *testing.T, html []byte) string {
 	t.Helper()
 	return NewBrowser(t).Open(t, html).Values("html", "e.outerHTML")[0]

@@ -1,5 +1,5 @@
-// Package pagetest checks pages that package page has made: their structure, and what a real
-// browser says.
+// Package pagetest checks the structure of pages rendered by package page, and their behaviour in a
+// real browser.
 package pagetest
 
 import (
@@ -12,19 +12,18 @@ import (
 	"testing"
 )
 
-// Hostile is text that would change the page if it were not escaped, or would turn the text around
-// it.
+// Hostile is test input that injects markup and reverses the text direction unless it is sanitized.
 const Hostile = `</style></td><script>alert("x")</script><img src=x onerror=alert(1)>" onclick="alert(2)` +
 	"\u202e\x1b\x00"
 
-// Document is what a test looks at in a page.
+// Document is a parsed page for tests to inspect.
 type Document struct {
-	Elements []string // names and names of attributes, in their order
+	Elements []string // each element's tag and attribute names, in document order
 	Values   map[string][]string
-	Text     string // with single spaces
+	Text     string // text content with white space collapsed
 }
 
-// Read parses a page. Pages are well-formed XML, so that an element that is not closed is noticed.
+// Read parses a page as XML, so that an unclosed element fails the test.
 func Read(t *testing.T, page []byte) Document {
 	t.Helper()
 	d := Document{Values: make(map[string][]string)}
@@ -42,7 +41,7 @@ func Read(t *testing.T, page []byte) Document {
 		switch token := token.(type) {
 		case xml.StartElement:
 			element := token.Name.Local
-			if element != "span" && element != "wbr" { // these are within a word
+			if element != "span" && element != "wbr" { // these elements can occur within a word
 				text.WriteByte(' ')
 			}
 			for _, a := range token.Attr {
@@ -56,9 +55,9 @@ func Read(t *testing.T, page []byte) Document {
 	}
 }
 
-// Check checks that a page loads nothing, and has what a screen reader relies on: headings in
-// order, labels that exist, pictures with names, and tables with captions and with headers that say
-// what they are for.
+// Check verifies that a page loads no external resources and is accessible to screen readers:
+// headings are in order, referenced labels exist, images are named or hidden, and tables have
+// captions and scoped headers.
 func Check(t *testing.T, page []byte) {
 	t.Helper()
 	for _, text := range []string{"://", `"//`, "url(", "@import", "src="} {
