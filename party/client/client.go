@@ -1,5 +1,5 @@
-// Package client connects a party of a consortium to its log: it reads the party's identity, logs
-// in at the servers, reports outages and recovers key shares.
+// Package client connects a party to its consortium's log. It reads the party's identity, logs in
+// to the servers, reports outages and recovers key shares.
 //
 // A program needs only [Hooks] and [Event]. The rest is exported for riskprop's own commands.
 // Programs should start at [riskprop/party/riskprop].
@@ -18,21 +18,23 @@ import (
 	"riskprop/schema"
 )
 
-// MaxSkew is the largest difference between a party's clock and the log's at which deadlines work.
+// MaxSkew is the largest clock difference between a party and the log that deadlines tolerate.
 const MaxSkew = 30 * time.Second
 
-// Client is a member or an auditor with its files loaded.
+// Client holds the configuration, consortium and identity of a member or auditor.
 type Client struct {
 	Hooks
 	Config     *config.Party
 	Consortium *config.Consortium
 	Identity   *config.Identity
-	Conn       *jet.Conn // if not nil, Connect borrows it and does not dial
+	Conn       *jet.Conn // if not nil, Connect uses this connection instead of dialling
 
-	PartTimeout time.Duration // of a replay for a key share; see node.Config
+	// PartTimeout limits the wait for a missing part while a key share is recovered from the log.
+	// See [node.Config].
+	PartTimeout time.Duration
 }
 
-// Load is [Open] for the file of a configuration.
+// Load is like [Open], but reads the configuration from configFile.
 func Load(ctx context.Context, configFile string, hooks Hooks) (*Client, error) {
 	p, err := config.Load(configFile, config.ParseParty)
 	if err != nil {
@@ -41,7 +43,8 @@ func Load(ctx context.Context, configFile string, hooks Hooks) (*Client, error) 
 	return Open(ctx, p, hooks)
 }
 
-// Open reads the consortium and the identity that a configuration names. The caller calls Wipe.
+// Open reads the consortium and identity files named in p. The caller must call [Client.Wipe] when
+// done.
 func Open(ctx context.Context, p *config.Party, hooks Hooks) (*Client, error) {
 	consortium, err := config.Load(p.Consortium, config.ParseConsortium)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -62,7 +65,8 @@ func (c *Client) Wipe() { c.Identity.Wipe() }
 
 func (c *Client) roster() *schema.Roster { return c.Consortium.Roster() }
 
-// Member returns the identity if it is that of a member, with the keys that the consortium lists.
+// Member returns the client's identity, after checking that it belongs to the configured member and
+// that its keys match the roster.
 func (c *Client) Member() (*party.Identity, error) {
 	id, err := c.Identity.Party()
 	if err != nil {

@@ -7,8 +7,9 @@ import (
 	"riskprop/party/human"
 )
 
-// CompareClocks returns how far this machine's clock is ahead of the log's, and says so in words.
-// The log has told its time between two readings of this machine's, so a slow answer is no skew.
+// CompareClocks returns how far the local clock is ahead of the log's, as a duration and as a
+// message. logTime was requested between the local times before and after. Any value in that
+// interval gives zero skew, so latency is not mistaken for skew.
 func CompareClocks(before, told, after time.Time) (skew time.Duration, text string) {
 	direction := "ahead of"
 	switch {

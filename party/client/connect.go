@@ -16,14 +16,14 @@ import (
 	"riskprop/party/config"
 )
 
-// Dial connects a party of any role to the log that its configuration names. The second result
-// closes the connection. Events of the connection go to the logger.
+// Dial connects a party of any role to the log named in p, and also returns a function that closes
+// the connection. Connection events are written to logger.
 func Dial(ctx context.Context, p *config.Party, id *config.Identity, logger zerolog.Logger) (*jet.Log, func(), error) {
-	return dial(ctx, p, id, jet.Config{Auditor: true}, logger) // a reader must not wait for its own heads
+	// Use a read-only handle, so that reads do not wait for the party's own heads.
+	return dial(ctx, p, id, jet.Config{Auditor: true}, logger)
 }
 
-// dial is Dial with a configuration for the log, of which it sets the name, the party and the
-// API.
+// dial is like Dial, but takes a log configuration, which openLog completes.
 func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.Config,
 	logger zerolog.Logger) (*jet.Log, func(), error) {
 	credentials, err := Credentials(p, id)
@@ -68,8 +68,9 @@ func openLog(
 	return log, nil
 }
 
-// checkExists fails if the servers say that a party's only log is missing, which they tell only
-// parties in its account. The caller waits out any other failure.
+// checkExists returns an error if the servers report that log is missing, which they reveal only to
+// parties in the log's account. Other failures are ignored, because the caller's later requests
+// retry.
 func checkExists(ctx context.Context, log *jet.Log, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -92,8 +93,8 @@ func APIPrefix(p *config.Party) string {
 	return jet.MemberAPIPrefix
 }
 
-// Credentials returns what a party needs to log in to a server, and to recognise it. The files with
-// the login, the proxy's password and the CAs are read again for each connection.
+// Credentials returns the settings for logging in to a server and verifying its identity. The
+// login, proxy password and CA files are reread for each connection.
 func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) {
 	if p.Name != id.Name {
 		return jet.Credentials{}, errOtherIdentity(p, id)
@@ -122,7 +123,7 @@ func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) 
 	return c, nil
 }
 
-// errOtherIdentity is the error for an identity of another party than the configuration names.
+// errOtherIdentity returns the error for an identity whose name differs from the configured one.
 func errOtherIdentity(p *config.Party, id *config.Identity) error {
 	return fmt.Errorf("the configuration is for %s, but %s holds the identity of %s: check the identity setting",
 		p.Name, p.Identity, id.Name)
@@ -131,8 +132,7 @@ func errOtherIdentity(p *config.Party, id *config.Identity) error {
 // maxRoots is the largest size of a file of root certificates, in bytes.
 const maxRoots = 4 << 20
 
-// ReadRoots reads the certificates of the authority that has certified the servers, from a PEM
-// file or an invitation.
+// ReadRoots reads the servers' CA certificates from a PEM file or an invitation.
 func ReadRoots(path string) ([]byte, error) {
 	pem, err := readPEM(path)
 	if err != nil {
@@ -141,7 +141,8 @@ func ReadRoots(path string) ([]byte, error) {
 	return pem, nil
 }
 
-// readPEM returns a file with at least one certificate.
+// readPEM returns the PEM data in the file or invitation at path, which must contain at least one
+// certificate.
 func readPEM(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	switch {
@@ -157,7 +158,8 @@ func readPEM(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Package pem skips a certificate behind a byte order mark, of which a bundle can have several.
+	// Package pem skips a certificate that follows a byte order mark. A bundle may contain several
+	// marks.
 	data = bytes.ReplaceAll(data, []byte("\ufeff"), []byte("\n"))
 	if !x509.NewCertPool().AppendCertsFromPEM(data) {
 		return nil, fmt.Errorf("%s contains no PEM certificate: "+
@@ -166,12 +168,13 @@ func readPEM(path string) ([]byte, error) {
 	return data, nil
 }
 
-// Connect connects a member to the log; the second result closes the connection, unless that is
-// c.Conn. It waits for servers that do not answer, and reports that. It gives up after
-// handle.RetryFor, as does every call of the log; with jet.Forever neither does. The handle's
-// stream, party and API are set here.
+// Connect connects a member to the log, filling in cfg's stream, party and API prefix. The returned
+// function closes the connection, unless it was borrowed from c.Conn.
+//
+// While the servers are unavailable, Connect reports the outage and retries. Both Connect and
+// operations on the log give up after cfg.RetryFor, unless that is jet.Forever.
 func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func(), error) {
-	var outages jet.Outages // of servers that have not answered yet
+	var outages jet.Outages // tracks failed connection attempts
 	stop := c.ReportOutages(ctx, outages.Present)
 	defer stop()
 	pause := time.Tick(dialPause)
@@ -193,7 +196,7 @@ func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func
 	}
 }
 
-// connectOnce makes one attempt of Connect.
+// connectOnce makes a single connection attempt.
 func (c *Client) connectOnce(ctx context.Context, handle jet.Config) (*jet.Log, func(), error) {
 	if c.Conn == nil {
 		return dial(ctx, c.Config, c.Identity, handle, c.Logger)
@@ -206,7 +209,8 @@ func (c *Client) connectOnce(ctx context.Context, handle jet.Config) (*jet.Log, 
 	return log, func() {}, err
 }
 
-// stopped returns the cause of the end of ctx, with the last error unless that says the same.
+// cancelCause returns the reason why ctx is done, joined with last unless last already wraps
+// ctx.Err().
 func stopped(ctx context.Context, last error) error {
 	if errors.Is(last, ctx.Err()) {
 		return context.Cause(ctx)
@@ -214,8 +218,8 @@ func stopped(ctx context.Context, last error) error {
 	return errors.Join(context.Cause(ctx), last)
 }
 
-// KeyTimeout is how long a command that reads a key waits for the servers; dialPause is the time
-// between two attempts.
+// KeyTimeout is how long a command that reads a key waits for the servers. dialPause is the
+// interval between connection attempts.
 const (
 	KeyTimeout = 30 * time.Second
 	dialPause  = 500 * time.Millisecond

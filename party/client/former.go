@@ -10,15 +10,16 @@ import (
 	"riskprop/schema"
 )
 
-// ConsortiumOf returns the consortium of the sessions with an id: a current or former one, or a
-// subset of their month's members. The transcript of a first head commits to a roster.
+// ConsortiumOf returns the consortium that ran session id: the current one, a former one, or a
+// subset of the month's members. It examines the first-round heads, whose transcripts commit to a
+// roster.
 //
-// The first roster that all its members have signed wins, so no later head can redirect a session.
-// Until then it is the one that most of the members invited for that month have signed. A roster
-// that events have fixed needs no head, and yields only to more heads than liars can sign. In a
-// tie it is the one fixed first, or else the invited one, or else the newest.
+// The first roster to be signed by all its members wins, so later heads cannot change the result.
+// Until then, the roster with the most signatures from the month's invited members leads. A roster
+// agreed in start events needs no heads, and can be outvoted only by more heads than malicious
+// parties could sign. Ties go to the roster agreed first, then the invited one, then the newest.
 //
-// A subset that the terms forbid comes last. It is returned so that an audit can refute it.
+// As a last resort, it returns a subset that the terms forbid, so that an audit can reject it.
 func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id string) (*config.Consortium, error) {
 	invited := c.Invited(id)
 	best := cmp.Or(invited, c)
@@ -58,7 +59,8 @@ func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id str
 	return leading, nil
 }
 
-// elect returns the first candidate that all its members have signed, or else the leading one.
+// elect returns the first candidate to be signed by all its members, and true. If there is none, it
+// returns the candidate with the most support, and false.
 func elect(candidates []candidate, heads []bus.Record, invited *config.Consortium) (*config.Consortium, bool) {
 	candidates = slices.Clone(candidates)
 	for _, r := range heads {
@@ -74,15 +76,16 @@ func elect(candidates []candidate, heads []bus.Record, invited *config.Consortiu
 	return leading.Consortium, false
 }
 
-// candidate is a consortium that may have begun a session of one kind.
+// candidate is a consortium that may have started the session, using protocol proto.
 type candidate struct {
 	*config.Consortium
 	proto   string
-	lead    int // its support before any head
+	lead    int // votes credited before any heads are counted
 	signers []string
 }
 
-// add counts a head of the first round, if a member begins the session with it under this roster.
+// add records the sender of the first-round head r as a signer, if r starts the session with c's
+// roster and protocol.
 func (c *candidate) add(r bus.Record) {
 	event, err := schema.Open(r.Subject, r.Data, c.Roster())
 	if err != nil || event.Slot.Proto != c.proto || len(event.Head.Parts) == 0 {
@@ -93,7 +96,8 @@ func (c *candidate) add(r bus.Record) {
 	}
 }
 
-// support counts the signers that are members of invited, or all if that is nil.
+// support returns c.baseSupport plus the number of signers that belong to invited. If invited is
+// nil, all signers are counted.
 func (c *candidate) support(invited *config.Consortium) (n int) {
 	for _, name := range c.signers {
 		if invited == nil || slices.Contains(invited.Roster().Names(), name) {

@@ -10,7 +10,8 @@ import (
 	"riskprop/party/config"
 )
 
-// Hooks connect a long operation to its caller. The zero value is silent and asks nobody.
+// Hooks lets a long-running operation interact with its caller. The zero value reports nothing and
+// never prompts.
 type Hooks struct {
 	// Progress receives events, possibly from several goroutines at once. It must return quickly.
 	Progress func(Event)
@@ -23,11 +24,11 @@ type Hooks struct {
 	Logger zerolog.Logger
 }
 
-// Event reports progress. Its text is for people, and may change between releases.
+// Event is a progress report. Its text is human-readable and may change between releases.
 type Event struct {
 	Kind        EventKind
 	Text        string
-	Step, Steps int // of an Activity: done and in all, such as rounds; Steps is 0 if that is unknown
+	Step, Steps int // completed and total steps (such as rounds) of an Activity; Steps is 0 if unknown
 }
 
 // EventKind says how to present an event.
@@ -35,11 +36,11 @@ type EventKind string
 
 // The kinds of events.
 const (
-	Activity EventKind = "activity" // what is being done now; the next event replaces it
-	Info     EventKind = "info"     // a step or a result
+	Activity EventKind = "activity" // the task in progress; replaced by the next event
+	Info     EventKind = "info"     // a progress message or a result
 	Remark   EventKind = "remark"   // a side note
 	Warning  EventKind = "warning"  // needs attention, though the operation continues
-	Outage   EventKind = "outage"   // the log does not answer, or answers again
+	Outage   EventKind = "outage"   // the log is unavailable, or has recovered
 )
 
 // Notify passes an event with formatted text to Progress.
@@ -49,8 +50,8 @@ func (h Hooks) Notify(kind EventKind, format string, args ...any) {
 	}
 }
 
-// ReadIdentity reads the identity that a configuration names. The caller wipes it. Since
-// every login begins here, it also warns of NATS variables that the party will not use.
+// ReadIdentity reads the identity file named in p. The caller must wipe the result. Because every
+// login starts here, it also warns about NATS environment settings that the party ignores.
 func (h Hooks) ReadIdentity(ctx context.Context, p *config.Party) (*config.Identity, error) {
 	for _, warning := range p.IgnoredSettings() {
 		h.Notify(Warning, "%s", warning)
@@ -58,7 +59,7 @@ func (h Hooks) ReadIdentity(ctx context.Context, p *config.Party) (*config.Ident
 	return config.ReadIdentity(p.Identity, func() ([]byte, error) { return h.passphrase(ctx, p, p.Identity) })
 }
 
-// passphrase returns the passphrase of one of a party's files. The caller wipes it.
+// passphrase returns the passphrase for the encrypted file. The caller must wipe it.
 func (h Hooks) passphrase(ctx context.Context, p *config.Party, file string) ([]byte, error) {
 	switch {
 	case !p.Passphrase.Asked():

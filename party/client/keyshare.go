@@ -17,8 +17,8 @@ import (
 	"riskprop/schema"
 )
 
-// KeyShare returns the member's share of the key that a session has generated: from a backup, if
-// there is one, or else from the log.
+// KeyShare returns the member's share of the key generated in session. It reads the backup if there
+// is one, and otherwise recovers the share from the log.
 func (c *Client) KeyShare(ctx context.Context, log bus.Log, session string) (config.KeyShare, error) {
 	share, err := c.Backup(ctx, session)
 	if errors.Is(err, ErrNoBackup) {
@@ -27,7 +27,7 @@ func (c *Client) KeyShare(ctx context.Context, log bus.Log, session string) (con
 	return share, err
 }
 
-// ReadKeyShare is [Client.KeyShare] over a connection of its own.
+// ReadKeyShare is like [Client.KeyShare], but connects to the log itself.
 func (c *Client) ReadKeyShare(ctx context.Context, session string) (config.KeyShare, error) {
 	if _, err := c.Member(); err != nil {
 		return config.KeyShare{}, err
@@ -43,8 +43,7 @@ func (c *Client) ReadKeyShare(ctx context.Context, session string) (config.KeySh
 // ErrNoBackup is returned if a member has no backup of its share of a key.
 var ErrNoBackup = errors.New("there is no backup of the share")
 
-// Backup returns a member's share of the key that a session has generated, from its folder for
-// backups.
+// Backup reads the member's share of the key generated in session from the backup folder.
 func (c *Client) Backup(ctx context.Context, session string) (config.KeyShare, error) {
 	p, path := c.Config, c.Config.ShareFile(session)
 	if path == "" {
@@ -70,8 +69,8 @@ func (c *Client) Backup(ctx context.Context, session string) (config.KeyShare, e
 	return share, nil
 }
 
-// replay recovers the share from the log: with its identity, the member can repeat what it did in
-// the key generation.
+// replay recovers the member's key share by replaying the key generation from the log with the
+// member's identity.
 func (c *Client) replay(ctx context.Context, log bus.Log, session string) (config.KeyShare, error) {
 	unfinished := fmt.Errorf("%s has not completed key generation %s on the log %s: check the id, "+
 		"finish it with riskprop party, or import a backup with riskprop key import",
@@ -102,23 +101,23 @@ func (c *Client) replay(ctx context.Context, log bus.Log, session string) (confi
 	if errors.Is(err, node.ErrIncomplete) {
 		return config.KeyShare{}, unfinished
 	}
-	if errors.Is(err, party.ErrMissing) { // this says nothing about the session that needs the key
+	if errors.Is(err, party.ErrMissing) { // not wrapped: the session that needs the key is not at fault
 		return config.KeyShare{}, fmt.Errorf("cannot recover the key from the log: %s: "+
 			"ask the operator whether the servers have lost data, or import a backup with riskprop key import", err)
 	}
 	if err != nil {
 		return config.KeyShare{}, fmt.Errorf("reading the key generation %s: %w", session, err)
 	}
-	done := machine.Round().(*keygen.Done) // the session has ended with a result
+	done := machine.Round().(*keygen.Done) // Run succeeded, so the key generation is complete
 	return config.KeyShare{Name: c.Config.Name, Session: session, Manifest: manifest,
 		Key: done.Key, ID: done.ID, Share: done.Share}, nil
 }
 
-// errOtherRoster is wrapped by the error for a key generation of another consortium.
+// errOtherRoster indicates that a key generation belongs to a different consortium.
 var errOtherRoster = errors.New("a key generation with different members or keys")
 
-// CheckKeySession returns an error if the log has a key generation with this id that belongs to a
-// consortium with other members or keys.
+// CheckKeySession returns an error if session names a key generation in log that was run with
+// different members or member keys.
 func (c *Client) CheckKeySession(ctx context.Context, log bus.Log, session string) error {
 	if _, err := c.manifestOfKey(ctx, log, session); errors.Is(err, errOtherRoster) {
 		return err
@@ -126,8 +125,8 @@ func (c *Client) CheckKeySession(ctx context.Context, log bus.Log, session strin
 	return nil
 }
 
-// manifestOfKey returns the manifest of a key generation that this member has signed. If it has signed
-// none, it looks at those of the others, since the key may be that of a consortium without it.
+// manifestOfKey returns the key generation manifest that this member signed in session. If there is
+// none, it checks the other members' manifests to distinguish errOtherRoster from bus.ErrNone.
 func (c *Client) manifestOfKey(ctx context.Context, log bus.Log, session string) (schema.KeygenManifest, error) {
 	own, err := c.manifestOf(ctx, log, c.Config.Name, session)
 	manifest := own

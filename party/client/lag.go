@@ -17,7 +17,7 @@ import (
 // AnySession makes CheckLag cover the whole log.
 const AnySession = "*"
 
-// A head gets lagChecks pauses of lagPause to reach the common stream.
+// A head missing from the common stream is rechecked up to lagChecks times, lagPause apart.
 const (
 	lagChecks = 6
 	lagPause  = 500 * time.Millisecond
@@ -26,8 +26,9 @@ const (
 // ErrLagging means that readers do not see every head that the members have signed.
 var ErrLagging = errors.New("this view of the log may be incomplete")
 
-// CheckLag verifies that the common stream has each member's last signed head in the sessions. It
-// warns of every gap, and returns an error that wraps ErrLagging unless all are of ignored members.
+// CheckLag verifies that each member's last signed head in each of sessions has reached the common
+// stream. It warns about missing heads, and returns an error wrapping ErrLagging if any belongs to
+// a member not in ignore.
 func (c *Client) CheckLag(ctx context.Context, log *jet.Log, ignore []string, sessions ...string) error {
 	var lagging []string
 	for _, session := range sessions {
@@ -54,8 +55,8 @@ func (c *Client) CheckLag(ctx context.Context, log *jet.Log, ignore []string, se
 	return nil
 }
 
-// Lags reports whether the common stream lacks the last signed head of one of some members, and
-// warns of the gap. It is exported for riskprop's own commands.
+// Lags reports whether the last signed head of any of members is missing from the common stream,
+// and warns if so.
 func (c *Client) Lags(ctx context.Context, log *jet.Log, members []string) (bool, error) {
 	v, err := readView(ctx, log, AnySession)
 	if err != nil {
@@ -75,7 +76,7 @@ func (c *Client) hasLeft(name string) bool {
 	return v != nil && !slices.Contains(v.Consortium().Roster().Names(), name)
 }
 
-// view is what the common stream has of a session.
+// view records which heads of a session have reached the common stream, and who sent them.
 type view struct {
 	log            *jet.Log
 	session        string
@@ -95,7 +96,8 @@ func (v *view) update(ctx context.Context) error {
 	})
 }
 
-// lags reports whether the view may lack heads of a member, and warns why.
+// lags reports whether v may be missing heads from the named member, and emits a warning with the
+// reason. If wait is set, it gives a signed head time to arrive.
 func (v *view) lags(ctx context.Context, c *Client, name string, wait bool) (bool, error) {
 	subject, data, err := v.log.LastHead(ctx, name, v.session)
 	switch {
@@ -103,11 +105,11 @@ func (v *view) lags(ctx context.Context, c *Client, name string, wait bool) (boo
 		return false, context.Cause(ctx)
 	case errors.Is(err, bus.ErrNone):
 		return false, nil
-	case err != nil && len(v.heads) == 0 && c.hasLeft(name): // a newer log has no stream for it
+	case err != nil && len(v.heads) == 0 && c.hasLeft(name): // newer logs have no stream for a former member
 		return false, nil
 	case err != nil:
 		c.Notify(Warning, "cannot verify that the log delivers all heads of %s: %v", name, err)
-		return v.senders[name], nil // a new member has no stream before log create
+		return v.senders[name], nil // a new member has no stream until "riskprop log create" is run
 	}
 	_, unsigned := schema.Open(subject, data, c.roster())
 	for i := 0; wait && unsigned == nil && i < lagChecks && !v.heads[subject]; i++ {

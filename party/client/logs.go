@@ -13,9 +13,9 @@ import (
 	"riskprop/schema"
 )
 
-// OpenLogs returns handles on the logs that answer, by name. They share the connection of any other
-// handle. A missing log can take seconds, and is an error on a cluster if no other answers: see
-// [jet.Log.Answers].
+// OpenLogs returns handles for the logs that respond, keyed by name. They use the same connection
+// as connected. Probing a missing log can take seconds, and fails on a cluster if no other log
+// responds; see [jet.Log.Answers].
 func OpenLogs(ctx context.Context, connected *jet.Log, logs []config.Log) (map[string]*jet.Log, error) {
 	answers, errs := make([]bool, len(logs)), make([]error, len(logs))
 	var running sync.WaitGroup
@@ -35,13 +35,12 @@ func OpenLogs(ctx context.Context, connected *jet.Log, logs []config.Log) (map[s
 	return open, nil
 }
 
-// FindLog returns the name of the log that has a wanted session, or "" if no member has begun one.
-// It also returns handles on the logs that it has asked and that answered, by name. expected is the
-// handle of p.Log, and logs are the candidates, oldest first.
+// FindLog returns the name of the log containing a session that satisfies wanted, or "" if no
+// member has started one. It also returns handles for the probed logs that responded, keyed by
+// name. expected is the handle for p.Log, and logs lists the candidates, oldest first.
 //
-// It tries p.Log and then the others, newest first, until a majority of a log's members have begun
-// the session there. Failing that, the log with the most senders wins. It is exported for
-// riskprop's own commands.
+// It tries p.Log and then the others, newest first, stopping at a log where a majority of the
+// members have started the session. Failing that, it picks the log with the most senders.
 func FindLog(ctx context.Context, p *config.Party, known *config.Consortium, expected *jet.Log,
 	logs []config.Log, wanted func(session string) bool,
 ) (name string, answered map[string]*jet.Log, err error) {
@@ -53,7 +52,7 @@ func FindLog(ctx context.Context, p *config.Party, known *config.Consortium, exp
 			return "", nil, err
 		}
 		if open[p.Log] != nil {
-			open[p.Log] = expected // which may have cached the heads
+			open[p.Log] = expected // reuse this handle, which may have cached the heads
 		}
 		maps.Copy(answered, open)
 		for _, log := range group {
@@ -75,11 +74,12 @@ func FindLog(ctx context.Context, p *config.Party, known *config.Consortium, exp
 	return name, answered, nil
 }
 
-// searchOrder puts p.Log in a group of its own, since asking a missing log can take seconds. If the
-// party has saved the heads of p.Log, it also skips the other logs whose heads it has saved.
+// searchOrder splits logs into two batches, p.Log and then the rest, because probing a missing log
+// can take seconds. If p.Log is retired (its heads are saved locally), other retired logs are
+// omitted.
 func searchOrder(p *config.Party, logs []config.Log) [][]config.Log {
 	isRetired := func(name string) bool {
-		saved, _ := p.HasHeads(name) // after an error, the log is asked
+		saved, _ := p.HasHeads(name) // on error, treat the log as still in use
 		return saved
 	}
 	var first, others []config.Log
@@ -94,8 +94,8 @@ func searchOrder(p *config.Party, logs []config.Log) [][]config.Log {
 	return [][]config.Log{first, others}
 }
 
-// countSenders returns how many members have a first head in a wanted session. It goes by the
-// subjects, since whoever then reads the session verifies the heads.
+// countSenders returns the number of members with a first-round head in a session that satisfies
+// wanted. It checks only subjects; signatures are verified later, when the session is read.
 func countSenders(ctx context.Context, log bus.Log, wanted func(session string) bool) (int, error) {
 	senders := make(map[string]bool)
 	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {

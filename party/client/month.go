@@ -14,8 +14,8 @@ import (
 	"riskprop/schema"
 )
 
-// MonthTerms returns the terms of a month as its fold takes them. Before the first edition of the
-// invitation there are no members.
+// MonthTerms converts t to the form that [month.Fold] uses. The result has no members if the month
+// precedes the invitation's first edition.
 func MonthTerms(t config.Terms) month.Terms {
 	terms := month.Terms{
 		Month: t.Month, Session: t.Session.ID, Deadline: max(0, t.Session.Deadline.Unix()),
@@ -34,17 +34,18 @@ func MonthTerms(t config.Terms) month.Terms {
 }
 
 func attemptManifest(t config.Terms, id string, absent schema.Members) schema.PropagateManifest {
-	// The fold fixes only a roster that the terms allow, and ParseInvitation checks the manifest.
+	// Neither call can fail: the fold selects only rosters that the terms allow, and
+	// ParseInvitation has validated the manifest.
 	consortium, _ := t.Without(absent)
 	manifest, _ := t.Session.Renamed(id).PropagateManifest(consortium, [32]byte{})
 	return manifest
 }
 
-// MonthReader verifies the records of a month, and folds them.
+// MonthReader verifies a month's log records and applies them to a [month.Fold].
 type MonthReader struct {
 	*month.Fold
 	terms config.Terms
-	after uint64 // the last head that was read
+	after uint64 // sequence number of the last head read
 }
 
 // NewMonthReader returns a reader at the start of the log. The terms must have a consortium.
@@ -52,10 +53,10 @@ func NewMonthReader(terms config.Terms) *MonthReader {
 	return &MonthReader{Fold: month.New(MonthTerms(terms)), terms: terms}
 }
 
-// Read folds the heads that the log has gained since the last call.
+// Read applies the heads appended to log since the last call.
 func (m *MonthReader) Read(ctx context.Context, log bus.Log) error { return m.read(ctx, log, false) }
 
-// Await is Read, but first waits until the log has another record of the month, or ctx ends.
+// Await is like Read, but blocks until there is a new record for the month or ctx is done.
 func (m *MonthReader) Await(ctx context.Context, log bus.Log) error { return m.read(ctx, log, true) }
 
 var errCaughtUp = errors.New("the month is up to date")
@@ -84,8 +85,8 @@ func (m *MonthReader) read(ctx context.Context, log bus.Log, wait bool) error {
 	return err
 }
 
-// open returns nil for a head that does not concern the month. Every session of a month has the
-// month in its id.
+// open converts head to a month.Record, or returns nil if it is irrelevant to the month. A month's
+// sessions are recognized by their ids, which contain the month.
 func (m *MonthReader) open(ctx context.Context, log bus.Log, head bus.Record) (*month.Record, error) {
 	slot, err := schema.ParseSubject(head.Subject)
 	switch {
@@ -115,18 +116,24 @@ func (m *MonthReader) open(ctx context.Context, log bus.Log, head bus.Record) (*
 		absent, _ := m.Absent(slot.Session)
 		record.Differs = !slices.Equal(signed.Fields(), attemptManifest(m.terms, slot.Session, absent).Fields())
 	case errors.Is(err, bus.ErrNone), errors.Is(err, party.ErrMissing), errors.Is(err, schema.ErrUntrusted):
-		// A replica may lag. The session's first round waits for the manifest, and judges it.
+		// Not fatal, since a replica may be lagging. The session's first round waits for the
+		// manifest and validates it.
 	default:
 		return nil, err
 	}
 	return record, nil
 }
 
-// openStatement returns an event or a note about the month, or nil.
+// openStatement returns the record for head if it is a validly signed event or ready note for this
+// month, and nil otherwise.
 func (m *MonthReader) openStatement(head bus.Record) *month.Record {
-	claimed, err := schema.DecodeHead(head.Data) // saves verifying the events of all other months
-	if err != nil || (claimed.Month != nil && claimed.Month.Month != m.terms.Month) ||
-		(claimed.Note != nil && claimed.Note.Name != m.terms.Session.ID) {
+	claimed, err := schema.DecodeHead(head.Data) // decode first, to avoid verifying other months' signatures
+	if err != nil {
+		return nil
+	}
+	isOtherMonth := claimed.Month != nil && claimed.Month.Month != m.terms.Month
+	isOtherSession := claimed.Note != nil && claimed.Note.Name != m.terms.Session.ID
+	if isOtherMonth || isOtherSession {
 		return nil
 	}
 	event, err := schema.Open(head.Subject, head.Data, m.terms.Consortium.Roster())
@@ -143,7 +150,8 @@ func (m *MonthReader) openStatement(head bus.Record) *month.Record {
 	return &month.Record{From: event.Slot.From, Note: true, Session: note.Name, Differs: *note != m.ReadyNote()}
 }
 
-// ReadyNote returns the note that release 0.3.0 takes for readiness on the terms of the month.
+// ReadyNote returns the note that tells peers on release 0.3.0 that a member is ready to run under
+// the month's terms.
 func (m *MonthReader) ReadyNote() schema.Note {
 	id := m.terms.Session.ID
 	return schema.Note{Topic: schema.NoteReady, Name: id, Digest: Outline(attemptManifest(m.terms, id, 0).Fields())}

@@ -9,33 +9,33 @@ import (
 	"riskprop/schema"
 )
 
-// NoteSession returns the name of a session for a note, which no other one has.
+// NoteSession returns a new random session id under which to publish a note.
 func NoteSession() string {
 	random := make([]byte, 6)
 	rand.Read(random) // never fails
 	return "note-" + hex.EncodeToString(random)
 }
 
-// Note returns a record with which a member signs a text, in the form that every release reads: an
-// abort, in the first round of a key generation that nobody takes part in. See [schema.Note.Text].
+// Note returns a signed record containing text. So that every release can read it, it is encoded as
+// a first-round abort of a dummy key generation. See [schema.Note.Text].
 func Note(id *config.Identity, roster *schema.Roster, session, text string) (schema.Slot, []byte, error) {
 	return signNote(id, roster, session, schema.Head{Abort: &schema.Abort{Reason: schema.Printable(text)}})
 }
 
-// TypedNote returns the record of a note in protocol 6.
+// TypedNote returns a signed record containing note, in the format of protocol version 6.
 func TypedNote(id *config.Identity, roster *schema.Roster, session string,
 	note schema.Note) (schema.Slot, []byte, error) {
 	return signNote(id, roster, session, schema.Head{Protocol: schema.Protocol6, Kind: schema.Noted, Note: &note})
 }
 
-// MonthEvent returns the record of an event of a month.
+// MonthEvent returns a signed record containing event.
 func MonthEvent(id *config.Identity, roster *schema.Roster, event schema.MonthEvent) (schema.Slot, []byte, error) {
 	head := schema.Head{Protocol: schema.Protocol6, Kind: schema.Noted, Month: &event}
 	return signNote(id, roster, NoteSession(), head)
 }
 
-// Outline has four digits for each field of a manifest, which differ where the fields do. It fits into
-// a note.
+// Outline returns a summary of manifest that fits in a note. Each field is hashed to four hex
+// digits, so comparing outlines indicates which fields differ.
 func Outline(manifest []schema.Field) string {
 	var digits strings.Builder
 	for _, f := range manifest {
@@ -57,7 +57,7 @@ func signNote(id *config.Identity, roster *schema.Roster, session string,
 	return slot, data, err
 }
 
-// NoteSlot returns where a member's note is.
+// NoteSlot returns the log slot of a member's note in session.
 func NoteSlot(session, from string) schema.Slot {
 	return schema.Slot{Session: session, Proto: schema.Keygen, To: schema.All, From: from, Part: schema.HeadPart}
 }

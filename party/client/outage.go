@@ -11,18 +11,18 @@ import (
 	"riskprop/party/node"
 )
 
-// outageReporter reports that the log does not answer, repeatedly, and that it answers again.
+// outageReporter emits events when a log outage starts, while it lasts and when it ends.
 type outageReporter struct {
 	Hooks
 	outage func() (jet.Outage, bool)
 
-	since    time.Time // of the outage that was reported; zero: none
+	since    time.Time // start of the outage being reported; zero if there is none
 	reported time.Time
-	cause    string // as last reported in this outage
+	cause    string // error text last reported for this outage
 }
 
-// tick reports what is due. Outages of less than a second are not reported. The log has them at level
-// info, or a terminal would show them twice.
+// tick polls the outage state and reports it when needed, ignoring outages shorter than a second.
+// It logs at info level so that a terminal does not show both the log entry and the event.
 func (r *outageReporter) tick(now time.Time) {
 	outage, out := r.outage()
 	switch {
@@ -40,12 +40,12 @@ func (r *outageReporter) tick(now time.Time) {
 	}
 }
 
-// report says how long the outage has lasted. It gives the cause only if that has changed.
+// report emits the outage's duration so far, and its cause if that has changed.
 func (r *outageReporter) report(now time.Time, outage jet.Outage) {
 	format := "  no answer from the log for %v, still retrying%s"
 	if errors.Is(outage.Err, jet.ErrFull) || errors.Is(outage.Err, jet.ErrBehind) ||
 		errors.Is(outage.Err, jet.ErrDamaged) {
-		format = "  waiting for %v%s" // the log does answer
+		format = "  waiting for %v%s" // the log is reachable, so "no answer" would mislead
 	}
 	detail := ""
 	if cause := human.OneLine(outage.Err); cause != r.cause {
@@ -54,7 +54,7 @@ func (r *outageReporter) report(now time.Time, outage jet.Outage) {
 	r.Notify(Outage, format, now.Sub(r.since).Round(time.Second), detail)
 }
 
-// ReportOutages reports a log's outages until stop is called.
+// ReportOutages polls current once a second and emits Outage events until stop is called.
 func (h Hooks) ReportOutages(ctx context.Context, of func() (jet.Outage, bool)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &outageReporter{Hooks: h, outage: of}

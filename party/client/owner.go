@@ -13,8 +13,8 @@ import (
 	"riskprop/schema"
 )
 
-// Owner returns the identity under which a consortium owns its logs. files are its parsed
-// invitation or consortium file, and any earlier ones.
+// Owner returns the identity that marks a consortium's logs as its own. files holds the parsed
+// invitation or consortium file, and any earlier versions.
 func Owner(files ...*config.Consortium) *jet.Owner {
 	owner := new(jet.Owner)
 	var rosters []*schema.Roster
@@ -47,9 +47,9 @@ func keyID(key []byte) string {
 	return hex.EncodeToString(digest[:8])
 }
 
-// ownerOf returns the owner for a party's handle. It is nil outside a shared account, where members
-// cannot inspect streams, and if the consortium is unreadable: writers have failed on that already,
-// and readers may name another file.
+// ownerOf returns the expected owner of p's log. It returns nil outside a shared account, because
+// members cannot inspect streams there. It also returns nil if the consortium file is unreadable:
+// commands that write will already have failed, and commands that read may use a different file.
 func ownerOf(p *config.Party) *jet.Owner {
 	if !p.SharedAccount {
 		return nil
@@ -66,8 +66,8 @@ func ownerOf(p *config.Party) *jet.Owner {
 	return Owner(c)
 }
 
-// checkNotForeign returns an error if the servers promptly show that log is another consortium's.
-// It does not wait out an outage, since Append repeats the check.
+// checkNotForeign returns an error if the servers report within five seconds that log belongs to
+// another consortium. Other failures are ignored, since Append repeats the check.
 func checkNotForeign(ctx context.Context, log *jet.Log) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()

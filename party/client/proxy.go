@@ -11,8 +11,8 @@ import (
 	"riskprop/party/config"
 )
 
-// Proxy returns a party's proxy. A configured one is mandatory. That of HTTPS_PROXY is optional,
-// because the variable may be meant for other programs.
+// Proxy returns p's proxy settings. A proxy from the configuration must be used, whereas one from
+// HTTPS_PROXY is optional, because the variable may be meant for other programs.
 func Proxy(p *config.Party) (proxy jet.Proxy) {
 	switch {
 	case p.Proxy.URL != nil:
@@ -30,7 +30,8 @@ func Proxy(p *config.Party) (proxy jet.Proxy) {
 func environmentProxy(server string) (*url.URL, error) {
 	env := httpproxy.FromEnvironment()
 	text := strings.TrimSpace(env.HTTPSProxy)
-	// The library only matches NO_PROXY here: it would silently ignore a malformed proxy.
+	// Use httpproxy only to match NO_PROXY, because it would silently ignore a malformed proxy
+	// address.
 	env.HTTPSProxy = "placeholder"
 	if applies, err := env.ProxyFunc()(&url.URL{Scheme: "https", Host: server}); text == "" || applies == nil {
 		return nil, err

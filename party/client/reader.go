@@ -9,14 +9,15 @@ import (
 	"riskprop/schema"
 )
 
-// Reader returns a log for reading the sessions of any roster. A log has no streams for members
-// that left before it began or that joined after it ended, and a request to a missing stream times
-// out. So Get asks for a first head only once the common stream has one of the same sender.
+// Reader wraps log for reading sessions of any roster. A log has no streams for members who left
+// before it began or joined after it ended, and requests to missing streams time out. The wrapper's
+// Get therefore requests a first-round head only if the common stream already has one from that
+// sender.
 func Reader(log bus.Log) bus.Log { return &reader{Log: log} }
 
 type reader struct {
 	bus.Log
-	senders sync.Map // the names of those with a first head in the common stream
+	senders sync.Map // set of members with a first-round head in the common stream
 }
 
 // Window implements bus.Remote.

@@ -10,7 +10,8 @@ import (
 	"riskprop/schema"
 )
 
-// TermsOf returns the terms of all editions under which a session is an attempt, the newest first.
+// TermsOf returns the terms from each edition of the invitation under which session id is a valid
+// attempt, newest first.
 func TermsOf(c *config.Consortium, id string) []config.Terms {
 	month := c.Invitation.MonthOf(id)
 	if c.Invited(month) == nil {
@@ -20,10 +21,10 @@ func TermsOf(c *config.Consortium, id string) []config.Terms {
 	return slices.DeleteFunc(history, func(t config.Terms) bool { return !MonthTerms(t).Owns(id) })
 }
 
-// Starts returns the records that claim to be starting events or first heads of an attempt, in the
-// order of the log. It verifies no signature.
+// Starts returns the start events and first-round heads of attempt id, in log order. It does not
+// verify their signatures.
 func Starts(ctx context.Context, log bus.Log, id string) (records []bus.Record, err error) {
-	if indexed, ok := log.(interface{ Only(session string) bus.Log }); ok { // see heads.Index
+	if indexed, ok := log.(interface{ Only(session string) bus.Log }); ok { // implemented by heads.Index
 		log = indexed.Only(id)
 	}
 	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
@@ -37,16 +38,17 @@ func Starts(ctx context.Context, log bus.Log, id string) (records []bus.Record, 
 	return records, err
 }
 
-// IsStart reports whether an event, which may be nil, proposes to begin an attempt on some terms.
+// IsStart reports whether e proposes to start attempt id under terms t. e may be nil.
 func IsStart(e *schema.MonthEvent, t config.Terms, id string) bool {
 	return e != nil && e.State == schema.MonthStarting && e.Month == t.Month && e.Session == id && e.Terms == t.Digest
 }
 
-// agreedRosters returns the allowed rosters that all their members have proposed for an attempt.
+// agreedRosters returns each roster that the terms allow and that all its members have proposed for
+// attempt id.
 func agreedRosters(history []config.Terms, starts []bus.Record, id string) (found []candidate) {
 	for _, t := range history {
 		roster := t.Consortium.Roster()
-		signers := make(map[schema.Members]schema.Members) // by the absent members
+		signers := make(map[schema.Members]schema.Members) // keyed by the proposed set of absent members
 		for _, r := range starts {
 			event, err := schema.Open(r.Subject, r.Data, roster)
 			if err != nil || !IsStart(event.Head.Month, t, id) {
@@ -66,12 +68,13 @@ func agreedRosters(history []config.Terms, starts []bus.Record, id string) (foun
 	return found
 }
 
-// subsets returns the rosters without some members that all others have signed in their first
-// heads. Of those that the terms forbid, it passes over any that liars could sign alone.
+// signedSubsets returns the reduced rosters that every remaining member has signed in a first-round
+// head, split by whether the terms allow them. It omits forbidden rosters small enough to consist
+// entirely of malicious parties.
 func subsets(history []config.Terms, heads []bus.Record, id string) (allowed, forbidden []candidate) {
 	for _, t := range history {
 		roster := t.Consortium.Roster()
-		signers := make(map[[32]byte]schema.Members) // by transcript
+		signers := make(map[[32]byte]schema.Members) // keyed by transcript hash
 		for _, r := range heads {
 			event, err := schema.Open(r.Subject, r.Data, roster)
 			if err != nil || event.Slot.Proto != schema.Propagate {

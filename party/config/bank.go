@@ -15,26 +15,25 @@ import (
 	"riskprop/party/ledger"
 )
 
-// The files of a bank's folder.
+// Names of the files in a bank's data folder.
 const (
 	AccountsFile     = "accounts.csv"
 	TransactionsFile = "transactions.csv"
 	MarginFile       = "margin.csv" // optional: payments booked just outside the period
 	ScoresFile       = "scores.csv"
-	LabelsFile       = "labels.csv"  // not needed: the known launderers, and who is reported already
-	ReasonsFile      = "reasons.csv" // optional: why a model gave the initial scores
+	LabelsFile       = "labels.csv"  // optional: known launderers and accounts already reported
+	ReasonsFile      = "reasons.csv" // optional: a model's explanations of the initial scores
 )
 
-// ScoresAdvice is the remedy in messages about data without initial scores.
-// It is exported for riskprop's own commands.
+// ScoresAdvice is the advice shown to users whose data has no initial scores.
 const ScoresAdvice = "list the kinds of cash deposits under cash.in in the mapping, map your own scores as " +
 	"accounts.score, or give known bad accounts a risk_score of 1 in accounts.csv (docs/data.md#initial-scores)"
 
-// maxBankFile is the largest size of a file that is read, in bytes: some 800 million payments.
+// maxBankFile is the maximum size of a data file in bytes, enough for about 800 million payments.
 const maxBankFile = 1 << 36
 
-// ReadBank returns the files of a bank's folder. They are read when they are used, and that fails
-// if they have changed by then.
+// ReadBank returns the data files in dir. They are read lazily, and reads fail if a file has
+// changed in the meantime.
 func ReadBank(dir string) (f ledger.Files, err error) {
 	if f.Accounts, err = readBankFile(filepath.Join(dir, AccountsFile)); err != nil {
 		return f, err
@@ -50,11 +49,10 @@ func ReadBank(dir string) (f ledger.Files, err error) {
 	return f, err
 }
 
-// IgnoredFiles warns of each file in a bank's folder that seems to be meant as a missing margin.csv
-// or labels.csv, such as Labels.csv or margin.csv.txt.
-// It is exported for riskprop's own commands.
+// IgnoredFiles returns warnings about unused label files in dir, and about files that look like a
+// misnamed margin.csv or labels.csv, such as Labels.csv or margin.csv.txt.
 func IgnoredFiles(dir string) (warnings []string) {
-	entries, _ := os.ReadDir(dir) // ReadBank needs no right to list the folder
+	entries, _ := os.ReadDir(dir) // best effort: ReadBank works without permission to list dir
 	warnings = LabelsOf(dir).Ignored(dir)
 	for _, entry := range entries {
 		if entry.Name() == LabelFormatFile || slices.Contains(labelFiles(dir), filepath.Join(dir, entry.Name())) {
@@ -70,7 +68,7 @@ func IgnoredFiles(dir string) (warnings []string) {
 	return warnings
 }
 
-// readBankFile returns a file of a bank's folder.
+// readBankFile checks the data file at path and returns a lazy reader for it.
 func readBankFile(path string) (ledger.Input, error) {
 	info, err := os.Stat(path)
 	switch {
@@ -91,12 +89,12 @@ func readBankFile(path string) (ledger.Input, error) {
 	return f, nil
 }
 
-// unchanged reads a file as long as it stays as it was. It opens it for each read, so that nothing
-// has to be closed.
+// unchangedFile is a file reader that fails once the file is modified or replaced. It reopens the
+// file for each read, so it needs no Close method.
 type unchanged struct {
 	path    string
 	info    fs.FileInfo
-	failure atomic.Pointer[error] // the first, which is final
+	failure atomic.Pointer[error] // first error other than EOF; returned by all later reads
 }
 
 // Open implements [ledger.Input].

@@ -15,32 +15,32 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// LabelFormatFile may lie beside a file of labels, and names its columns and words.
+// LabelFormatFile is an optional file next to the labels file that defines its column names and
+// label values.
 const LabelFormatFile = "labels.yaml"
 
 const (
 	maxLabelsFile = 256 << 20 // bytes
-	maxLabelWords = 200       // in each list
+	maxLabelWords = 200       // maximum number of words for each outcome in labels.yaml
 )
 
-// LabelSource says where a bank keeps its labels.
-// It is exported for riskprop's own commands.
+// LabelSource describes where a bank's labels are and how to read them.
 type LabelSource struct {
 	Path    string   `json:"labels_file"`
-	TrainOn []string `json:"train_on"` // more words for reported
-	Monthly bool     `json:"-"`        // it is the one file for all months
+	TrainOn []string `json:"train_on"` // additional label values that mean "reported"
+	Monthly bool     `json:"-"`        // whether Path is a single file shared by all months
 
 	EveryLine bool   `json:"-"` // see [ledger.JournalFormat]
 	Program   string `json:"-"` // the riskprop binary, which reads xlsx and Parquet; optional
 }
 
-// LabelsOf returns the source of the labels of a bank's folder: the file that its monthly.json
-// names, which must exist, or else its labels.csv, .xlsx or .parquet, which need not.
+// LabelsOf locates the labels for the data folder dir. If its monthly.json names a file, that file
+// is required. Otherwise the source is an optional labels.csv, .xlsx or .parquet in dir.
 func LabelsOf(dir string) LabelSource {
-	record, err := store.PeekRecord(dir) // only monthly writes one, and reports damage
+	record, err := store.PeekRecord(dir) // "riskprop monthly" writes this record and reports any corruption
 	s := LabelSource{Path: record.LabelsFile, TrainOn: record.TrainOn, Monthly: true}
 	if s.Path == "" {
-		s.Path, _ = os.Readlink(filepath.Join(dir, LabelsFile)) // as release 0.3.0 has named the file
+		s.Path, _ = os.Readlink(filepath.Join(dir, LabelsFile)) // release 0.3.0 stored the path as a symlink
 	}
 	if err != nil || s.Path == "" {
 		return LabelSource{Path: inAnyFormat(filepath.Join(dir, LabelsFile))}
@@ -58,7 +58,7 @@ func LabelsOf(dir string) LabelSource {
 
 var labelNames = []string{LabelsFile, "labels.xlsx", "labels.parquet"}
 
-// labelFiles returns the files in a folder that have a usual name of labels, the preferred one first.
+// labelFiles returns the files in dir that have a standard label file name, in order of preference.
 func labelFiles(dir string) (paths []string) {
 	for _, name := range labelNames {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
@@ -68,8 +68,8 @@ func labelFiles(dir string) (paths []string) {
 	return paths
 }
 
-// inAnyFormat returns the path of labels or, if that is a missing labels.csv, .xlsx or .parquet, one
-// of the others that lies in its place.
+// resolveLabelFile returns path, unless it names a missing labels.csv, .xlsx or .parquet and the
+// folder has one of the other formats. In that case it returns that file.
 func inAnyFormat(path string) string {
 	present := labelFiles(filepath.Dir(path))
 	usual := slices.Contains(labelNames, filepath.Base(path))
@@ -79,9 +79,9 @@ func inAnyFormat(path string) string {
 	return present[0]
 }
 
-// Ignored warns of each other file of labels in a folder.
+// Ignored returns a warning for each label file in dir other than s.Path.
 func (s LabelSource) Ignored(dir string) (warnings []string) {
-	used, _ := os.Stat(s.Path) // reading reports the error
+	used, _ := os.Stat(s.Path) // any error is reported when the file is read
 	for _, path := range labelFiles(dir) {
 		if info, err := os.Stat(path); err == nil && !os.SameFile(info, used) {
 			warnings = append(warnings, fmt.Sprintf("%s is not read: the labels are in %s; keep only one of them",
@@ -91,10 +91,10 @@ func (s LabelSource) Ignored(dir string) (warnings []string) {
 	return warnings
 }
 
-// Load returns the journal, and an error for its bad lines. The journal is nil if it cannot be read,
-// or if a folder has no labels.
+// Load reads and parses the labels. If some lines are invalid, it returns both the journal and an
+// error. The journal is nil if the file is unreadable or absent.
 func (s LabelSource) Load() (*ledger.Journal, error) {
-	if _, err := os.Lstat(s.Path); errors.Is(err, fs.ErrNotExist) { // a dangling link is an error below
+	if _, err := os.Lstat(s.Path); errors.Is(err, fs.ErrNotExist) { // Lstat, so that a dangling symlink fails below
 		if !s.Monthly {
 			return nil, nil
 		}
@@ -112,7 +112,8 @@ func (s LabelSource) Load() (*ledger.Journal, error) {
 	return journal, journal.Err()
 }
 
-// Read returns the labels and the [LabelFormatFile], whose data are nil if there is none.
+// Read returns the contents of the labels file and the [LabelFormatFile]. format.Data is nil if the
+// latter does not exist.
 func (s LabelSource) Read() (labels, format ledger.File, err error) {
 	labels.Name = s.Path
 	format.Name = filepath.Join(filepath.Dir(s.Path), LabelFormatFile)
@@ -124,8 +125,8 @@ func (s LabelSource) Read() (labels, format ledger.File, err error) {
 	return labels, format, err
 }
 
-// Parse returns the journal in the files of [LabelSource.Read]. The error is about the format, or
-// the child process that reads xlsx and Parquet.
+// Parse parses the files returned by [LabelSource.Read]. It fails if the format file is invalid or
+// the child process for xlsx and Parquet fails. Invalid lines are recorded in the journal.
 func (s LabelSource) Parse(labels, format ledger.File) (*ledger.Journal, error) {
 	f := ledger.JournalFormat{Words: make(map[string]string), OutcomesOnly: s.Monthly, EveryLine: s.EveryLine}
 	for _, word := range s.TrainOn {

@@ -17,13 +17,14 @@ import (
 	"riskprop/party/ledger"
 )
 
-// isTable reports whether a file begins like xlsx or Parquet.
+// isTable reports whether data starts with the xlsx or Parquet magic bytes.
 func isTable(data []byte) bool {
 	return bytes.HasPrefix(data, []byte("PK\x03\x04")) || bytes.HasPrefix(data, []byte("PAR1\x15"))
 }
 
-// readTable has a child process turn xlsx or Parquet into CSV, so that the process with the bank's
-// identity parses neither. docs/formats.md has the contract.
+// readTable reads an xlsx or Parquet file by converting it to CSV in a child process, so that the
+// process holding the bank's identity parses neither format. docs/formats.md specifies the
+// interface.
 func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Journal, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
@@ -34,7 +35,7 @@ func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Jou
 		return nil, fmt.Errorf("cannot start riskprop to read %s: %w", path, err)
 	}
 	text, unread := io.ReadAll(io.LimitReader(output, maxLabelsFile))
-	_ = output.Close() // which ends a child that has more
+	_ = output.Close() // stops the child if it is still writing
 	rows, last, _ := bytes.Cut(text, []byte{0})
 	var reply struct{ Warnings, Problems []string }
 	if err := cmp.Or(child.Wait(), unread, json.Unmarshal(last, &reply)); err != nil {
@@ -46,11 +47,13 @@ func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Jou
 	if len(rows) > 0 {
 		j = ledger.ReadJournal(ledger.File{Name: path, Data: rows}, f)
 	}
-	j.Layout = ledger.JournalLayout{Export: true} // not that of the child's text
+	j.Layout = ledger.JournalLayout{Export: true} // discard the layout of the intermediate CSV
 	j.Warnings = append(j.Warnings, reply.Warnings...)
-	for _, problem := range reply.Problems { // it may quote a cell, which a log must not show
+	// A problem may quote a cell, which must not be logged, so keep its location and cause
+	// separate.
+	for _, problem := range reply.Problems {
 		line, cause, _ := strings.Cut(strings.TrimPrefix(problem, path), ": ")
-		if line == "" { // it is about the whole file
+		if line == "" { // no line number: the problem concerns the whole file
 			j.BadLines.Add(errors.New(problem))
 		} else {
 			j.BadLines.Add(&ledger.ValueError{Where: path + line, Err: errors.New(cause)})
@@ -62,7 +65,7 @@ func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Jou
 func (s LabelSource) program() string {
 	var self string
 	if info, ok := debug.ReadBuildInfo(); ok && info.Path == "riskprop/cmd/riskprop" {
-		self, _ = os.Executable() // after an error, the PATH is searched
+		self, _ = os.Executable() // on error, fall back to searching PATH
 	}
 	return cmp.Or(s.Program, self, "riskprop")
 }

@@ -12,10 +12,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// FolderWarnings returns the warnings of [IgnoredFiles] for a bank's folder, and one more if its
-// transactions have lost payments since prepare wrote them. That is no error, because users may
-// edit the file.
-// It is exported for riskprop's own commands.
+// FolderWarnings returns the warnings from [IgnoredFiles], plus one if the payments in dir add up
+// to less than "riskprop prepare" wrote. A shortfall is not an error, because users may edit the
+// file.
 func FolderWarnings(dir string) []string {
 	warnings := IgnoredFiles(dir)
 	path := filepath.Join(dir, TransactionsFile)
@@ -24,8 +23,8 @@ func FolderWarnings(dir string) []string {
 		return warnings
 	}
 	money, err := sumPayments(path)
-	tolerance := 0.005 + 1e-9*written.Money             // for rounding
-	if err != nil || money >= written.Money-tolerance { // the ledger's reader reports a bad file
+	tolerance := 0.005 + 1e-9*written.Money             // allow for rounding errors
+	if err != nil || money >= written.Money-tolerance { // an invalid file is reported when the ledger is read
 		return warnings
 	}
 	return append(warnings, fmt.Sprintf("%s is missing %.3g %% of the money that %s records, so it may be truncated: "+
@@ -33,7 +32,8 @@ func FolderWarnings(dir string) []string {
 		path, 100*(1-money/written.Money), TotalsFile))
 }
 
-// writtenTotals describes the transactions file that prepare wrote. A field is 0 if it is unknown.
+// writtenTotals describes the transactions file as "riskprop prepare" wrote it. Unknown fields are
+// 0.
 type writtenTotals struct {
 	Bytes int64
 	Money float64
@@ -52,8 +52,8 @@ func readWrittenTotals(dir string) writtenTotals {
 	if totals.Written != nil {
 		return *totals.Written
 	}
-	// Up to 0.5.0, only the money of the whole export was recorded. It is this bank's if the daily
-	// counts, which are per bank, cover all rows.
+	// Releases up to 0.5.0 recorded only the total amount of the whole export. That equals this
+	// bank's total if the bank's daily counts account for every row.
 	rows := 0.0
 	for _, count := range totals.Daily {
 		rows += count
@@ -89,7 +89,7 @@ func sumPayments(path string) (sum float64, err error) {
 			return 0, err
 		}
 		if r.Row[payee] != "" {
-			value, _ := strconv.ParseFloat(number.String(), 64) // a parsed number is well-formed
+			value, _ := strconv.ParseFloat(number.String(), 64) // r.Number has already validated the syntax
 			sum += value
 		}
 	}

@@ -8,7 +8,7 @@ import (
 // version is set by the linker when a release is built; see .ci/release.
 var version string
 
-// Build returns the version of riskprop, also inside a program that imports it.
+// Build returns the version of riskprop, even when it is imported by another program.
 func Build() string {
 	var built string
 	if info, ok := debug.ReadBuildInfo(); ok {

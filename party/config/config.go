@@ -1,55 +1,51 @@
-// Package config reads and writes the files that the people of a consortium keep.
+// Package config reads and writes a consortium's configuration and key files.
 //
-//	identity.yaml     the secret of a party: a seed of 32 bytes, from which all its keys are derived,
-//	                  and which can be encrypted with a passphrase
-//	alice.pub.yaml    the name and the public keys of a party, for all others
-//	consortium.yaml   all public files and the threshold: the same for all parties
+//	identity.yaml     a party's secret 32-byte seed, from which all its keys are derived;
+//	                  optionally encrypted with a passphrase
+//	alice.pub.yaml    a party's name and public keys, shared with the other parties
+//	consortium.yaml   all public files and the threshold; identical for all parties
 //	invitation.txt    consortium, servers, CA, session template and bank codes, with their history
-//	alice.yaml        where one party finds its identity, its data, the servers and the log
-//	run.yaml          the parameters of a session: the same for all parties
-//	export.yaml       how to read the tables of a bank: which columns they have
+//	alice.yaml        the locations of one party's identity, data, servers and log
+//	run.yaml          session parameters; identical for all parties
+//	export.yaml       the mapping that describes the columns of a bank's tables
 //	keys.age          the backup of a key share, always encrypted
 //
 // # Reading
 //
-// The files are YAML, but only a small part of it is accepted: one document with a mapping at its
-// top, no unknown or repeated keys, no anchors, aliases, tags or directives, and no text of several
-// lines. The type of a value follows from its key, not from its form: in "session: 2026" the value
-// is the text 2026.
+// Only a small subset of YAML is accepted: a single document with a top-level mapping, and no
+// unknown or duplicate keys, anchors, aliases, tags, directives or multi-line strings. A value's
+// type is determined by its key, not its syntax: in "session: 2026" the value is the string "2026".
 //
-// A file has at most 64 KiB, a mapping 512 KiB, and an invitation 4 MiB.
-// The numbers of tokens and of nested brackets are checked before the
-// library's parser runs, since its time grows with the square of the depth, and its stack with the
-// depth.
+// Files are limited to 64 KiB, except for export mappings (512 KiB) and invitations (4 MiB). Token
+// count and bracket depth are checked before the YAML parser runs, because its running time is
+// quadratic and its stack use linear in the depth.
 //
-// An error is one line. It names the file, the line and column if there is one, and the field, and
-// says what to write instead.
+// Each error is a single line that gives the file, the line and column if known, the field and a
+// suggested fix.
 //
-// [Load] reads files without secrets. [ReadIdentity], [ReadKeyShare] and [Passphrase] read
-// files with secrets, and no error contains anything of those. All are regular files or pipes. Only its
-// owner may have access to an identity or a passphrase.
+// [Load] reads files without secrets. [ReadIdentity], [ReadKeyShare] and [Passphrase] read secret
+// files, and never quote their contents in errors. All inputs must be regular files or pipes.
+// Identity and passphrase files must be accessible only to their owner.
 //
 // # Writing
 //
-// A file is never overwritten. It appears under its name when it is complete and on the disk, or
-// not at all; see package disk.
+// Files are never overwritten. A new file appears atomically, once it is complete and synced to
+// disk; see package disk.
 //
 // # Secrets
 //
-// Whoever has the seed of a party can sign in its name, open everything that was ever sealed for
-// it, and log in at the servers in its place. An [Identity] or a [KeyShare] that is printed by
-// mistake shows only a name.
+// Anyone with a party's seed can sign and log in as that party, and decrypt everything ever sealed
+// for it. Printing an [Identity] or a [KeyShare] by mistake reveals only a name.
 //
-// [Identity.Wipe] overwrites the seed. The buffers into which a file was read and decrypted are
-// overwritten as soon as they are parsed. Go does not allow overwriting everything. These copies
-// remain in memory:
+// [Identity.Wipe] overwrites the seed. Buffers used to read and decrypt a file are overwritten as
+// soon as they are parsed. However, Go cannot wipe every copy, and the following remain in memory:
 //
-//   - the texts that the YAML parser cuts out of such a buffer, and the numbers of a key share,
-//   - the passphrase as age keeps it, and age's own buffers,
-//   - what the standard library derives from a key, such as the state of a cipher,
-//   - whatever a stack held before it grew.
+//   - strings that the YAML parser copies from those buffers, and the integers of a key share,
+//   - the age library's buffers and its copy of the passphrase,
+//   - values that the standard library derives from a key, such as cipher state,
+//   - old copies of goroutine stacks that have grown.
 //
-// So a process that has held a secret must not leave a core dump.
+// A process that has held a secret must therefore not dump core.
 //
 // A program needs [Party], [Session], [Parameters], [Invitation] and [Workers]. It sets up a
 // consortium with [CreateIdentity], a [Role] such as [Member] or [Operator], [Public],
@@ -68,31 +64,30 @@ import (
 type Role string
 
 const (
-	Member   Role = "member"   // brings data and holds shares of keys
+	Member   Role = "member"   // contributes data and holds key shares
 	Auditor  Role = "auditor"  // reads sessions and sends nothing
 	Operator Role = "operator" // runs the servers
 )
 
-// Name is the name of a party on the command line.
-// It is exported for riskprop's own commands.
+// Name is a party name given on the command line.
 type Name string
 
-// UnmarshalText returns an error for a name that no party can have.
+// UnmarshalText sets n to text, and returns an error if it is not a valid party name.
 func (n *Name) UnmarshalText(text []byte) error {
 	*n = Name(text)
 	return schema.ValidateName(string(text))
 }
 
-// Hex32 is 32 bytes that are written as 64 lower-case hexadecimal digits.
+// Hex32 is a 32-byte value formatted as 64 lower-case hexadecimal digits.
 type Hex32 [32]byte
 
-// String returns the 64 digits.
+// String returns h in hexadecimal.
 func (h Hex32) String() string { return hex.EncodeToString(h[:]) }
 
-// fileVersion is the version of all files. A session file may also have version 2.
+// fileVersion is the file format version. Session files may also use version 2.
 const fileVersion = 1
 
-// Load reads a regular file and parses it.
+// Load reads the regular file or pipe at path and parses it.
 func Load[T *Party | *Consortium | *Invitation | Public](
 	path string, parse func(file string, data []byte) (T, error),
 ) (T, error) {

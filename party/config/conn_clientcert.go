@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// ClientCertificate reads the TLS certificate that the configuration names, or else the one that the
+// ClientCertificate loads the configured TLS client certificate, falling back to the one that the
 // nats CLI would use. It returns nil if there is none. It is exported for riskprop's own commands.
 func (p *Party) ClientCertificate() (*tls.Certificate, error) {
 	if p.CertFile != "" {
 		return readKeyPair("cert_file", p.CertFile, "key_file", p.KeyFile)
 	}
-	s, _ := p.natsSettings() // IgnoredSettings reports an unusable context
+	s, _ := p.natsSettings() // IgnoredSettings reports this error as a warning
 	cert, key := s["cert"], s["key"]
 	switch {
 	case s.has("cert") && s.has("key"):
@@ -26,9 +26,11 @@ func (p *Party) ClientCertificate() (*tls.Certificate, error) {
 	return nil, nil
 }
 
-// readKeyPair reads a certificate chain and its private key, from the files that two settings name.
+// readKeyPair reads a certificate chain and its private key. The setting names are used in error
+// messages.
 func readKeyPair(certSetting, certPath, keySetting, keyPath string) (*tls.Certificate, error) {
-	if _, err := os.Stat(certPath); err != nil && !os.IsPermission(err) { // the value may be PEM text with a key
+	// Do not quote certPath in this error: it may be PEM text containing a key.
+	if _, err := os.Stat(certPath); err != nil && !os.IsPermission(err) {
 		return nil, fmt.Errorf("%s: file not found: set it to the path of the client certificate", certSetting)
 	}
 	cert, err := readFile(certPath, nil)
@@ -52,7 +54,8 @@ func readKeyPair(certSetting, certPath, keySetting, keyPath string) (*tls.Certif
 	return &pair, nil
 }
 
-// withoutByteOrderMarks removes the marks behind which package pem would skip a block.
+// withoutByteOrderMarks replaces byte order marks with newlines, because package pem skips a block
+// that directly follows one.
 func withoutByteOrderMarks(pem []byte) []byte {
 	return bytes.ReplaceAll(pem, []byte("\ufeff"), []byte("\n"))
 }

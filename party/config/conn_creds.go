@@ -10,15 +10,15 @@ import (
 	"github.com/nats-io/nkeys"
 )
 
-// The contents of a .creds file. The lines around them do not matter.
+// Patterns that extract the JWT and the seed from a .creds file, ignoring surrounding text.
 var (
 	jwtPattern  = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w-]+`)
 	seedPattern = regexp.MustCompile(`\bSU[A-Z2-7]{56}\b`)
 )
 
-// Login returns the functions with which a party whose identity has this nkey logs in at servers in
-// operator mode. They read their file at each call. jwt is nil if neither JWT nor Creds is set;
-// sign is nil unless the file has a key that replaces the identity's.
+// Login returns the callbacks for logging in to NATS servers in operator mode, given the nkey of
+// the party's identity. The callbacks reread their file on each call. jwt is nil if neither p.JWT
+// nor p.Creds is set. sign is nil unless the file contains a key to use instead of the identity's.
 func (p *Party) Login(nkey string) (jwt func() (string, error), sign func(nonce []byte) ([]byte, error), err error) {
 	creds := p.Creds
 	if p.JWT != "" {
@@ -82,8 +82,8 @@ func parseCreds(path string, data []byte) (string, nkeys.KeyPair, error) {
 	return jwt, key, nil
 }
 
-// jwtUser returns the public key for which a JWT was issued, or "" if it is malformed. The
-// signature is for the server to verify.
+// jwtUser returns the public key that jwt was issued for, or "" if jwt is malformed. Verifying the
+// signature is left to the server.
 func jwtUser(jwt string) string {
 	_, rest, _ := strings.Cut(jwt, ".")
 	payload, _, _ := strings.Cut(rest, ".")

@@ -13,19 +13,19 @@ import (
 	"github.com/synadia-io/orbit.go/natscontext"
 )
 
-// natsSetting is a connection setting of the nats CLI. The zero value is one that is not set.
+// natsSetting is a connection setting of the nats CLI. The zero value means unset.
 type natsSetting struct {
 	value     string
-	source    string // names the variable or the context's key, since the value may be secret
+	source    string // variable or context key, shown in messages because value may be secret
 	inContext bool
 }
 
-// natsSettings holds the settings that are set, by their key in a context file.
+// natsSettings holds the non-empty settings, keyed by their names in a nats context file.
 type natsSettings map[string]natsSetting
 
 func (s natsSettings) has(key string) bool { return s[key].value != "" }
 
-// natsVariables are the connection variables of the nats CLI, apart from NATS_CONTEXT.
+// natsVariables maps setting keys to the nats CLI's environment variables, excluding NATS_CONTEXT.
 var natsVariables = map[string]string{
 	"url": "NATS_URL", "user": "NATS_USER", "password": "NATS_PASSWORD", "token": "NATS_TOKEN",
 	"creds": "NATS_CREDS", "nkey": "NATS_NKEY", "user_jwt": "NATS_JWT", "user_seed": "NATS_SEED",
@@ -69,15 +69,15 @@ func natsFolder() string {
 	return expandHome("~/.config/nats")
 }
 
-// parseContext decodes a context file. natscontext.Connect cannot do that for us: it returns the
-// settings only after it has sent the login, without our rules for TLS and for the servers.
+// parseContext decodes a nats context file. natscontext.Connect is unsuitable because it sends the
+// credentials before returning the settings, bypassing our TLS and server checks.
 func parseContext(path string, data []byte) (natsSettings, error) {
 	var c struct {
 		natscontext.Settings
 		UserSeed string `json:"user_seed"`
 	}
 	data = bytes.TrimPrefix(data, []byte("\ufeff"))
-	if err := json.Unmarshal(data, &c); err != nil { // its text may quote a secret
+	if err := json.Unmarshal(data, &c); err != nil { // err may quote a secret, so it is not wrapped
 		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 			path = fmt.Sprint(path, ":", 1+bytes.Count(data[:syntax.Offset], []byte("\n")))
 		}
@@ -101,8 +101,9 @@ func parseContext(path string, data []byte) (natsSettings, error) {
 	return s, nil
 }
 
-// addContext fills in the settings that no variable has set. A login in the variables replaces the
-// context's, except that NATS_USER keeps the context's password.
+// addContext copies settings from context unless an environment variable overrides them.
+// Credentials in the environment replace all of the context's, except that NATS_USER can be
+// combined with the context's password.
 func (s natsSettings) addContext(context natsSettings) {
 	hasLogin := s.loginKind() != nil
 	for key, setting := range context {
@@ -113,10 +114,10 @@ func (s natsSettings) addContext(context natsSettings) {
 	}
 }
 
-// path returns the file that a setting names, with the expansions of the nats CLI.
+// path returns the setting as a file path, expanded as the nats CLI would expand it.
 func (s natsSetting) path() string {
 	path := strings.TrimPrefix(s.value, "file://")
-	if s.inContext { // the shell has expanded a variable's value already
+	if s.inContext { // values from the environment were already expanded by the shell
 		path = os.ExpandEnv(path)
 	}
 	return expandHome(path)
@@ -133,7 +134,8 @@ func expandHome(path string) string {
 // secretReference matches the CLI's ways of referring to a secret that is not in a file.
 var secretReference = regexp.MustCompile(`^((env|op|nsc)://|data:.*base64,)`)
 
-// secret returns a password, token, JWT or seed, which the setting contains or refers to.
+// secret returns the setting's password, token, JWT or seed, resolving file:// and env://
+// references.
 func (s natsSetting) secret() (string, error) {
 	switch variable, inVariable := strings.CutPrefix(s.value, "env://"); {
 	case strings.HasPrefix(s.value, "file://"):
@@ -147,23 +149,21 @@ func (s natsSetting) secret() (string, error) {
 	return s.value, nil
 }
 
-// Environment has the settings of the nats CLI that a new configuration copies.
-// It is exported for riskprop's own commands.
+// Environment holds the nats CLI settings that are copied into a new configuration.
 type Environment struct {
-	URL, URLSource string // a list for [ParseServerURLs], and where it comes from
-	CA             string // file
+	URL, URLSource string // server list for [ParseServerURLs], and the setting that supplied it
+	CA             string // path of the CA certificate file
 	InboxPrefix    string
-	TLS            bool // a setting other than the URL's scheme requires TLS
-	Selected       bool // without URL, the CLI would use a context from nats context select
+	TLS            bool // whether a setting other than the URL scheme requires TLS
+	Selected       bool // "nats context select" has chosen a context, and NATS_CONTEXT supplies none
 }
 
-// ReadEnvironment reads the variables of the nats CLI, and the context that NATS_CONTEXT names.
-// It is exported for riskprop's own commands.
+// ReadEnvironment reads the nats CLI's environment variables and the context named by NATS_CONTEXT.
 func ReadEnvironment() (Environment, error) {
 	s := readVariables()
 	context, err := readContext()
 	s.addContext(context)
-	selected, _ := os.ReadFile(filepath.Join(natsFolder(), "context.txt")) // usually there is none
+	selected, _ := os.ReadFile(filepath.Join(natsFolder(), "context.txt")) // the file usually does not exist
 	return Environment{
 		URL: s["url"].value, URLSource: s["url"].source, CA: s["ca"].path(), InboxPrefix: s["inbox_prefix"].value,
 		TLS: s.has("ca") || s.has("cert") || s.has("tls_first"), Selected: context == nil && len(selected) > 0,

@@ -22,11 +22,13 @@ var loginKinds = [][]string{
 
 func isLoginKey(key string) bool { return slices.Contains(slices.Concat(loginKinds...), key) }
 
-// errOtherServers means that NATS_CONTEXT is for other servers, which must not receive its login.
+// errOtherServers means that NATS_CONTEXT is for different servers, so its credentials must not be
+// sent to this party's servers.
 var errOtherServers = errors.New("NATS_CONTEXT, which is for other servers: " +
 	"to use its login here, set NATS_URL to this party's server")
 
-// natsSettings returns the settings of the nats CLI. After an error it has only the variables.
+// natsSettings returns the nats CLI settings from the environment variables and NATS_CONTEXT. On
+// error, it still returns the settings from the variables.
 func (p *Party) natsSettings() (natsSettings, error) {
 	s := readVariables()
 	context, err := readContext()
@@ -40,9 +42,9 @@ func (p *Party) natsSettings() (natsSettings, error) {
 	return s, nil
 }
 
-// ownAddresses returns the addresses in a list of URLs that are among the party's servers.
+// ownAddresses returns the URLs in list that refer to one of p.Servers.
 func (p *Party) ownAddresses(list natsSetting) []*url.URL {
-	addresses, _ := ParseServerURLs(list.value) // the list may be meant for other programs
+	addresses, _ := ParseServerURLs(list.value) // ignore errors: the list may be meant for other programs
 	return slices.DeleteFunc(addresses, func(address *url.URL) bool {
 		return !slices.ContainsFunc(p.Servers, func(server string) bool {
 			own, err := url.Parse(server)
@@ -58,10 +60,10 @@ func canonicalHost(u *url.URL) string {
 	return u.Host
 }
 
-// urlUser returns the login in the URL of one of the party's servers, or nil.
+// urlUser returns the credentials that the URL setting embeds for one of p.Servers, or nil.
 func (p *Party) urlUser(s natsSettings) *url.Userinfo {
 	if kind := s.loginKind(); s["url"].inContext && kind != nil && !s[kind[0]].inContext {
-		return nil // variables override the context
+		return nil // credentials in environment variables override the context's URL
 	}
 	for _, address := range p.ownAddresses(s["url"]) {
 		if address.User != nil {
@@ -71,7 +73,7 @@ func (p *Party) urlUser(s natsSettings) *url.Userinfo {
 	return nil
 }
 
-// loginKind returns the first of loginKinds whose settings are all there, or nil.
+// loginKind returns the first entry of loginKinds whose settings are all present, or nil.
 func (s natsSettings) loginKind() []string {
 	for _, keys := range loginKinds {
 		if s.has(keys[0]) && s.has(keys[len(keys)-1]) {
@@ -83,7 +85,7 @@ func (s natsSettings) loginKind() []string {
 
 // environmentLogin returns the login that the nats CLI would use.
 func (p *Party) environmentLogin() (ServerLogin, error) {
-	s, _ := p.natsSettings() // IgnoredSettings reports an unusable context
+	s, _ := p.natsSettings() // IgnoredSettings reports this error as a warning
 	if user := p.urlUser(s); user != nil {
 		if password, isSet := user.Password(); isSet {
 			return literalLogin(s["url"].source, user.Username(), password), nil
@@ -105,7 +107,7 @@ func (p *Party) environmentLogin() (ServerLogin, error) {
 	return ServerLogin{}, nil
 }
 
-// login returns the login of the kind that begins with key.
+// login builds a login from s. key selects the method, and is the first key of a loginKinds entry.
 func (s natsSettings) login(key string) (login ServerLogin, err error) {
 	setting := s[key]
 	login.Source = setting.source
@@ -166,8 +168,8 @@ func jwtLogin(jwt, seed natsSetting) (ServerLogin, error) {
 	return login, err
 }
 
-// IgnoredSettings returns warnings about the settings of the nats CLI that are in the environment,
-// but do not apply to the party. It is exported for riskprop's own commands.
+// IgnoredSettings returns warnings about nats CLI settings in the environment that the party does
+// not use. It is exported for riskprop's own commands.
 func (p *Party) IgnoredSettings() (warnings []string) {
 	if len(p.Servers) == 0 { // the party has not joined yet
 		return nil
@@ -188,11 +190,11 @@ func (p *Party) IgnoredSettings() (warnings []string) {
 	return warnings
 }
 
-// whyIgnored returns why a setting does not apply, or "" if it does or is redundant.
+// whyIgnored returns the reason why the setting key is ignored, or "" if it is used or redundant.
 func (p *Party) whyIgnored(s natsSettings, key string) string {
 	var overridden bool
 	switch {
-	case key == "tls_first": // Dial detects such servers
+	case key == "tls_first": // redundant: jet.Dial detects TLS-first servers
 	case key == "url":
 		overridden = len(p.ownAddresses(s[key])) == 0
 	case key == "ca" && p.CA == "":

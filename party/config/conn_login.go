@@ -13,20 +13,20 @@ import (
 	"github.com/nats-io/nkeys"
 )
 
-// ServerLogin is how a party logs in at the servers, if not with its identity alone. The functions
-// read their files at each call. It is exported for riskprop's own commands.
+// ServerLogin holds server credentials that supplement or replace a party's identity. Its functions
+// reread their files on each call.
 type ServerLogin struct {
-	Source string // names the file or the variables; empty if there is no such login
+	Source string // file or variables that supplied the credentials; empty if there are none
 
 	User   string
-	Secret func() (string, error) // returns the user's password or, without a user, a token
+	Secret func() (string, error) // returns the password, or a token if User is empty
 
-	NKey string                       // empty unless it replaces the identity's
-	JWT  func() (string, error)       // see [Party.Login]
-	Sign func([]byte) ([]byte, error) // nil: the identity signs
+	NKey string                       // public nkey; if empty, the identity's is used
+	JWT  func() (string, error)       // returns the user JWT; see [Party.Login]
+	Sign func([]byte) ([]byte, error) // signs the server's nonce; if nil, the identity's key is used
 }
 
-// login reads the fields about the login. All may be missing.
+// login parses the optional login fields into p.
 func (m *mapping) login(p *Party) {
 	p.JWT, p.Creds = m.pathOr("jwt"), m.pathOr("creds")
 	p.User, p.PasswordFile = m.textOr("user", ""), m.pathOr("password_file")
@@ -48,9 +48,9 @@ func (m *mapping) login(p *Party) {
 	}
 }
 
-// ServerLogin returns the login that the configuration names, for an identity with this nkey. If it
-// names none, a party in a shared account takes one from the variables or context of the nats CLI.
-// It is exported for riskprop's own commands.
+// ServerLogin returns the configured credentials, given the nkey of the party's identity. If none
+// are configured, a party in a shared account falls back to the nats CLI's environment variables or
+// context. It is exported for riskprop's own commands.
 func (p *Party) ServerLogin(nkey string) (login ServerLogin, err error) {
 	switch {
 	case p.JWT != "" || p.Creds != "":
@@ -69,9 +69,9 @@ func (p *Party) ServerLogin(nkey string) (login ServerLogin, err error) {
 	return login, err
 }
 
-// ParseServerURLs parses a list of addresses as NATS clients take it: separated by commas, with the
-// defaults nats:// and 4222, and perhaps with logins. The error does not quote the text.
-// It is exported for riskprop's own commands.
+// ParseServerURLs parses a comma-separated list of NATS URLs, which may include credentials. The
+// scheme defaults to nats:// and, except for wss://, the port to 4222. Errors do not quote the
+// input.
 func ParseServerURLs(list string) (addresses []*url.URL, err error) {
 	for text := range strings.SplitSeq(strings.Trim(list, ", "), ",") {
 		text = strings.TrimSuffix(strings.TrimSpace(text), "/")
@@ -91,14 +91,14 @@ func ParseServerURLs(list string) (addresses []*url.URL, err error) {
 	return addresses, nil
 }
 
-// secretLogin returns a login with the password or token in the file that a setting names.
+// secretLogin returns a login that reads its password or token from path.
 func secretLogin(setting, path string) (ServerLogin, error) {
 	secret := func() (string, error) { return readSecret(setting, path) }
 	_, err := secret()
 	return ServerLogin{Source: path, Secret: secret}, err
 }
 
-// nkeyLogin returns a login with the seed in the file that a setting names.
+// nkeyLogin returns a login that signs with the nkey seed stored at path.
 func nkeyLogin(setting, path string) (ServerLogin, error) {
 	key, err := readSeed(setting, path)
 	if err != nil {
@@ -118,7 +118,7 @@ func nkeyLogin(setting, path string) (ServerLogin, error) {
 	return login, err
 }
 
-// readSeed returns the user's key in a private file. The caller wipes it.
+// readSeed reads a NATS user key from the private file at path. The caller must wipe it.
 func readSeed(setting, path string) (nkeys.KeyPair, error) {
 	data, err := readSecretFile(setting, path)
 	if err != nil {
@@ -150,7 +150,8 @@ func readSecret(setting, path string) (string, error) {
 	return string(line), nil
 }
 
-// readSecretFile reads the private file that a setting names. The caller wipes the result.
+// readSecretFile reads the file at path, checking that other users cannot access it. The caller
+// must wipe the result.
 func readSecretFile(setting, path string) ([]byte, error) {
 	if _, err := os.Stat(path); err != nil && !errors.Is(err, fs.ErrPermission) {
 		return nil, errNoSecretFile(setting)
@@ -158,7 +159,8 @@ func readSecretFile(setting, path string) ([]byte, error) {
 	return readFile(path, checkPrivate)
 }
 
-// errNoSecretFile does not quote the path, which may be the secret itself.
+// errNoSecretFile returns the error for a missing secret file. It omits the path, in case the user
+// entered the secret itself.
 func errNoSecretFile(setting string) error {
 	return fmt.Errorf("%s: file not found: set it to the path of the file that contains the secret (paths in a "+
 		"configuration are relative to its folder)", setting)

@@ -6,16 +6,17 @@ import (
 	"strings"
 )
 
-// Proxy is a party's proxy settings. The zero value leaves the choice to the environment.
+// Proxy holds a party's proxy settings. With the zero value, environment variables select the
+// proxy.
 type Proxy struct {
-	None         bool     // connect directly, whatever the environment says
-	URL          *url.URL // without credentials
+	None         bool     // connect directly, ignoring proxy environment variables
+	URL          *url.URL // proxy address, without credentials
 	User         string
 	PasswordFile string
-	CA           string // file with the root certificates of an https:// proxy; empty: the system's
+	CA           string // root certificate file for an https:// proxy; if empty, system roots are used
 }
 
-// proxy is the fields about the proxy. All may be missing.
+// proxy parses the optional proxy fields.
 func (m *mapping) proxy() Proxy {
 	p := Proxy{User: m.textOr("proxy_user", ""), PasswordFile: m.pathOr("proxy_password_file"),
 		CA: m.pathOr("proxy_ca")}
@@ -24,7 +25,7 @@ func (m *mapping) proxy() Proxy {
 		p.None = true
 	case strings.Contains(text, "@"):
 		m.refuse("proxy", "this file is not secret: move the credentials to proxy_user and proxy_password_file")
-	case text != "" && !strings.Contains(text, ":"): // "off" or "false" is not meant as a host
+	case text != "" && !strings.Contains(text, ":"): // avoid treating "off" or "false" as a host name
 		m.refuse("proxy", errProxyForm.Error()+", or none")
 	case text != "":
 		var err error
@@ -55,15 +56,19 @@ func ParseProxy(text string) (*url.URL, error) {
 		text = "http://" + text
 	}
 	u, err := url.Parse(text)
-	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || !hostAndOptionalPort(u) ||
-		(u.Path != "" && u.Path != "/") || strings.ContainsAny(text, "?#") {
+	if err != nil {
+		return nil, errProxyForm
+	}
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	hasPath := u.Path != "" && u.Path != "/"
+	if !isHTTP || !hostAndOptionalPort(u) || hasPath || strings.ContainsAny(text, "?#") {
 		return nil, errProxyForm
 	}
 	return u, nil
 }
 
-// Login returns the URL with the user and the current password, which is the first line of its
-// file.
+// Login returns the proxy URL with any credentials added. Each call reads the password from the
+// first line of p.PasswordFile.
 func (p Proxy) Login() (*url.URL, error) {
 	if p.User == "" {
 		return p.URL, nil

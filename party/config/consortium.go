@@ -12,28 +12,28 @@ import (
 	"riskprop/schema"
 )
 
-// Consortium is what all parties agree on before their first session. [NewConsortium] and
-// [ParseConsortium] make it; it must not be changed.
+// Consortium holds the parties and the threshold, which are agreed before the first session. It is
+// created by [NewConsortium] or [ParseConsortium] and must not be modified.
 type Consortium struct {
-	Threshold int      // number of members that cannot decrypt together; one more can
+	Threshold int      // decryption requires Threshold+1 members
 	Members   []Public // sorted by name
 	Operator  Public
 	Auditor   *Public // may be nil
 	roster    *schema.Roster
 
-	// Former has one consortium for each other roster of an invitation, the newest first.
+	// Former holds a consortium for each of the invitation's other rosters, newest first.
 	Former []*Consortium
 
-	// Invitation is the one that [ParseConsortium] was given, or nil.
+	// Invitation is the invitation that [ParseConsortium] read this consortium from, or nil.
 	Invitation *Invitation
 
-	// Absent names the month's members that [Terms.Without] has left out.
+	// Absent lists the month's members that [Terms.Without] or [Terms.Subset] removed.
 	Absent []string
 }
 
-// NewConsortium makes a consortium of the public files of all parties, in any order: 3 to 31
-// members, one operator, and at most one auditor. Names and keys must all be different. A threshold
-// of 0 means the largest one possible, which is floor((n-1)/2) for n members.
+// NewConsortium builds a consortium from the parties' public files, in any order: 3 to 31 members,
+// one operator and at most one auditor. Names and keys must be unique. A threshold of 0 selects the
+// maximum, floor((n-1)/2) for n members.
 func NewConsortium(publics []Public, threshold int) (*Consortium, error) {
 	c := &Consortium{Threshold: threshold}
 	operators, auditors := []string{}, []string{}
@@ -74,7 +74,7 @@ func NewConsortium(publics []Public, threshold int) (*Consortium, error) {
 	return c, nil
 }
 
-// complete sorts the members, makes the roster, and checks everything.
+// complete sorts the members, builds the roster, and validates the threshold, names and keys.
 func (c *Consortium) complete() error {
 	slices.SortFunc(c.Members, func(a, b Public) int { return cmp.Compare(a.Name, b.Name) })
 	members := make([]schema.Member, len(c.Members))
@@ -118,7 +118,7 @@ func (c *Consortium) parties() []Public {
 	return all
 }
 
-// Find returns the public file of a party, whatever its role.
+// Find returns the public details of the named party, whatever its role.
 func (c *Consortium) Find(name string) (Public, bool) {
 	for _, p := range c.parties() {
 		if p.Name == name {
@@ -128,10 +128,10 @@ func (c *Consortium) Find(name string) (Public, bool) {
 	return Public{}, false
 }
 
-// All returns the consortium, and then the former ones.
+// All returns c followed by c.Former.
 func (c *Consortium) All() []*Consortium { return append([]*Consortium{c}, c.Former...) }
 
-// WithRoster returns the one of [Consortium.All] that has a roster, or nil.
+// WithRoster returns the consortium in [Consortium.All] that has the given roster, or nil.
 func (c *Consortium) WithRoster(roster *schema.Roster) *Consortium {
 	for _, one := range c.All() {
 		if one.roster.Digest() == roster.Digest() {
@@ -141,8 +141,7 @@ func (c *Consortium) WithRoster(roster *schema.Roster) *Consortium {
 	return nil
 }
 
-// ParseConsortium parses a consortium file, and checks the digest of its members. It also takes an
-// invitation.
+// ParseConsortium parses a consortium file or an invitation, and verifies the roster digest.
 func ParseConsortium(file string, data []byte) (*Consortium, error) {
 	if !isInvitation(data) {
 		return parseConsortium(file, data)
@@ -159,7 +158,7 @@ func ParseConsortium(file string, data []byte) (*Consortium, error) {
 func parseConsortium(file string, data []byte) (*Consortium, error) {
 	m := parse(file, data, "threshold", "roster", "members", "operator", "auditor")
 	if m.has("stream") {
-		m.doc.err = nil // it only says that the key is unknown
+		m.doc.err = nil // replace the generic unknown-key error with a specific one
 		m.refuse("stream", "no longer supported: recreate this file with riskprop consortium, and set log: "+
 			"NAME in each party's configuration unless the log is "+DefaultLog)
 	}
@@ -204,11 +203,11 @@ func (c *Consortium) Marshal() []byte {
 	return text
 }
 
-// Roster returns the members as sessions list them.
+// Roster returns the member list in the form that sessions use.
 func (c *Consortium) Roster() *schema.Roster { return c.roster }
 
-// Fingerprint returns a digest of everything in the consortium, which people can compare by
-// telephone: 128 bits as 8 groups of 4 hexadecimal digits.
+// Fingerprint returns a digest of the threshold and the parties' roles, names and keys, for
+// comparing by telephone: 128 bits as 8 groups of 4 hexadecimal digits.
 func (c *Consortium) Fingerprint() string {
 	parts := [][]byte{[]byte(strconv.Itoa(c.Threshold))}
 	for _, p := range c.parties() {
@@ -222,7 +221,7 @@ const fingerprintSize = 16
 
 func fingerprint(digest [32]byte) string { return hexGroups(digest[:fingerprintSize], 2) }
 
-// hexGroups writes data in groups of size bytes.
+// hexGroups formats data in hexadecimal, in hyphen-separated groups of size bytes.
 func hexGroups(data []byte, size int) string {
 	var groups []string
 	for group := range slices.Chunk(data, size) {
