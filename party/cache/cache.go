@@ -1,7 +1,7 @@
-// Package cache reads a bank's data, and keeps what it has derived from them: the ledger, and the
-// features for training. An entry is used only if the same build has made it from files with the
-// same content and under the same rules. Any other entry, and any failure to read or write one,
-// changes no result. docs/formats.md describes the files.
+// Package cache reads a bank's data and caches the ledger and training features derived from it. An
+// entry is used only if the same build created it from identical files under the same rules. Stale
+// entries and failures to read or write the cache do not affect results. docs/formats.md describes
+// the files.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -17,22 +17,22 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Reader reads a bank's files through a cache. The zero value has none.
+// Reader reads a bank's files through a cache. The zero value reads without caching.
 type Reader struct {
-	Dir   string // of the entries; its parent exists
-	Write bool   // add the entries that are missing
+	Dir   string // cache directory; its parent must exist
+	Write bool   // whether to write missing entries
 
-	// Progress, if set, is told which share of a file's bytes has been parsed.
+	// Progress, if set, is called with the percentage of a file parsed so far.
 	Progress func(file string, percent int)
-	// Failed, if set, is told why an entry was not written.
+	// Failed, if set, is called when an entry cannot be written.
 	Failed func(error)
 }
 
-// Dir returns the folder of the entries for a bank's folder of data.
+// Dir returns the cache directory for a bank's data directory.
 func Dir(data string) string { return store.CacheDir(data) }
 
-// Ledger returns the result of [ledger.Files.Read]. It keeps itemized ledgers, which also serve for
-// rules without Itemize. Protocol 4 has no cache.
+// Ledger is a cached [ledger.Files.Read]. It stores only itemized ledgers, which also satisfy
+// requests without Itemize. Protocol 4 ledgers are not cached.
 func (r Reader) Ledger(f ledger.Files, rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
 	e := r.ledgerEntry(f, terms{rules, bank, banks})
 	l := &ledger.Ledger{Rules: rules}
@@ -46,7 +46,7 @@ func (r Reader) Ledger(f ledger.Files, rules ledger.Rules, bank string, banks []
 	return l, err
 }
 
-// terms are the arguments of [ledger.Files.Read].
+// readArgs holds the arguments of [ledger.Files.Read].
 type terms struct {
 	rules ledger.Rules
 	bank  string
@@ -61,14 +61,15 @@ func (r Reader) ledgerEntry(f ledger.Files, t terms) entry {
 	return r.entry("ledger", text, f.Accounts, f.Transactions, f.Margin)
 }
 
-// Features returns the result of [learn.Read], without the cache.
+// Features calls [learn.Read], bypassing the cache.
 func (r Reader) Features(ctx context.Context, f ledger.Files, bank string) (*learn.Features, error) {
 	return learn.Read(ctx, r.watched(f), bank)
 }
 
-// Keep stores the features of some files, which may have been read before the accounts got their
-// present scores. If that succeeds, it returns them [learn.Features.Unloaded], to be loaded until
-// ctx ends. Otherwise they stay in memory, since training would parse the files several times.
+// Keep caches features for the files f. The features may predate the accounts' current scores. On
+// success, Keep returns a [learn.Features.Unloaded] placeholder that can be reloaded until ctx is
+// done. Otherwise it returns features unchanged, so that training need not parse the files
+// repeatedly.
 func (r Reader) Keep(ctx context.Context, f ledger.Files, features *learn.Features) *learn.Features {
 	m := r.month(f, features.Ledger.Bank)
 	if !m.keep(features) {
@@ -77,7 +78,8 @@ func (r Reader) Keep(ctx context.Context, f ledger.Files, features *learn.Featur
 	return m.unloaded(ctx, features)
 }
 
-// EarlierMonth returns the features of a month that only trains, as [Reader.Keep] does.
+// EarlierMonth returns the features of a month used only for training. Like [Reader.Keep], it
+// returns a placeholder if they are cached.
 func (r Reader) EarlierMonth(ctx context.Context, f ledger.Files, bank string) (*learn.Features, error) {
 	m := r.month(f, bank)
 	features, stored, err := m.features(ctx, false)
@@ -87,7 +89,7 @@ func (r Reader) EarlierMonth(ctx context.Context, f ledger.Files, bank string) (
 	return m.unloaded(ctx, features), nil
 }
 
-// month is the entry for the features of some files.
+// month is the cache entry for one month's features.
 type month struct {
 	entry
 	files ledger.Files

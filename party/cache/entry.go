@@ -22,16 +22,17 @@ import (
 	"riskprop/party/parallel"
 )
 
-// version changes with the layout or the meaning of an entry.
+// version must change whenever the layout or meaning of an entry does.
 const version = 2
 
-// build identifies this program's code. One without a version of its own is known by its file.
+// build returns an identifier for this build. Unversioned and dirty builds are identified by the
+// executable's size and modification time.
 var build = sync.OnceValue(func() string {
 	name := config.Build()
 	if !strings.HasPrefix(name, "(") && !strings.HasSuffix(name, "dirty") {
 		return name
 	}
-	path, _ := os.Executable() // after an error, Stat fails
+	path, _ := os.Executable() // on error, Stat below fails too
 	info, err := os.Stat(path)
 	if err != nil {
 		return rand.Text()
@@ -39,19 +40,20 @@ var build = sync.OnceValue(func() string {
 	return fmt.Sprintln(name, info.Size(), info.ModTime().UnixNano())
 })
 
-// headroom is the free space that writing needs, in multiples of the sources. It leaves room for
-// the results.
+// headroom is the free disk space required to write an entry, as a multiple of the source files'
+// size. It reserves space for the results.
 const headroom = 4
 
 // entry is one file of a cache.
 type entry struct {
 	Reader
 	name string
-	size int64                        // of the sources
-	key  func() (snapshot.Key, error) // computed once, if it is needed
+	size int64                        // total size of the source files in bytes
+	key  func() (snapshot.Key, error) // returns the cache key, computed on first use
 }
 
-// entry returns the entry for some terms and source files. A nil source is one that is missing.
+// entry returns the named cache entry, keyed by terms and the contents of sources. A nil source
+// represents a missing file.
 func (r Reader) entry(name, terms string, sources ...ledger.Input) entry {
 	var size int64
 	for _, source := range sources {
@@ -72,8 +74,8 @@ func (r Reader) entry(name, terms string, sources ...ledger.Input) entry {
 	})}
 }
 
-// hashFile writes a line with the HighwayHash of each piece of a file, which it reads on all
-// processors. SHA-256 would be the largest cost of an earlier month.
+// hashFile hashes file in parallel chunks and writes the digests as one line. It uses HighwayHash
+// because SHA-256 would dominate the cost of loading a cached month.
 func hashFile(to io.Writer, file ledger.Input) error {
 	const piece = 4 << 20
 	if file == nil {
@@ -84,7 +86,7 @@ func hashFile(to io.Writer, file ledger.Input) error {
 	n := int(content.Size()/piece + 1)
 	sums, errs := make([][]byte, n), make([]error, n)
 	parallel.For(n, func(i int) {
-		sum, _ := highwayhash.New(make([]byte, highwayhash.Size)) // the key has the right size
+		sum, _ := highwayhash.New(make([]byte, highwayhash.Size)) // cannot fail: the key size is valid
 		_, errs[i] = io.CopyBuffer(sum, io.NewSectionReader(content, int64(i)*piece, piece), make([]byte, 256<<10))
 		sums[i] = sum.Sum(nil)
 	})
@@ -92,7 +94,7 @@ func hashFile(to io.Writer, file ledger.Input) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// load reads the entry, and reports whether it is there, whole and up to date.
+// load reads the entry and reports whether it exists, is intact and is up to date.
 func (e entry) load(describe func(*snapshot.Codec)) bool {
 	if e.Dir == "" {
 		return false
@@ -111,7 +113,7 @@ func (e entry) load(describe func(*snapshot.Codec)) bool {
 	return err == nil && snapshot.Read(io.NewSectionReader(file, 0, info.Size()), key, describe) == nil
 }
 
-// store writes the entry if the reader may, and reports whether it has.
+// store writes the entry if writing is enabled, and reports whether it was written.
 func (e entry) store(describe func(*snapshot.Codec)) bool {
 	if e.Dir == "" || !e.Write {
 		return false
@@ -128,7 +130,8 @@ func (e entry) write(describe func(*snapshot.Codec)) error {
 	if err != nil {
 		return err
 	}
-	// Output would also make the folder of the data again, if that has just been removed.
+	// Use Mkdir because disk.Output would also recreate the parent data directory if it had just
+	// been removed.
 	if err := os.Mkdir(e.Dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}

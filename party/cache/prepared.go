@@ -10,17 +10,17 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Prepared is a month as prepare has written it, whose accounts are about to get new scores. One
-// pass over its transactions gives both the features and the ledger.
+// Prepared holds a month of data written by prepare, before its accounts are rescored. A single
+// pass over the transactions yields both the features and the ledger.
 type Prepared struct {
 	Features *learn.Features
 
 	reader Reader
 	terms  terms
-	parked *entry // has the ledger with the old scores, so that it takes no memory during training
+	parked *entry // ledger with the old scores, kept on disk to save memory during training
 }
 
-// Prepared reads such a month. Its errors are those of [learn.Read].
+// Prepared reads a month of data written by prepare. It returns the same errors as [learn.Read].
 func (r Reader) Prepared(ctx context.Context, f ledger.Files, rules ledger.Rules, bank string,
 	banks []string) (p *Prepared, err error) {
 	p = &Prepared{reader: r, terms: terms{rules.Itemized().Compacted(), bank, banks}}
@@ -32,23 +32,25 @@ func (r Reader) Prepared(ctx context.Context, f ledger.Files, rules ledger.Rules
 	return p, err
 }
 
-// parkLedger stores the ledger. It returns its payments, or nil if they do not serve for learning.
+// parkLedger reads the ledger and caches it if possible. It returns the payments, or nil if they
+// cannot be used for training.
 func (p *Prepared) parkLedger(f ledger.Files) *ledger.Payments {
 	l, err := p.reader.watched(f).Read(p.terms.rules, p.terms.bank, p.terms.banks)
-	if err != nil { // the session reports it
+	if err != nil { // the session will report this error later
 		return nil
 	}
 	accounts, _ := f.Accounts.Open()
 	citesAccounts := func(warning string) bool { return strings.HasPrefix(warning, accounts) }
-	if !slices.ContainsFunc(slices.Concat(l.Warnings, l.SessionWarnings("")), citesAccounts) { // lines can move
+	// Do not cache warnings about the accounts file: rescoring can change its line numbers.
+	if !slices.ContainsFunc(slices.Concat(l.Warnings, l.SessionWarnings("")), citesAccounts) {
 		p.parked = new(p.reader.ledgerEntry(f, p.terms))
 		p.parked.store(func(c *snapshot.Codec) { l.Snapshot(c, f) })
 	}
 	return l.TakePayments()
 }
 
-// Rescored stores the features and the ledger for the month's final files. These differ only by
-// [ledger.Ledger.RescoreSent], if at all.
+// Rescored caches the features and ledger for the month's final files f. The files must be
+// unchanged except by [ledger.Ledger.RescoreSent].
 func (p *Prepared) Rescored(ctx context.Context, f ledger.Files) {
 	p.reader.Keep(ctx, f, p.Features)
 	p.Features = nil
@@ -60,7 +62,7 @@ func (p *Prepared) Rescored(ctx context.Context, f ledger.Files) {
 	rescored, err := ledger.ReadAccounts(f.Accounts, l.Bank)
 	sameID := func(a, b ledger.Account) bool { return a.ID == b.ID }
 	if err == nil && rescored.Warnings == nil && slices.EqualFunc(l.Accounts, rescored.Accounts, sameID) {
-		l = new(*l) // a copy does not inherit the digest of the old scores
+		l = new(*l) // copy the ledger so that the cached digest of the old scores is not reused
 		l.Accounts = rescored.Accounts
 		p.reader.ledgerEntry(f, p.terms).store(describe)
 	}

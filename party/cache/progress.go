@@ -6,7 +6,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// watched returns files whose transactions report the progress of the parser.
+// withProgress returns a copy of f that calls r.Progress as the transactions file is read.
 func (r Reader) watched(f ledger.Files) ledger.Files {
 	if r.Progress != nil {
 		name, content := f.Transactions.Open()
@@ -15,12 +15,12 @@ func (r Reader) watched(f ledger.Files) ledger.Files {
 	return f
 }
 
-// watchedFile is a file that one goroutine reads at a time.
+// progressFile is a file that reports read progress. It is not safe for concurrent use.
 type watchedFile struct {
 	name     string
 	content  *io.SectionReader
 	progress func(file string, percent int)
-	percent  int // as last reported
+	percent  int // last percentage reported
 }
 
 // Open implements [ledger.Input].
@@ -30,7 +30,7 @@ func (w *watchedFile) Open() (string, *io.SectionReader) {
 
 // ReadAt implements [io.ReaderAt].
 func (w *watchedFile) ReadAt(p []byte, offset int64) (int, error) {
-	const sniffed = 1 << 16 // the bytes that the parser looks at before it begins
+	const sniffed = 1 << 16 // size of the prefix that the parser inspects before parsing
 	end := offset + int64(len(p))
 	if percent := int(100 * end / w.content.Size()); percent != w.percent && end > sniffed {
 		w.percent = percent

@@ -1,12 +1,12 @@
-// Package cases groups a bank's alerts into cases, from its own payments alone.
+// Package cases groups a bank's alerts into cases, using only the bank's own payments.
 //
-// Two alerts belong to one case if one pays the other, or if they share a significant
-// counterparty. A counterparty is significant for an alert if it has a twentieth of the alert's
-// turnover. A common one, such as an employer or a shop, joins nobody: see [Party.Common].
-// That also holds if it is an alert itself, except for a sum that is significant for it and unlike
-// those of its other customers.
+// Two alerts belong to the same case if one pays the other or they share a significant
+// counterparty, which is one that accounts for at least 5% of an alert's turnover. A common
+// counterparty, such as an employer or a shop, does not link alerts; see [Party.Common]. This
+// applies even if it is an alert itself, unless the amount is significant for it and unlike its
+// other customers' amounts.
 //
-// A program needs only the types that a result of package analysis holds, such as [Case] and
+// A program needs only the types that appear in the results of package analysis, such as [Case] and
 // [Flow]. The rest is exported for riskprop's own commands. Programs should start at
 // [riskprop/party/riskprop].
 package cases
@@ -20,15 +20,16 @@ import (
 )
 
 const (
-	// significant is the share of an alert's turnover from which a flow matters to it. The turnover
-	// is the larger of the amounts in and out.
+	// significant is the minimum share of an alert's turnover that makes a flow significant.
+	// Turnover is the larger of the amounts received and paid.
 	significant = 0.05
-	// The limits of [Party.Common].
+	// Thresholds for [Party.Common].
 	crowd   = 10
 	several = 2
 	alike   = 0.25
-	// A side of a case names further counterparties, up to mostNamed, while more than this share of
-	// the case's turnover has no name. A hub names none: that many do not have half of its money.
+	// Payers and Payees are each extended, up to maxListed entries, while the unlisted
+	// counterparties exceed maxUnlistedShare of the case's turnover. This is skipped for a hub,
+	// where the largest maxListed counterparties cover less than half of the unlisted amount.
 	unnamed   = 0.2
 	mostNamed = 100
 )
@@ -36,14 +37,14 @@ const (
 // Case is a group of alerts with the money that passes through them.
 type Case struct {
 	Alerts []int  // indices in the list given to Find, ascending
-	Flows  []Flow // from and to any of them, the largest first
+	Flows  []Flow // flows to or from the alerts, largest first
 
-	// The flows by direction. In includes OwnFunds; Within is what the alerts pay each other.
+	// Totals by direction. In includes OwnFunds; Within sums the payments between the alerts.
 	In, OwnFunds, Within, Out Flow
 
-	// The counterparties that matter, the largest first. An account can be in both lists.
+	// The main counterparties, largest amount first. An account can be in both lists.
 	Payers, Payees []Party
-	// All other named counterparties, likewise.
+	// The remaining named counterparties, largest amount first.
 	MinorPayers, MinorPayees []Party
 }
 
@@ -57,8 +58,9 @@ func (c *Case) Withdrawn() (sum float64) {
 	return sum
 }
 
-// When returns the span of the main payments: those between the alerts, with counterparties that
-// are not routine, and significant own funds. Without any, it is that of all payments.
+// When returns the time span of the main payments: payments between alerts, payments with
+// non-routine Payers and Payees, and significant own funds. If there are none, it returns the span
+// of all payments.
 func (c *Case) When() Span {
 	span := c.Within.When
 	if c.OwnFunds.Amount >= significant*max(c.In.Amount, c.Out.Amount) {
@@ -75,32 +77,36 @@ func (c *Case) When() Span {
 // Party is a payer or a payee of a case.
 type Party struct {
 	ledger.Endpoint
-	Flow     Flow // with all alerts of the case
-	Alerts   int  // how many of them it pays, or is paid by
-	Others   int  // the bank's accounts that are no alerts or suspects and deal with it, in either direction
-	Suspects int  // the suspects that do; see [Find]
+	Flow     Flow // total of the party's payments with the case's alerts
+	Alerts   int  // number of the case's alerts that the party pays or is paid by
+	Others   int  // number of the bank's accounts that trade with the party, excluding alerts and suspects
+	Suspects int  // number of suspects that trade with the party; see [Find]
 
-	// Common is set if the others are at least ten, and more than the bank's alerts for which it
-	// has this role. It is also set if at least two others, and as many as those alerts, have like
-	// sums in the same direction: a quarter of the alerts' mean, or more.
+	// Common reports whether the party looks like an employer or shop. It is set if Alike is, or if
+	// Others is at least ten and exceeds the number of the bank's alerts that trade with the party
+	// in this direction.
 	Common bool
-	// Routine is set if it is common by the second condition, so that its sums are no surprise. With
-	// fewer than ten others, it must also have less than half of the case's turnover.
+	// Routine reports whether the party's amounts are unremarkable: Alike is set, and either Others
+	// is at least ten or the party accounts for less than half of the case's turnover.
 	Routine bool
-	Alike   bool // it is common by the second condition, whatever its share of the turnover
-	Joins   bool // it is significant for several alerts, and not common
+	// Alike reports whether at least two of the Others trade comparable amounts with the party in
+	// this direction, and are no fewer than the alerts that trade with it that way. Comparable
+	// means at least a quarter of those alerts' mean.
+	Alike bool
+	Joins bool // whether the party links alerts: it is significant for several and not common
 }
 
-// Find groups alerts, which are indices in the ledger's accounts, and sorts the cases by their
-// first alerts. It takes time linear in the payments.
+// Find groups alerts, given as indices into the ledger's accounts, into cases ordered by their
+// first alert. It takes time linear in the number of payments.
 //
-// Suspects are accounts that only a limit keeps from being alerts. They are in no case, and make no
-// counterparty common: the herder of more mules than there are alerts is no employer.
+// Suspects are accounts that would be alerts but for a limit on their number. They belong to no
+// case and do not make a counterparty common, so someone paying more money mules than that limit is
+// not mistaken for an employer.
 func Find(p *ledger.Payments, alerts []int, suspects ...int) []Case {
 	n := newNetwork(p, alerts, suspects)
 	roots := n.group()
 	var list []Case
-	numbers := make([]int, len(alerts)) // of the cases, by alert
+	numbers := make([]int, len(alerts)) // case index of each alert
 	for i := range alerts {
 		if root := roots.find(i); root == i {
 			numbers[i] = len(list)
@@ -139,7 +145,7 @@ func Find(p *ledger.Payments, alerts []int, suspects ...int) []Case {
 	return list
 }
 
-// add adds a flow to the case, and to some of its sums.
+// add appends f to c.Flows and adds it to each of sums.
 func (c *Case) add(f Flow, sums ...*Flow) {
 	c.Flows = append(c.Flows, f)
 	for _, sum := range sums {
@@ -147,7 +153,7 @@ func (c *Case) add(f Flow, sums ...*Flow) {
 	}
 }
 
-// parties returns the counterparties of a case that have a role: those that matter, and the others.
+// parties returns c's counterparties with role r, split into main and minor ones.
 func (n *network) parties(c *Case, r role, inside func(uint32) bool) (named, minor []Party) {
 	var all []Party
 	places, matters := make(map[uint32]int), make(map[ledger.Endpoint]bool)

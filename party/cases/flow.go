@@ -13,19 +13,19 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Flow is the sum of payments. Between two accounts, From and To are set, except for a side
-// without a name. Own funds, such as cash, come from the account itself.
+// Flow is a sum of payments. For a flow between two accounts, From and To identify them, and an
+// unnamed account is left zero. For own funds, such as cash deposits, From equals To.
 type Flow struct {
 	From, To ledger.Endpoint
 	Amount   float64
-	Count    int      // of payments
-	Kinds    []string // sorted
+	Count    int      // number of payments
+	Kinds    []string // distinct payment kinds, sorted
 	When     Span
 
-	from, to uint32 // see [ledger.Payments]
+	from, to uint32 // indices into the Endpoints of [ledger.Payments]
 }
 
-// OwnFunds reports whether the money did not come by a payment.
+// OwnFunds reports whether the money entered the account without a payer, as in a cash deposit.
 func (f Flow) OwnFunds() bool { return f.From == f.To && f.From != ledger.Endpoint{} }
 
 // Withdrawal reports whether the money was paid out in cash.
@@ -45,7 +45,8 @@ func (f *Flow) Add(o Flow) {
 	}
 }
 
-// Span is the time from a first to a last payment, in the finest unit that the data have for them.
+// Span is the interval from the first to the last of a set of payments, in the finest time unit
+// available.
 type Span struct {
 	unit        unit
 	first, last float64
@@ -60,7 +61,8 @@ const (
 	date
 )
 
-// join returns the span of both. A coarser one is dropped, since the units cannot be converted.
+// join returns the span covering s and o. Units cannot be converted, so if they differ it returns
+// the finer span.
 func (s Span) join(o Span) Span {
 	switch {
 	case s.unit > o.unit:
@@ -78,7 +80,7 @@ func (s Span) Before(o Span) bool { return s.unit == o.unit && s.last < o.first 
 // empty if the data have no times.
 func (s Span) First() string { return s.unit.format(s.first) }
 
-// Last is like First.
+// Last returns the time of the last payment, formatted like [Span.First].
 func (s Span) Last() string { return s.unit.format(s.last) }
 
 func (s Span) String() string {
@@ -103,7 +105,7 @@ func (u unit) format(at float64) string {
 	return u.name() + " " + strconv.FormatFloat(at, 'f', -1, 64)
 }
 
-// spanOf returns the time of a row. A period is a time only if there are several.
+// spanOf returns the time of row: its date, else its day, else its period if periods is true.
 func spanOf(row ledger.Payment, periods bool) Span {
 	switch {
 	case row.Date != 0:
@@ -116,8 +118,8 @@ func spanOf(row ledger.Payment, periods bool) Span {
 	return Span{}
 }
 
-// Single returns a row of the payments as a flow. Periods says whether the data have several, so
-// that a period tells the time.
+// Single converts one payment row to a Flow. periods indicates that the data spans several periods,
+// so the row's period can serve as its time.
 func Single(p *ledger.Payments, row ledger.Payment, periods bool) Flow {
 	f := Flow{From: p.Endpoints[row.From], To: p.Endpoints[row.To], Amount: row.Amount, Count: int(row.Count),
 		When: spanOf(row, periods)}
@@ -127,13 +129,14 @@ func Single(p *ledger.Payments, row ledger.Payment, periods bool) Flow {
 	return f
 }
 
-// Flows returns what an account of the bank received and paid, the largest flow first. The account
-// is an index in the ledger's accounts.
+// Flows returns the flows to and from account, largest first. account is an index into the ledger's
+// accounts.
 func Flows(p *ledger.Payments, account int) []Flow {
 	return flows(p, func(number uint32) bool { return int(number) == account })
 }
 
-// flows adds up the payments from and to some accounts by payer and payee, the largest sum first.
+// flows sums the payments to or from the wanted accounts by payer and payee, and returns them
+// largest first.
 func flows(p *ledger.Payments, wanted func(uint32) bool) []Flow {
 	var periods atomic.Bool
 	rows := parallel.Map(len(p.List), 1<<14, func(from, to int) (indices []uint32) {
@@ -171,5 +174,6 @@ func flows(p *ledger.Payments, wanted func(uint32) bool) []Flow {
 	return list
 }
 
-// exact rounds a sum to the four decimals of an amount, so that the order of rows does not show.
+// roundAmount rounds sum to four decimals, the precision of amounts, so that totals do not depend
+// on row order.
 func exact(sum float64) float64 { return math.Round(sum*1e4) / 1e4 }

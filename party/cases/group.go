@@ -8,16 +8,16 @@ import (
 	"riskprop/party/parallel"
 )
 
-// role is what a counterparty is to an account of the bank.
+// role indicates whether a counterparty pays an account of the bank or is paid by it.
 type role int
 
 const (
 	pays role = iota
 	isPaid
-	roles // their number
+	roles // number of roles
 )
 
-// sides returns the side of a payment that has the role, and the other one.
+// sides returns a payment's two endpoints, the one with role r first.
 func (r role) sides(from, to uint32) (counterparty, account uint32) {
 	if r == pays {
 		return from, to
@@ -25,27 +25,28 @@ func (r role) sides(from, to uint32) (counterparty, account uint32) {
 	return to, from
 }
 
-// network has the alerts and all accounts next to them, as numbers of [ledger.Payments].
+// network is the graph of alerts and their counterparties. Accounts are numbered as in
+// [ledger.Payments].
 type network struct {
 	endpoints []ledger.Endpoint
 	nobody    uint32
-	places    []int32   // by account: 1 + its index among the alerts, -1 for a suspect, or 0
-	turnover  []float64 // by alert
-	flows     []Flow    // from and to the alerts
+	places    []int32   // for each account, its alert index plus 1, -1 for a suspect, or 0 otherwise
+	turnover  []float64 // turnover of each alert
+	flows     []Flow    // flows to or from the alerts
 
-	circles map[uint32]*circle // by counterparty of an alert
+	circles map[uint32]*circle // statistics for each counterparty of an alert
 }
 
-// circle has the accounts of the bank that a counterparty deals with.
+// contactStats counts the bank's accounts that trade with one counterparty.
 type circle struct {
-	others, suspects int // accounts that are no alerts, in either direction
+	others, suspects int // numbers of ordinary and suspect accounts, in either direction
 
-	// By the role that the counterparty has for them.
+	// These arrays are indexed by the counterparty's role.
 	alerts [roles]int
-	amount [roles]float64 // of all alerts together
-	peers  [roles]int     // other accounts with sums like theirs
+	amount [roles]float64 // total amount traded with alerts
+	peers  [roles]int     // number of ordinary accounts with amounts comparable to the alerts'
 
-	joins bool // alerts share it; group sets this
+	joins bool // whether the counterparty links several alerts; set by group
 }
 
 func newNetwork(p *ledger.Payments, alerts, suspects []int) *network {
@@ -74,11 +75,11 @@ func newNetwork(p *ledger.Payments, alerts, suspects []int) *network {
 	return n
 }
 
-// countOthers adds the accounts that are no alerts to the circles.
+// countOthers counts the non-alert accounts that trade with each counterparty in n.contacts.
 func (n *network) countOthers(rows []ledger.Payment) {
 	centres := slices.Sorted(maps.Keys(n.circles))
 	none := uint32(len(centres))
-	keys := slices.Repeat([]uint32{none}, len(n.endpoints)) // by account: its index in centres
+	keys := slices.Repeat([]uint32{none}, len(n.endpoints)) // maps an account to its index in centres
 	for i, centre := range centres {
 		keys[centre] = uint32(i)
 	}
@@ -88,7 +89,8 @@ func (n *network) countOthers(rows []ledger.Payment) {
 	parallel.Each(len(centres), 8, func(i int) { n.countAround(centres[i], rows, groups.Of(uint32(i))) })
 }
 
-// countAround does so for one counterparty, given the indices of its rows.
+// countAround counts the non-alert accounts that trade with centre. indices selects centre's
+// payments in rows.
 func (n *network) countAround(centre uint32, rows []ledger.Payment, indices []uint32) {
 	sums := make(map[uint32][roles]float64) // by account
 	for _, i := range indices {
@@ -116,35 +118,39 @@ func (n *network) countAround(centre uint32, rows []ledger.Payment, indices []ui
 	}
 }
 
-// crowded reports whether the counterparty is a business, whatever the alerts pay or get.
+// crowded reports whether the counterparty trades with enough ordinary accounts to be considered a
+// business, regardless of amounts.
 func (c *circle) crowded(r role) bool { return c.others >= crowd && c.others > c.alerts[r] }
 
-// routine reports whether the counterparty treats the alerts like several other accounts.
+// routine reports whether enough ordinary accounts trade amounts comparable to the alerts'; see
+// [Party.Alike].
 func (c *circle) routine(r role) bool { return c.peers[r] >= several && c.peers[r] >= c.alerts[r] }
 
 // common implements [Party.Common].
 func (c *circle) common(r role) bool { return c.crowded(r) || c.routine(r) }
 
-// alert returns the index of an account among the alerts, or a negative number.
+// alert returns account's index among the alerts, or a negative number if it is not an alert.
 func (n *network) alert(account uint32) int { return int(n.places[account]) - 1 }
 
-// matters reports whether a flow is significant for one of its sides, which is an alert.
+// isSignificant reports whether f is a significant share of the turnover of alert, its payer or
+// payee.
 func (n *network) matters(f Flow, alert uint32) bool {
 	return f.Amount >= significant*n.turnover[n.alert(alert)]
 }
 
-// binds reports whether a flow between two alerts is special to the one that has a role. That one
-// can be an employer or a shop too, but also a front for the other.
+// isDistinctive reports whether f, a flow between two alerts, stands out from the ordinary business
+// of the alert with role r. That alert may be an employer or shop, yet still be a front for the
+// other.
 func (n *network) binds(f Flow, r role) bool {
 	alert, _ := r.sides(f.from, f.to)
 	c := n.circles[alert]
 	return !c.routine(r) && (!c.crowded(r) || n.matters(f, alert))
 }
 
-// group returns the alerts as sets that belong together.
+// group partitions the alerts into one set per case.
 func (n *network) group() sets {
 	groups := newSets(len(n.turnover))
-	first := make(map[uint32]int) // by counterparty: an alert for which it is significant
+	first := make(map[uint32]int) // first alert for which each counterparty is significant
 	for _, f := range n.flows {
 		from, to := n.alert(f.from), n.alert(f.to)
 		if from >= 0 && to >= 0 {

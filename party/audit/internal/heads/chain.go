@@ -1,6 +1,6 @@
-// Package heads reads what the signed heads on a log prove without their parts: which sessions
-// began, who took part, and which transcripts a majority signed. The heads and manifests are all
-// that remains of a retired log.
+// Package heads determines from a log's heads alone which sessions began, who took part, and which
+// transcripts a majority signed. A head is the signed record that ends a member's turn in a round.
+// Heads and manifests are all that remains of a retired log.
 package heads
 
 import (
@@ -15,20 +15,20 @@ import (
 	"riskprop/schema"
 )
 
-// Chain is what the heads of a session show without their parts.
+// Chain holds a session's heads and the sequence of transcripts that they prove.
 type Chain struct {
 	party.Session
-	Senders map[string]bool        // under whose names there are heads, valid or not
-	rounds  map[int][]schema.Event // the valid heads, without votes and aborts
-	pages   map[[32]byte][32]byte  // by the digest of each page, that of the page before
+	Senders map[string]bool        // sender names of all heads, including invalid heads
+	rounds  map[int][]schema.Event // valid heads by round, excluding votes and aborts
+	pages   map[[32]byte][32]byte  // maps a page's digest to the previous page's digest
 	votes   []schema.Event
 	Aborts  []schema.Event
 
-	// trail has the initial transcript, and each that follows from it and that a majority has signed.
+	// trail lists the initial transcript, followed by each successor that a majority signed.
 	trail []position
 }
 
-// position is a round and the transcript before it.
+// position is a round number and the transcript hash at the start of that round.
 type position struct {
 	round      int
 	transcript [32]byte
@@ -67,7 +67,7 @@ func (c *Chain) add(r bus.Record) error {
 	return nil
 }
 
-// next returns the position that a majority has signed after a round.
+// next returns the position that follows at, or false if no majority signed one.
 func (c *Chain) next(at position) (position, bool) {
 	next := position{at.round + 1, at.after(c.digestsAt(at), 0)}
 	if c.isMajority(sendersOf(c.headsAt(next))) {
@@ -82,7 +82,7 @@ func (c *Chain) next(at position) (position, bool) {
 	return position{}, false
 }
 
-// headsAt returns the heads that continue a transcript, and have all their pages.
+// headsAt returns the heads signed at the given position, omitting any with a missing page.
 func (c *Chain) headsAt(at position) []schema.Event {
 	return slices.DeleteFunc(slices.Clone(c.rounds[at.round]), func(e schema.Event) bool {
 		if e.Head.Transcript != at.transcript {
@@ -101,7 +101,7 @@ func (c *Chain) votesAt(at position) []schema.Event {
 	return slices.DeleteFunc(slices.Clone(c.votes), other)
 }
 
-// digestsAt returns the digests of the heads that continue a transcript, by member.
+// digestsAt returns the digests of the heads signed at the given position, indexed by member.
 func (c *Chain) digestsAt(at position) [][32]byte {
 	digests := make([][32]byte, c.Roster.Len())
 	for _, e := range c.headsAt(at) {
@@ -110,7 +110,7 @@ func (c *Chain) digestsAt(at position) [][32]byte {
 	return digests
 }
 
-// after returns the transcript after a round that has gone on without some members.
+// after returns the transcript that results from completing the round without the absent members.
 func (at position) after(digests [][32]byte, absent schema.Members) [32]byte {
 	digests = slices.Clone(digests)
 	for member := range digests {
@@ -121,8 +121,9 @@ func (at position) after(digests [][32]byte, absent schema.Members) [32]byte {
 	return schema.NextTranscript(at.transcript, at.round, digests)
 }
 
-// endings returns the transcripts that a round decided by votes may lead to. No head says whose
-// parts were wrong, so it tries the suspects together, and each member alone.
+// possibleTranscripts returns the transcripts that may result from a round decided by votes. Heads
+// do not reveal who sent invalid parts, so it tries excluding all suspects together and each member
+// individually.
 func (c *Chain) endings(at position, suspects schema.Members) (list [][32]byte) {
 	choices := map[schema.Members]bool{0: true}
 	for _, vote := range c.votesAt(at) {
@@ -140,30 +141,32 @@ func (c *Chain) endings(at position, suspects schema.Members) (list [][32]byte) 
 
 func (c *Chain) last() position { return c.trail[len(c.trail)-1] }
 
-// endsIn reports whether a transcript, in hexadecimal, follows from the last round.
+// endsIn reports whether the hex-encoded transcript is a possible result of the last round.
 func (c *Chain) endsIn(transcript string, without []string) bool {
 	same := func(t [32]byte) bool { return fmt.Sprintf("%x", t) == transcript }
 	return slices.ContainsFunc(c.endings(c.last(), c.setOf(without)), same)
 }
 
-// leadsTo reports whether a transcript, in hexadecimal, is the one before or after any round.
+// leadsTo reports whether the hex-encoded transcript occurs at the start or end of any round.
 func (c *Chain) leadsTo(transcript string, without []string) bool {
 	same := func(at position) bool { return fmt.Sprintf("%x", at.transcript) == transcript }
 	return slices.ContainsFunc(c.trail, same) || c.endsIn(transcript, without)
 }
 
-// StopsAt reports whether no majority has got beyond a transcript, given in hexadecimal.
+// StopsAt reports whether the chain ends at the hex-encoded transcript and no majority advanced
+// further.
 func (c *Chain) StopsAt(transcript string) bool {
 	last := c.last()
 	later := slices.DeleteFunc(slices.Clone(c.Aborts), func(e schema.Event) bool {
-		return e.Slot.Round <= last.round+2 // a member that has sent the next head aborts in the slot after it
+		// A member that already sent its head for last.round+1 aborts in last.round+2.
+		return e.Slot.Round <= last.round+2
 	})
 	isLast := fmt.Sprintf("%x", last.transcript) == transcript || c.endsIn(transcript, nil)
 	return isLast && !c.isMajority(sendersOf(later)|c.sendersAfter(last.round))
 }
 
-// Confirms reports whether the chain has a transcript, given in hexadecimal. The chain of an
-// unknown roster cannot be followed, and so refutes no transcript.
+// Confirms reports whether the chain contains the hex-encoded transcript. It also returns true if
+// the roster is unknown, because the chain then cannot be checked.
 func (c *Chain) Confirms(transcript string) bool {
 	unknown := len(c.headsAt(c.trail[0])) == 0 && len(c.Senders) >= schema.MinMembers
 	silent := c.names(sendersOf(c.rounds[0]) &^ sendersOf(c.votesAt(c.last())))
@@ -173,17 +176,17 @@ func (c *Chain) Confirms(transcript string) bool {
 // Len returns the number of transcripts in the chain, including the initial one.
 func (c *Chain) Len() int { return len(c.trail) }
 
-// Contains reports whether another chain is the beginning of this one, or all of it.
+// Contains reports whether other is a prefix of c or equal to it.
 func (c *Chain) Contains(other *Chain) bool { return slices.Contains(c.trail, other.last()) }
 
-// Starters returns the members that have signed a first head.
+// Starters returns the members that signed a head in round 0.
 func (c *Chain) Starters() []string { return c.names(sendersOf(c.rounds[0])) }
 
 // ReachedVoting reports whether a majority has voted in any round. Members vote only after they
 // have sent their scores.
 func (c *Chain) ReachedVoting() bool { return c.isMajority(sendersOf(c.votes)) }
 
-// sendersAfter returns the members with a head in any later round.
+// sendersAfter returns the members that signed a head after the given round.
 func (c *Chain) sendersAfter(round int) (senders schema.Members) {
 	for number, heads := range c.rounds {
 		if number > round {
@@ -193,16 +196,18 @@ func (c *Chain) sendersAfter(round int) (senders schema.Members) {
 	return senders
 }
 
-// IsJoint reports whether all members have begun the session, or several have gone on in it. A
-// single member can write any number of other sessions.
+// IsJoint reports whether all members began the session or at least two continued past round 0. A
+// single member can fabricate any number of sessions that fail this test.
 func (c *Chain) IsJoint() bool {
 	return len(c.rounds[0]) == c.Roster.Len() || c.sendersAfter(0).Len() > 1
 }
 
-// IsVoted reports whether a majority has voted on the last round, as it does when it opens scores.
+// IsVoted reports whether a majority voted on the last round, which happens when scores are
+// decrypted.
 func (c *Chain) IsVoted() bool { return c.isMajority(sendersOf(c.votesAt(c.last()))) }
 
-// gap says which heads are missing by the signatures of a majority, or returns "".
+// describeGap returns a message if a majority's signatures prove that heads are missing, and ""
+// otherwise.
 func (c *Chain) gap() string {
 	last := c.last()
 	onTrail := func(vote schema.Event) bool {
@@ -211,7 +216,8 @@ func (c *Chain) gap() string {
 	if c.isMajority(c.sendersAfter(last.round) | sendersOf(slices.DeleteFunc(slices.Clone(c.votes), onTrail))) {
 		return fmt.Sprintf("the transcript hashes stop matching after round %d", last.round)
 	}
-	// A member is absent from the first voted round only if a vote lists it, or it has left.
+	// In the first round with votes, every member must have a head unless it aborted or a vote
+	// lists it as absent.
 	missing := sendersOf(c.rounds[last.round-1]) &^ c.sendersAfter(last.round-1) &^ sendersOf(c.Aborts)
 	for _, vote := range c.votesAt(last) {
 		missing &^= c.setOf(vote.Head.Absent)

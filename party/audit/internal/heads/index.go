@@ -11,19 +11,21 @@ import (
 	"riskprop/schema"
 )
 
-// maxCached is how many bytes of a live log's heads an index keeps. It fetches the rest on demand.
+// maxCached limits the bytes of heads that an index caches from a live log. The rest are fetched on
+// demand.
 const maxCached = 512 << 20
 
-// index is a snapshot of a log's heads. Parts come from the log itself.
+// index is a snapshot of a log's heads. Message parts are read from the underlying log.
 type index struct {
 	bus.Log
-	heads     []*bus.Record            // in the order of the log; Data is nil unless it is cached
-	bySession map[string][]*bus.Record // with the events that name the session
+	heads     []*bus.Record            // in log order; Data is nil unless cached
+	bySession map[string][]*bus.Record // each session's heads and the events that refer to it
 	bySubject map[string]*bus.Record
 }
 
-// Index returns a snapshot of a log in which reading a session does not scan the others. Use it to
-// go through all sessions, since any member can begin thousands. The caller still closes the log.
+// Index returns a snapshot of log in which one session can be read without scanning the others. Use
+// it when iterating over all sessions, since any member can create thousands. The caller must still
+// close log.
 func Index(ctx context.Context, log bus.Log) (bus.Log, error) {
 	room := maxCached
 	switch log.(type) {
@@ -57,14 +59,15 @@ func (x *index) add(r *bus.Record) {
 	}
 }
 
-// sessionIn returns the session's token in a subject or filter.
+// sessionIn returns the session ID token of a subject or filter.
 func sessionIn(subject string) string {
 	_, rest, _ := strings.Cut(subject, ".")
 	id, _, _ := strings.Cut(rest, ".")
 	return id
 }
 
-// Only returns a view with the heads and events of one session, for client.Starts.
+// Only returns a view restricted to the heads and events of session id. It is used by
+// client.Starts.
 func (x *index) Only(id string) bus.Log {
 	view := *x
 	view.heads = x.bySession[id]

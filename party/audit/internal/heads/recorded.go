@@ -17,7 +17,7 @@ const (
 	StatusResult     = "result"
 	StatusFailed     = "failed"
 	StatusUnfinished = "unfinished"
-	StatusUnverified = "unverified" // refuted, or impossible to replay
+	StatusUnverified = "unverified" // failed verification or cannot be replayed
 	StatusLost       = "lost"
 )
 
@@ -32,8 +32,8 @@ func FindReplay(replays []evidence.Replay, named party.Session) (evidence.Replay
 	return replays[at], true
 }
 
-// Contradiction says why a recorded replay cannot be that of these heads, or returns "". described
-// is nil if the session has no valid manifest.
+// Contradiction explains how the recorded replay r conflicts with the heads, or returns "" if it
+// does not. described is nil if the session has no valid manifest.
 func (c *Chain) Contradiction(r evidence.Replay, described *session.Description) string {
 	switch {
 	case r.Status == StatusUnverified && r.Released == nil:
@@ -54,12 +54,12 @@ func (c *Chain) Contradiction(r evidence.Replay, described *session.Description)
 	return ""
 }
 
-// partOverhead bounds the bytes of a part beyond its data.
+// partOverhead is the maximum encoding overhead of a message part, in bytes.
 const partOverhead = 40
 
-// checkReleased compares recorded counts with the signed budgets, and with the signed size of the
-// round "release". That round carries a mask for each released score, padded to whole words, so its
-// size bounds the counts.
+// checkReleased checks the recorded counts of released scores against the signed budgets and the
+// signed size of the "release" round. That round carries one mask per released score, padded to
+// whole words, so its size bounds the counts.
 func (c *Chain) checkReleased(released map[string]int, described *session.Description) string {
 	m := described.Propagate
 	if m.AlertShare == 0 || len(released) != c.Roster.Len() {
@@ -79,7 +79,7 @@ func (c *Chain) checkReleased(released map[string]int, described *session.Descri
 		for _, part := range head.Head.Parts {
 			excess += int(part.Size)
 		}
-		paged := head.Head.Before != [32]byte{} // it lists only the last parts
+		paged := head.Head.Before != [32]byte{} // a head with pages lists only its last parts
 		return !paged && (excess < 0 || excess > partOverhead*len(head.Head.Parts))
 	})
 	if !c.isMajority(sendersOf(fitting)) {

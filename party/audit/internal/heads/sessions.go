@@ -12,8 +12,8 @@ import (
 	"riskprop/schema"
 )
 
-// Sessions returns the sessions of a log in which a member has signed a manifest since a time, in
-// the order in which they began. others are the ids of those that none of the rosters can read.
+// Sessions returns the sessions in log for which a member signed a manifest at or after since, in
+// starting order. others lists the IDs of sessions whose signatures match none of c's rosters.
 func Sessions(
 	ctx context.Context, log bus.Log, c *config.Consortium, since time.Time,
 ) (sessions []party.Session, others []string, err error) {
@@ -33,7 +33,7 @@ func Sessions(
 			return nil
 		}
 		slot, err := schema.ParseSubject(r.Subject)
-		head, wrong := schema.DecodeHead(r.Data) // whoever has signed it
+		head, wrong := schema.DecodeHead(r.Data) // does not verify the signature
 		if err == nil && wrong == nil && len(head.Parts) > 0 && !unread[slot.Session] {
 			unread[slot.Session] = true
 			others = append(others, slot.Session)

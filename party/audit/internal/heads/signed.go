@@ -9,12 +9,12 @@ import (
 	"riskprop/schema"
 )
 
-// SignedTerms returns the members that have begun a session on some terms, by the digest of those
-// terms. Of each member, the last starting event before its first head counts. The records are
-// those of client.Starts, or the events of an export.
+// SignedTerms groups a session's members by the digest of the terms they signed. It uses each
+// member's last starting event before its first head. records come from client.Starts or from an
+// export's events.
 func SignedTerms(records []bus.Record, named party.Session) map[[32]byte]schema.Members {
 	var begun schema.Members
-	last := make(map[int][32]byte) // by member
+	last := make(map[int][32]byte) // latest terms digest of each member
 	for _, r := range records {
 		record, err := schema.Open(r.Subject, r.Data, named.Roster)
 		if err != nil || record.Head == nil || begun.Has(record.Sender) {
@@ -34,7 +34,8 @@ func SignedTerms(records []bus.Record, named party.Session) map[[32]byte]schema.
 	return signers
 }
 
-// Excess names the first announcement above its ceiling, or returns "".
+// Excess describes the first member that announced more accounts than its ceiling, or returns "" if
+// none did.
 func Excess(s *session.Description, ceilings map[string]int) string {
 	for _, name := range s.Roster.Names() {
 		if ceiling, agreed := ceilings[name]; agreed && s.Accounts[name] > ceiling {

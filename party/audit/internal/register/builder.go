@@ -1,9 +1,9 @@
 // Package register compares the months of an invitation with the sessions that took place.
 //
-// A [Survey] collects the sessions and the banks' statements from logs and files. [Build] merges
-// the copies of each session (entry.go), identifies the terms that its members signed (editions.go),
-// compares it with them (terms.go), looks for sessions that only a bank's files still record
-// (marks.go), and gives each month its state (months.go), unless the sources cannot tell (gaps.go).
+// A [Survey] collects sessions and the banks' statements from logs and files. [Build] merges the
+// copies of each session (entry.go), identifies the terms that its members signed (editions.go),
+// checks the session against them (terms.go), finds sessions recorded only in a bank's own files
+// (marks.go), assigns each month a state (months.go), and flags incomplete evidence (gaps.go).
 // Package audit opens the sources, replays the sessions, and prints the result.
 package register
 
@@ -23,50 +23,51 @@ import (
 	"riskprop/schema"
 )
 
-// Options say what a register covers, and who makes it.
+// Options specifies the period that a register covers and the party that builds it.
 type Options struct {
-	Since       time.Time     // earlier months are left out, unless they have a later session; may be zero
-	Until       string        // the last month; may be empty
-	Party       *config.Party // whose own records are compared with the logs; nil offline
-	Readable    []string      // the logs that the party can ask for; nil offline
-	HasEvidence bool          // the user has named folders of evidence
+	Since       time.Time     // if set, omit earlier months unless they have a session since this time
+	Until       string        // last month to include; empty means no limit
+	Party       *config.Party // party whose own records are compared with the logs; nil when offline
+	Readable    []string      // logs that Party may read; nil when offline
+	HasEvidence bool          // whether the user specified evidence folders
 
 	Verifier Verifier
 	Now      func() time.Time
 	Hooks    client.Hooks
 }
 
-// Verifier audits single sessions. An error means that a source could not be read.
+// Verifier audits individual sessions. Its methods return an error if a source cannot be read.
 type Verifier interface {
 	// Replay replays a session on a live log or in an export.
 	Replay(context.Context, Copy) (evidence.Replay, error)
 
-	// Breach says how a session breaks the terms that its members signed, or returns "".
+	// Breach describes how a session violates the terms its members signed, or returns "" if it
+	// complies.
 	Breach(context.Context, *Source, *session.Description) (string, error)
 }
 
-// Copy is a session as one source has it.
+// Copy is one source's copy of a session.
 type Copy struct {
 	Session   party.Session
-	Described *session.Description // nil without a valid manifest
+	Described *session.Description // nil if the session has no valid manifest
 	Source    *Source
-	KeySource *Source // where its key generation can be replayed
-	Recent    bool    // a member began it at or after Options.Since
+	KeySource *Source // source for replaying the session's key generation
+	Recent    bool    // whether a member joined at or after Options.Since
 }
 
 // Result is the content of a register.
 type Result struct {
 	From, Until    string
-	Omitted        []string // the months between them that Options.Since leaves out
-	UncheckedUntil string   // the last month of a first log that is missing, and may never have existed
+	Omitted        []string // months between From and Until that Options.Since excludes
+	UncheckedUntil string   // last month of the first log, if that log is missing and may never have existed
 	Months         []*Row
-	Outside        []*Entry // the sessions of no month that has a row
-	Others         []string // ids of the recent sessions that no known roster can read
+	Outside        []*Entry // sessions that belong to no row in Months
+	Others         []string // IDs of recent sessions whose signatures match no known roster
 	Deviations     texts
 	Notes          texts
 }
 
-// builder turns a survey into a result.
+// builder builds a Result from a Survey.
 type builder struct {
 	Options
 	survey *Survey
@@ -74,7 +75,7 @@ type builder struct {
 	result *Result
 }
 
-// Build has the surveyed sessions verified, and compares them with the months of the invitation.
+// Build verifies the sessions in v and compares them with the months of the invitation.
 func Build(ctx context.Context, v *Survey, o Options) (*Result, error) {
 	b := &builder{Options: o, survey: v, recent: make(map[string]bool), result: new(Result)}
 	entries, err := b.examineAll(ctx)
@@ -93,8 +94,8 @@ func Build(ctx context.Context, v *Survey, o Options) (*Result, error) {
 	return b.result, nil
 }
 
-// wants reports whether the register covers a month. A covered month lists all its sessions,
-// including those before Since.
+// covers reports whether the register includes month. An included month lists all its sessions,
+// even those before Since.
 func (b *builder) wants(month string) bool {
 	if b.isAfterPeriod(month) {
 		return false
@@ -104,7 +105,8 @@ func (b *builder) wants(month string) bool {
 
 func (b *builder) isAfterPeriod(month string) bool { return b.Until != "" && month > b.Until }
 
-// examineAll returns the wanted sessions, each once, in the order in which they began.
+// examineAll verifies the sessions in the register's period and returns one entry for each, in
+// starting order.
 func (b *builder) examineAll(ctx context.Context) ([]*Entry, error) {
 	for _, e := range b.survey.entries {
 		b.recent[e.month] = b.recent[e.month] || !e.joined.Before(b.Since)
@@ -121,7 +123,7 @@ func (b *builder) examineAll(ctx context.Context) ([]*Entry, error) {
 		if e.Status == heads.StatusUnverified && (e.isJoint() || e.RecordedBy != "" || e.source.IsExport) {
 			unverified = append(unverified, e)
 		}
-		if len(e.chain.Senders) > 0 { // a key generation of an earlier consortium has none
+		if len(e.chain.Senders) > 0 { // an earlier consortium's key generation has no senders
 			copies = append(copies, e)
 		}
 	}
@@ -141,7 +143,7 @@ func (b *builder) examineAll(ctx context.Context) ([]*Entry, error) {
 	return entries, nil
 }
 
-// examine replays a copy of a session, or checks the record of its replay.
+// examine replays one copy of a session. For saved heads, it checks the recorded replay instead.
 func (b *builder) examine(ctx context.Context, e *Entry) error {
 	if err := e.readHeads(ctx); err != nil {
 		return err
@@ -170,10 +172,11 @@ func (b *builder) examine(ctx context.Context, e *Entry) error {
 	return nil
 }
 
-// reportUnverified adds a deviation to each copy that fails verification, or a note if it is only a
-// spoiled attempt. An export may have been altered, so its log must fail at the same point.
+// reportUnverified adds a deviation to each copy that failed verification, or just a note if the
+// attempt stopped before scores were sent. Exports may have been altered, so they get the note only
+// if the log fails at the same point.
 func (b *builder) reportUnverified(ctx context.Context, copies []*Entry) error {
-	spoiled := make(map[evidence.Name]string) // the last transcripts on logs and in saved heads
+	spoiled := make(map[evidence.Name]string) // final transcripts of spoiled attempts, ignoring exports
 	for _, e := range copies {
 		if e.described == nil {
 			continue
@@ -190,7 +193,7 @@ func (b *builder) reportUnverified(ctx context.Context, copies []*Entry) error {
 	for _, e := range copies {
 		noRun := spoiled[e.Name] == e.Transcript && e.isSpoiled()
 		if noRun {
-			e.Released = map[string]int{} // as opposed to unknown
+			e.Released = map[string]int{} // none released; nil would mean unknown
 		}
 		if !noRun || e.breached {
 			e.Deviations.addf("%s (%s)", e.Outcome, e.Source)
@@ -202,8 +205,8 @@ func (b *builder) reportUnverified(ctx context.Context, copies []*Entry) error {
 	return nil
 }
 
-// takeRecord completes an entry from saved heads with the saver's replay, unless signed data
-// contradict that.
+// applyRecordedReplay fills in e from the replay result stored with its saved heads. If signed data
+// contradicts that result, e is marked unverified.
 func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
 	r, found := heads.FindReplay(e.source.Saved.Replays, e.named)
 	if !found && !e.chain.IsJoint() {
@@ -232,28 +235,30 @@ func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
 	return nil
 }
 
-// checkKept adds a deviation if a file has more of a session than its log. Saved heads stand in for
-// a log that does not answer.
+// checkLogComplete adds a deviation if a file holds records of e's session that are missing from
+// the log. If the live log is unavailable, its saved heads are checked instead.
 func (b *builder) checkKept(e *Entry) {
 	name := e.Log
 	if name == "" && e.Terms != "" && e.Terms != TermsOther {
 		history := b.survey.History(e.month)
 		name = history[0].Excerpt().Log
 		if slices.ContainsFunc(history, func(t config.Terms) bool { return !b.survey.hasLog(t.Excerpt().Log) }) {
-			return // an export need not name its log
+			return // the export names no log, and may come from an unavailable one
 		}
 	}
 	live := slices.ContainsFunc(b.survey.logs, func(s *Source) bool { return s.LogName == name && s.Saved == nil })
 	keeps := func(other *Entry) bool {
-		return !other.source.IsExport && (other.source.Saved == nil || !live) &&
-			other.chain != nil && other.chain.Contains(e.chain) // a copy outside the period has no chain
+		representsLog := !other.source.IsExport && (other.source.Saved == nil || !live)
+		// A copy outside the register's period has a nil chain.
+		return representsLog && other.chain != nil && other.chain.Contains(e.chain)
 	}
 	if b.survey.hasLog(name) && !slices.ContainsFunc(b.survey.copies[e.Name], keeps) {
 		e.Deviations.addf("the log %s has lost records of this session that %s has", name, e.Source)
 	}
 }
 
-// addLost adds the sessions that only the members' events, or the bank's own files, still show.
+// addLost adds the sessions that are missing from the logs but recorded in members' events or the
+// bank's own files.
 func (b *builder) addLost(ctx context.Context, entries []*Entry) ([]*Entry, error) {
 	find := func(proto, id string) int {
 		return slices.IndexFunc(entries, func(e *Entry) bool { return e.Protocol == proto && e.Session == id })

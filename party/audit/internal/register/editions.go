@@ -12,11 +12,11 @@ import (
 	"riskprop/schema"
 )
 
-// How a session relates to the terms of its month.
+// Values of Entry.Terms, which relates a session to its month's terms.
 const (
 	TermsAgreed   = "agreed"
-	TermsEarlier  = "earlier"  // its members signed an edition that may have been the latest at its time
-	TermsUnsigned = "unsigned" // it fits an edition, and no event shows that its members had that one
+	TermsEarlier  = "earlier"  // the members signed an older edition that may have been current then
+	TermsUnsigned = "unsigned" // matches an edition, but no event shows that the members used it
 	TermsOther    = "other"
 )
 
@@ -72,15 +72,15 @@ func (e *Entry) isAttemptOf(t config.Terms) bool { return client.MonthTerms(t).O
 
 func (e *Entry) isSigned() bool { return e.signed != [32]byte{} }
 
-// isOriginal reports whether some terms date from the first edition, still apply, and are the only
-// ones that a session of this name ever had. They need no events to be identified.
+// isOriginal reports whether t dates from the first edition, still applies, and is the only set of
+// terms that e's session ID ever had. Such terms can be identified without signed events.
 func (v *Survey) isOriginal(e *Entry, t, latest config.Terms) bool {
 	isRival := func(other config.Terms) bool { return other.Digest != t.Digest && e.isAttemptOf(other) }
 	return t.Digest == latest.Digest && !slices.ContainsFunc(v.History(e.month), isRival) && v.existed(t, 1)
 }
 
-// isDisputed reports whether more members than the threshold had other terms in their last event
-// before they began a session.
+// isDisputed reports whether more than a threshold of members stated terms other than t in their
+// last event before joining e's session.
 func (v *Survey) isDisputed(e *Entry, t config.Terms) bool {
 	last := make(map[string]statement)
 	for _, s := range v.bySession[e.Session] {
@@ -92,7 +92,8 @@ func (v *Survey) isDisputed(e *Entry, t config.Terms) bool {
 	return len(last) > t.Threshold()
 }
 
-// credibleTerms returns the only digest that more members than the threshold have signed, or zero.
+// credibleTerms returns the digest signed by more than threshold members, or zero unless exactly
+// one qualifies.
 func credibleTerms(signers map[[32]byte]schema.Members, threshold int) [32]byte {
 	digests := slices.DeleteFunc(slices.Collect(maps.Keys(signers)), func(digest [32]byte) bool {
 		return signers[digest].Len() <= threshold
@@ -103,8 +104,9 @@ func credibleTerms(signers map[[32]byte]schema.Members, threshold int) [32]byte 
 	return digests[0]
 }
 
-// followedTerms returns the terms that a session's members signed, and how it breaks them. Without
-// such signatures, it looks for any terms that the session fits and that they can have joined.
+// followedTerms returns the terms that e's members signed and e's deviations from them. If no
+// signed terms are known, it looks for matching terms in an edition that the members could have had
+// at the time.
 func (v *Survey) followedTerms(e *Entry, history []config.Terms) (config.Terms, texts) {
 	if e.isSigned() {
 		for _, t := range history {
@@ -130,14 +132,16 @@ func (v *Survey) followedTerms(e *Entry, history []config.Terms) (config.Terms, 
 	return config.Terms{}, deviations
 }
 
-// existed reports whether any edition up to a given one had some terms. Edition 0 is the latest.
+// existed reports whether t appears in the given edition or an earlier one. Edition 0 means the
+// latest.
 func (v *Survey) existed(t config.Terms, edition int) bool {
 	same := func(other config.Terms) bool { return other.Digest == t.Digest }
 	return edition == 0 || slices.ContainsFunc(v.known.Invitation.AsOf(edition).History(t.Month), same)
 }
 
-// joinedEdition returns an edition beyond which an honest member had not come when a session began,
-// or 0 if too few have written an event since. Each member's highest edition up to that event counts.
+// editionBound returns an upper bound on the edition that at least one honest member had when e's
+// session began. It uses each member's highest edition up to its first event after the start, and
+// returns 0 if too few members have such an event.
 func (v *Survey) joinedEdition(e *Entry, t config.Terms) int {
 	statements := slices.SortedStableFunc(slices.Values(v.statements), func(a, b statement) int {
 		return a.stored.Compare(b.stored)
@@ -163,9 +167,10 @@ func (v *Survey) joinedEdition(e *Entry, t config.Terms) int {
 	return editions[t.Threshold()]
 }
 
-// checkSuperseded returns the deviations of a session that follows an earlier edition. Editions have
-// no dates, so there are none unless the members had accepted a later one before it began, or it
-// uses a retired key. An attempt that the members signed for, and that sent no scores, may do that.
+// checkSuperseded returns the deviations of a session that follows an older edition. Editions are
+// undated, so the session deviates only if the members had already accepted a later edition or it
+// uses a retired key. Retired keys are tolerated in an attempt that has signed terms and sent no
+// scores.
 func (v *Survey) checkSuperseded(e *Entry, followed, latest config.Terms) texts {
 	informed, credible := v.stated(e.month, v.statements, func(s statement) bool {
 		return int(s.Edition) > followed.Edition && s.stored.Before(e.Began)
@@ -182,8 +187,8 @@ func (v *Survey) checkSuperseded(e *Entry, followed, latest config.Terms) texts 
 	return e.differences(followed, latest)
 }
 
-// differences lists how a session on some terms differs from the latest, also in what its manifest
-// lacks.
+// differences lists how e, which ran on the followed terms, differs from latest, including settings
+// that manifests do not record.
 func (e *Entry) differences(followed, latest config.Terms) texts {
 	list := e.departures(latest)
 	a, b := followed.Excerpt(), latest.Excerpt()
@@ -192,7 +197,7 @@ func (e *Entry) differences(followed, latest config.Terms) texts {
 		"start_by": a.StartBy != b.StartBy, "mean_score": a.MeanScore != b.MeanScore,
 		"the ceilings": !maps.Equal(a.Ceilings, b.Ceilings), "the invitation's version": a.Version != b.Version,
 		"the file of bank codes":    followed.Codes != latest.Codes,
-		"the members or their keys": otherRoster && list == nil, // otherwise the departures say how
+		"the members or their keys": otherRoster && list == nil, // otherwise list already has the details
 		"the log":                   a.Log != b.Log && e.Log == "",
 	}
 	maps.DeleteFunc(changed, func(_ string, differs bool) bool { return !differs })

@@ -17,34 +17,34 @@ import (
 	"riskprop/schema"
 )
 
-// Entry is a session in the register. Until [merge], each copy of a session has its own.
+// Entry is a session in the register. Before [merge], each copy of a session has a separate Entry.
 type Entry struct {
 	evidence.Replay
 	Log         string
 	Source      string
-	RecordedBy  string   // who saved the heads, if the outcome comes from that file and no replay
-	ConfirmedBy []string // other savers with the same record
+	RecordedBy  string   // party whose saved heads supplied the outcome, if any
+	ConfirmedBy []string // other parties that saved the same outcome
 	Began       time.Time
-	Members     []string // that have signed a first head
+	Members     []string // members that signed a head in round 0
 	Absent      []string
-	Terms       string // such as TermsAgreed; empty if they were not compared
-	AtMost      bool   // Released has upper bounds
+	Terms       string // a constant such as TermsAgreed; empty if the terms were not compared
+	AtMost      bool   // whether the counts in Released are only upper bounds
 	Deviations  texts
 	Notes       texts
 
 	month     string
-	signed    [32]byte             // digest of the terms in its members' starting events, or zero
-	breached  bool                 // its verification has failed because it breaks those terms
-	starts    map[string]time.Time // by member: when it sent its first head
-	maxRuns   int                  // of the terms that the session followed
+	signed    [32]byte             // digest of the terms in the members' starting events; zero if unknown
+	breached  bool                 // verification failed because the session violates its signed terms
+	starts    map[string]time.Time // when each member sent its first head
+	maxRuns   int                  // run limit in the terms that the session followed
 	joined    time.Time            // when the last member sent its first head
 	source    *Source              // nil if the session is lost
 	named     party.Session
-	described *session.Description // nil without a valid manifest
+	described *session.Description // nil if the session has no valid manifest
 	chain     *heads.Chain
 }
 
-// texts collects deviations or notes.
+// texts is a list of messages, such as deviations or notes.
 type texts []string
 
 func (t *texts) addf(format string, args ...any) { *t = append(*t, fmt.Sprintf(format, args...)) }
@@ -59,14 +59,14 @@ func (v *Survey) newEntry(proto, id, log string) *Entry {
 }
 
 func (e *Entry) noteFirstHead(r bus.Record) error {
-	slot, _ := schema.ParseSubject(r.Subject) // an invalid one names no member
+	slot, _ := schema.ParseSubject(r.Subject) // an invalid subject matches no member
 	e.joined = r.Time.UTC()
 	e.starts[slot.From] = e.joined
 	e.Began = cmp.Or(e.Began, e.joined)
 	return nil
 }
 
-// readHeads fills in what the heads alone say of a session.
+// readHeads sets e's chain, members and provisional status from the session's heads.
 func (e *Entry) readHeads(ctx context.Context) error {
 	c, err := heads.ReadChain(ctx, e.source.Log, e.named)
 	if err != nil {
@@ -87,14 +87,15 @@ func (e *Entry) readHeads(ctx context.Context) error {
 	return nil
 }
 
-// isJoint reports whether several members took part, so that no single one can have made the
-// session up. If the signatures fit no known roster, it goes by the senders in the subjects.
+// isJoint reports whether several members took part, so that no single member could have fabricated
+// the session. If the signatures match no known roster, it relies on the sender names in the
+// subjects.
 func (e *Entry) isJoint() bool {
 	return e.chain.IsJoint() || (len(e.Members) < 2 && len(e.chain.Senders)-len(e.chain.Aborts) >= schema.MinMembers)
 }
 
-// setReplay records the result of a replay. If that does not count the released scores, the
-// announced accounts and alert_share give upper bounds.
+// setReplay records the replay result r. If r has no counts of released scores, it derives upper
+// bounds from the announced accounts and alert_share.
 func (e *Entry) setReplay(r evidence.Replay) {
 	opened := e.Run || r.Status == heads.StatusResult
 	r.Run = e.Protocol == schema.Propagate && (r.Run || opened)
@@ -111,18 +112,18 @@ func (e *Entry) setReplay(r evidence.Replay) {
 	}
 }
 
-// isSpoiled reports whether a copy that fails verification is only an attempt that broke off before
-// it became a run, as after one member's false head.
+// isSpoiled reports whether a copy that failed verification is merely an attempt that stopped
+// before scores were sent, for example after one member's invalid head.
 func (e *Entry) isSpoiled() bool {
 	prefix := evidence.Replay{Status: heads.StatusUnfinished, Transcript: e.Transcript}
 	return !e.Run && e.chain.StopsAt(e.Transcript) && e.chain.Contradiction(prefix, e.described) == ""
 }
 
-// merge returns one entry for all copies of a session: the longest copy, and of those the first
-// verified one. It keeps the deviations of the other copies. Copies whose transcripts diverge count
-// as separate sessions.
+// merge combines the copies of each session into one entry with all their deviations. It keeps the
+// longest copy, breaking ties in favour of the first with a verified outcome. Copies whose
+// transcripts diverge are treated as separate sessions.
 func merge(copies []*Entry) (entries []*Entry) {
-	places := make(map[evidence.Name][]int) // in entries
+	places := make(map[evidence.Name][]int) // each session's indices in entries
 	for _, e := range copies {
 		found := slices.IndexFunc(places[e.Name], func(at int) bool { return e.isCopyOf(entries[at]) })
 		if found < 0 {
@@ -151,7 +152,7 @@ func merge(copies []*Entry) (entries []*Entry) {
 	return entries
 }
 
-// confirms reports whether two parties have saved the same record of a session.
+// confirms reports whether e and other were saved by different parties and record the same outcome.
 func (e *Entry) confirms(other *Entry) bool {
 	return e.RecordedBy != "" && other.RecordedBy != "" && e.RecordedBy != other.RecordedBy &&
 		e.Status == other.Status && e.Run == other.Run && e.Transcript == other.Transcript &&
@@ -159,7 +160,8 @@ func (e *Entry) confirms(other *Entry) bool {
 }
 
 func (e *Entry) isCopyOf(other *Entry) bool {
-	return e.Name == other.Name && (e.Log == other.Log || e.Log == "" || other.Log == "") &&
+	logsCompatible := e.Log == other.Log || e.Log == "" || other.Log == ""
+	return e.Name == other.Name && logsCompatible &&
 		(e.chain.Contains(other.chain) || other.chain.Contains(e.chain))
 }
 

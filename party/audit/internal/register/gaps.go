@@ -7,15 +7,16 @@ import (
 	"riskprop/party/config"
 )
 
-// checkEarlierRuns marks a row as incomplete if a repeat follows a session of which no source has a
-// run. That session may never have run, or a restore may have lost it. An honest consortium repeats
-// a month that it has missed, so this is no deviation.
+// checkEarlierRuns marks r as incomplete if its month was repeated but no source shows a run of a
+// superseded session. That session either never ran or was lost in a restore. This is not a
+// deviation, because honest consortia also repeat missed months.
 func (b *builder) checkEarlierRuns(r *Row) {
 	for _, t := range b.repeatedTerms(r) {
-		accounts := func(e *Entry) bool { // under version 1, a session has only one attempt
-			return e.isAttemptOf(t) && (e.Run || e.Status == heads.StatusLost || (t.Version == 1 && e.hasEnded()))
+		accountsForRun := func(e *Entry) bool {
+			onlyAttemptEnded := t.Version == 1 && e.hasEnded() // version 1 allows one attempt per session
+			return e.isAttemptOf(t) && (e.Run || e.Status == heads.StatusLost || onlyAttemptEnded)
 		}
-		if slices.ContainsFunc(r.Sessions, accounts) {
+		if slices.ContainsFunc(r.Sessions, accountsForRun) {
 			continue
 		}
 		r.Incomplete = true
@@ -29,8 +30,8 @@ func (b *builder) checkEarlierRuns(r *Row) {
 	}
 }
 
-// repeatedTerms returns the terms of the sessions that a month's repeats follow, oldest first. A
-// repeat that has run counts even if a later edition has undone it.
+// repeatedTerms returns the terms of the sessions superseded by repeats of r's month, oldest first.
+// A repeat that ran is considered even if a later edition withdrew it.
 func (b *builder) repeatedTerms(r *Row) (list []config.Terms) {
 	history := b.survey.History(r.Month)
 	var ids []string
@@ -48,9 +49,10 @@ func (b *builder) repeatedTerms(r *Row) (list []config.Terms) {
 	return list
 }
 
-// mayBeStale reports whether a month's log is known only from heads that may have been saved while
-// the month was open. The operator saves them as it deletes the log. A bank saves them as it
-// forgets the month, which can then run only if the terms spare a bank.
+// mayBeStale reports whether r's log is known only from heads that may have been saved while the
+// month could still run. The operator's copy is final, since it is saved when the log is deleted. A
+// bank saves its copy when it forgets the month, which can then run only if the terms allow
+// absences.
 func (b *builder) mayBeStale(r *Row) bool {
 	deadline := r.Agreed.Session.Deadline
 	isFinal := func(s *Source) bool {
@@ -66,8 +68,8 @@ func (b *builder) mayBeStale(r *Row) bool {
 	return b.survey.hasLog(r.Log) && !slices.ContainsFunc(b.survey.logs, isFinal)
 }
 
-// isUnattested reports whether a log may never have existed: the invitation gives it no first month,
-// other logs follow it, and no source has it or a consent to its deletion.
+// isUnattested reports whether log may never have existed: it has a last month but no first month,
+// and no source contains either the log or a consent to delete it.
 func (b *builder) isUnattested(log config.Log) bool {
 	return log.From == "" && log.Until != "" && !b.survey.hasLog(log.Name) && b.survey.consents[log.Name] == nil
 }

@@ -18,20 +18,21 @@ import (
 	"riskprop/schema"
 )
 
-// Mark is a bank's own record of a session: a watermark, a file *.sent, or a run.json.
+// Mark is a bank's own record of a session: a watermark, a *.sent file, or a run.json.
 type Mark struct {
 	Session    string
 	Covers     string
 	Log        string
-	Transcript string // before or after any round; may be empty
+	Transcript string // hex transcript hash from any point in the session; may be empty
 
 	proto, file, month string
 }
 
-// Month returns the month of the session, or "".
+// Month returns the month of the session, or "" if unknown.
 func (m Mark) Month() string { return m.month }
 
-// Losses describes the sessions that the bank's files record, but none of the given logs confirms.
+// Losses describes the sessions that are recorded in the bank's files but not confirmed by any of
+// logs.
 func Losses(
 	ctx context.Context, known *config.Consortium, logs []*Source, bank string, marks []Mark,
 ) ([]string, error) {
@@ -46,7 +47,8 @@ func Losses(
 	return losses, err
 }
 
-// findLosses calls lost once for each session with a mark that no log confirms, live or saved.
+// findLosses calls lost once for each session whose marks are not all confirmed by a live or saved
+// log.
 func (v *Survey) findLosses(ctx context.Context, bank string, marks []Mark, lost func(Mark, string)) error {
 	for _, own := range groupMarks(marks) {
 		m := own[0]
@@ -87,7 +89,7 @@ func groupMarks(marks []Mark) (groups [][]Mark) {
 	return groups
 }
 
-// chainsOf returns the copies of a mark's session in all logs.
+// chainsOf returns the chain of m's session from each log that contains it.
 func (v *Survey) chainsOf(ctx context.Context, m Mark) (chains []*heads.Chain, err error) {
 	for _, s := range v.logs {
 		if !s.begun[m.Session] {
@@ -109,7 +111,8 @@ func (v *Survey) chainsOf(ctx context.Context, m Mark) (chains []*heads.Chain, e
 
 func (m Mark) fits(c *heads.Chain) bool { return m.Transcript == "" || c.Confirms(m.Transcript) }
 
-// ReadMarks returns a bank's marks on the logs that it reads, and says which files are unreadable.
+// ReadMarks returns bank p's marks for the logs that it can read, and a message for each unreadable
+// file.
 func ReadMarks(p *config.Party, now time.Time) (marks []Mark, problems texts) {
 	unreadable := func(path string, err error) bool {
 		if err != nil && !errors.Is(err, syscall.ENOTDIR) {
@@ -136,14 +139,14 @@ func ReadMarks(p *config.Party, now time.Time) (marks []Mark, problems texts) {
 		s, err := store.ReadSent(path)
 		add(Mark{s.Session, s.Covers, s.Log, s.Transcript, schema.Propagate, path, ""}, err)
 	}
-	watermarks, _ := files.Watermarks() // SentFiles has failed too
+	watermarks, _ := files.Watermarks() // SentFiles has already reported the same failure
 	for _, w := range watermarks {
 		w, err := w.Read()
 		m := Mark{Session: w.Session, Log: w.Log, proto: w.Kind, file: w.Path}
-		if w.Transcript != [32]byte{} { // a propagation before version 3 has no position
+		if w.Transcript != [32]byte{} { // before version 3, propagation watermarks have no transcript
 			m.Transcript = hex.EncodeToString(w.Transcript[:])
 		}
-		if m.Transcript == "" || w.Round > 0 { // otherwise the first head may never have been written
+		if m.Transcript == "" || w.Round > 0 { // at round 0, the first head may never have reached the log
 			add(m, err)
 		}
 	}

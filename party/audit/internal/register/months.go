@@ -13,7 +13,8 @@ import (
 	"riskprop/party/month"
 )
 
-// firstRow bounds the number of empty rows.
+// firstRow is the earliest month from which gaps are filled with empty rows, which bounds their
+// number.
 const firstRow = "2000-01"
 
 // The states of a month, besides heads.StatusFailed, heads.StatusUnverified and heads.StatusLost.
@@ -24,7 +25,7 @@ const (
 	StateUnknown = "unknown"
 )
 
-// The kinds of source from which a month is known.
+// Values of Row.Basis, the kind of source that a row is based on.
 const (
 	BasisLog     = "log"
 	BasisHeads   = "heads"
@@ -38,18 +39,18 @@ type Row struct {
 	State      string
 	Log        string
 	Basis      string
-	Members    []string // by the terms
-	Absent     []string // from all runs
-	Ready      []string // the banks that were ever ready; nil if the month is done
+	Members    []string // members according to the agreed terms
+	Absent     []string // members absent from every run
+	Ready      []string // banks that reported ready at any time; nil if the month is done
 	Runs       int
-	MaxRuns    int            // with the agreed repeats; 0: no limit
-	Released   map[string]int // over all runs
+	MaxRuns    int            // run limit, including agreed repeats; 0 means no limit
+	Released   map[string]int // number of scores released to each bank, summed over all runs
 	AtMost     bool
-	Incomplete bool  // it may have had runs that Runs and Released lack
-	Deviations texts // with those of its sessions
+	Incomplete bool  // whether Runs and Released may be missing some runs
+	Deviations texts // deviations of the month and its sessions
 	Sessions   []*Entry
 
-	Agreed config.Terms // by the latest edition
+	Agreed config.Terms // the month's terms in the latest edition
 }
 
 func (b *builder) addRows(entries []*Entry) {
@@ -91,9 +92,9 @@ func (b *builder) setPeriod() {
 	}
 }
 
-// dueMonths returns the months that get a row: all from the first to the last complete one, and
-// later ones that several banks have begun or reported ready for. If the invitation names no first
-// month, the earliest with such activity is the first.
+// rowMonths returns the months that get a row: every month from the first through the previous
+// calendar month, plus later ones that several banks have begun or reported ready for. If the
+// invitation names no first month, rows start at the earliest such activity.
 func (b *builder) dueMonths(entries []*Entry) []string {
 	last := b.lastMonth()
 	var months []string
@@ -128,7 +129,8 @@ func (b *builder) dueMonths(entries []*Entry) []string {
 
 func (b *builder) lastMonth() string { return dates.LastMonth(b.Now()) }
 
-// ready returns the banks that have offered to run a month.
+// readyBanks returns the banks that offered to run the named month, and whether they outnumber the
+// threshold.
 func (v *Survey) ready(name string) (banks []string, credible bool) {
 	return v.stated(name, v.byMonth[name], func(s statement) bool { return month.Waits(s.State) })
 }
@@ -182,8 +184,8 @@ func (b *builder) basisOf(r *Row) string {
 	return BasisLog
 }
 
-// setState sets the state of a month, or of its repeat if there is one. A missing result is a
-// deviation once the month can no longer get one.
+// setState sets r.State, considering only the repeat if the month has one. A missing result becomes
+// a deviation once the month can no longer run.
 func (b *builder) setState(r *Row, t config.Terms) {
 	subject, sessions := r.Month, r.Sessions
 	if b.survey.isRepeated(r.Month) {
@@ -220,14 +222,15 @@ func (b *builder) setState(r *Row, t config.Terms) {
 	b.reportMissingLog(r, subject, expired || r.Month < b.lastMonth())
 }
 
-// reportMissingLog reports a month whose log is not at hand, or only in part. Offline, that is a
-// deviation only once the month is overdue.
+// reportMissingLog reports a month whose log is unavailable or incomplete. In an offline audit,
+// this is a deviation only if the month is overdue.
 func (b *builder) reportMissingLog(r *Row, subject string, overdue bool) {
 	switch {
 	case r.Basis == BasisHeads && r.State == StateUnknown:
 		const text = "%s has no result in the saved heads of %s, which may have been saved while it was open: " +
 			"pass the operator's copy with --evidence"
-		if slices.Contains(b.Readable, r.Log) || (b.Party == nil && overdue) { // a former member cannot read on
+		// A former member can no longer read the log, so it gets only a note.
+		if slices.Contains(b.Readable, r.Log) || (b.Party == nil && overdue) {
 			r.Deviations.addf(text, subject, r.Log)
 		} else {
 			b.result.Notes.addf(text+".", subject, r.Log)

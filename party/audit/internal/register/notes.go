@@ -12,13 +12,13 @@ import (
 	"riskprop/party/internal/prose"
 )
 
-// addDoubts says why some rows may be wrong.
+// addCaveats adds notes explaining why some rows may be wrong.
 func (b *builder) addDoubts() {
 	notes := &b.result.Notes
 	var released []string
 	outdated, missed := false, false
 	for _, r := range b.result.Months {
-		terms, _ := b.survey.known.Invitation.Terms(r.Month) // each row has terms
+		terms, _ := b.survey.known.Invitation.Terms(r.Month) // cannot fail: every row's month has terms
 		_, later := b.survey.stated(r.Month, b.survey.statements, func(s statement) bool {
 			return int(s.Edition) > terms.Edition
 		})
@@ -42,7 +42,8 @@ func (b *builder) addDoubts() {
 	}
 }
 
-// addSessionNotes names the sessions with weak keys, and the runs that an archive cannot replay.
+// addSessionNotes adds notes listing the sessions with weak keys and the runs with no export to
+// replay.
 func (b *builder) addSessionNotes(entries []*Entry) {
 	var weak, unexported []string
 	for _, e := range entries {
@@ -65,7 +66,8 @@ func (b *builder) addSessionNotes(entries []*Entry) {
 	}
 }
 
-// hasTestKey reports whether a session has generated a weak key, and scores may have been sent under it.
+// hasTestKey reports whether e's session generated a weak key that may have been used to encrypt
+// scores.
 func (e *Entry) hasTestKey() bool {
 	if e.described == nil || (!e.Run && e.Status != heads.StatusResult) {
 		return false
@@ -88,7 +90,7 @@ func (b *builder) uncomparedLogs() (names []string) {
 	return slices.Compact(names)
 }
 
-// addNotes says how far the register's sources can be trusted, and what it leaves out.
+// addNotes adds notes on how far the sources can be trusted and what the register omits.
 func (b *builder) addNotes() {
 	notes := &b.result.Notes
 	if slices.ContainsFunc(b.survey.logs, func(s *Source) bool { return s.Saved != nil }) {

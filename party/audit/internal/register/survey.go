@@ -20,32 +20,34 @@ import (
 
 // Source is a live log, the saved heads of a log, or an exported file.
 type Source struct {
-	Name     string // for messages
-	LogName  string // empty if an export does not state it
+	Name     string // display name used in messages
+	LogName  string // empty for an export that does not name its log
 	Log      bus.Log
 	IsExport bool
-	Sessions []party.Session   // of an export
-	Events   []bus.Record      // of an export that states its terms
-	Saved    *evidence.Summary // of saved heads
+	Sessions []party.Session   // exported sessions; set only for exports
+	Events   []bus.Record      // members' events; set only for exports that state their terms
+	Saved    *evidence.Summary // file summary; set only for saved heads
 
-	begun      map[string]bool // the ids with a first head
-	others     map[string]bool // those of them that no known roster can read
-	lastStored time.Time       // of the last first head, event or note
+	begun      map[string]bool // IDs of sessions with a round 0 head
+	others     map[string]bool // IDs of sessions whose signatures match no known roster
+	lastStored time.Time       // when the last round 0 head, event or note was stored
 }
 
-// Survey is what the first heads and manifests of some sources show, without any replay.
+// Survey collects sessions and banks' statements from its sources' round 0 heads and manifests,
+// without replaying them.
 type Survey struct {
 	known              *config.Consortium
-	logs               []*Source // live or saved
+	logs               []*Source // live logs and saved heads
 	entries            []*Entry  // one for each copy of a session
 	copies             map[evidence.Name][]*Entry
 	statements         []statement
 	byMonth, bySession map[string][]statement
-	consents           map[string][]string       // by log: the banks that have agreed to retire it
-	histories          map[string][]config.Terms // by month
+	consents           map[string][]string       // banks that agreed to retire each log
+	histories          map[string][]config.Terms // cached results of History, by month
 }
 
-// statement is a bank's verified event. A ready note counts as one, without an edition.
+// statement is an event with a verified bank signature. A ready note is stored as a statement with
+// no edition.
 type statement struct {
 	schema.MonthEvent
 	from   string
@@ -64,7 +66,7 @@ func (v *Survey) hasLog(name string) bool {
 	return slices.ContainsFunc(v.logs, func(s *Source) bool { return s.LogName == name })
 }
 
-// Add notes the sessions and statements of a source.
+// Add records the sessions and statements in s.
 func (v *Survey) Add(ctx context.Context, s *Source) (err error) {
 	if s.IsExport {
 		return v.addSessions(ctx, s, s.Sessions)
@@ -121,7 +123,7 @@ func (v *Survey) addStatements(ctx context.Context, s *Source) error {
 	s.begun = make(map[string]bool)
 	rosters := heads.Rosters(v.known)
 	return bus.ReadAll(ctx, s.Log, 0, schema.FirstHeads, func(r bus.Record) error {
-		slot, _ := schema.ParseSubject(r.Subject) // OpenAny fails too
+		slot, _ := schema.ParseSubject(r.Subject) // OpenAny below rejects an invalid subject
 		s.begun[slot.Session] = true
 		s.lastStored = r.Time
 		switch event, err := schema.OpenAny(r.Subject, r.Data, rosters); {
@@ -146,8 +148,8 @@ func (v *Survey) addStatement(s statement) {
 	v.bySession[s.Session] = append(v.bySession[s.Session], s)
 }
 
-// stated returns the members of a month that have a matching statement in a list. It is credible if
-// they outnumber the threshold, since one of them is then honest.
+// witnesses returns the members of month that have a matching statement in list. credible reports
+// whether they outnumber the threshold, in which case at least one is honest.
 func (v *Survey) stated(month string, list []statement, matches func(statement) bool) (names []string, credible bool) {
 	c := v.known.Invited(month)
 	if c == nil {
@@ -163,8 +165,8 @@ func (v *Survey) stated(month string, list []statement, matches func(statement) 
 
 func (s statement) isScored() bool { return s.State == schema.MonthSent || s.State == schema.MonthDone }
 
-// confirmsRun reports whether more banks than the threshold have stated that they sent scores in a
-// session.
+// confirmsRun reports whether more than a threshold of banks stated that they sent scores in
+// session id.
 func (v *Survey) confirmsRun(month, id string) bool {
 	_, credible := v.stated(month, v.bySession[id], statement.isScored)
 	return credible
@@ -173,7 +175,7 @@ func (v *Survey) confirmsRun(month, id string) bool {
 // statedRuns returns one statement for each session in which the members confirm a run.
 func (v *Survey) statedRuns() (runs []statement) {
 	for _, id := range slices.Sorted(maps.Keys(v.bySession)) {
-		byMonth := make(map[string][]statement) // a liar can name any month
+		byMonth := make(map[string][]statement) // grouped because a malicious party can claim any month
 		for _, s := range v.bySession[id] {
 			if s.isScored() {
 				byMonth[s.Month] = append(byMonth[s.Month], s)
@@ -188,7 +190,8 @@ func (v *Survey) statedRuns() (runs []statement) {
 	return runs
 }
 
-// keySource returns where a key generation can be replayed, preferably in a given source.
+// keySource returns a source from which the key generation session key can be replayed, choosing
+// preferred if possible.
 func (v *Survey) keySource(key party.Session, preferred *Source) *Source {
 	found := preferred
 	for _, e := range v.copies[evidence.Name{Protocol: key.Proto, Session: key.ID}] {
@@ -203,12 +206,13 @@ func (v *Survey) keySource(key party.Session, preferred *Source) *Source {
 	return found
 }
 
-// Has reports whether a source that was added has the heads of a session.
+// Has reports whether the previously added source s contains the heads of the named session.
 func (v *Survey) Has(s *Source, name evidence.Name) bool {
 	return slices.ContainsFunc(v.copies[name], func(e *Entry) bool { return e.source == s })
 }
 
-// ReadableLogs returns the logs of the invitation. A bank gets only those that it is a member of.
+// ReadableLogs returns the invitation's logs of which p is a member, or all of them if p is a
+// member of none.
 func ReadableLogs(p *config.Party, now time.Time) []config.Log {
 	logs := p.Logs(now)
 	own := slices.DeleteFunc(slices.Clone(logs), func(l config.Log) bool { return !slices.Contains(l.Members, p.Name) })

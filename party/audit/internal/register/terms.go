@@ -20,7 +20,7 @@ func (v *Survey) isRepeated(month string) bool {
 	return slices.Contains(v.known.Invitation.Repeated(), month)
 }
 
-// History returns the terms of a month in all editions that have it, the newest first.
+// History returns the distinct terms that month has had across editions, newest first.
 func (v *Survey) History(month string) []config.Terms {
 	if v.known.Invited(month) == nil {
 		return nil
@@ -31,13 +31,13 @@ func (v *Survey) History(month string) []config.Terms {
 	return v.histories[month]
 }
 
-// departures lists how a session differs from some terms.
+// departures lists how e's session differs from the terms t.
 func (e *Entry) departures(t config.Terms) (list texts) {
 	template := t.Session
 	if e.isAttemptOf(t) {
 		template = template.Renamed(e.Session)
 	}
-	manifest, _ := template.PropagateManifest(t.Consortium, [32]byte{}) // ParseInvitation has checked it
+	manifest, _ := template.PropagateManifest(t.Consortium, [32]byte{}) // validated by ParseInvitation
 	signed := e.described.Fields()
 	for _, name := range template.Differences(t.Consortium, signed) {
 		got, want := valueOf(signed, name), valueOf(manifest.Fields(), name)
@@ -82,8 +82,8 @@ func deadlineOf(m schema.PropagateManifest) string {
 	return prose.Timestamp(time.Unix(int64(m.Deadline), 0))
 }
 
-// noteLateness notes that a session began after its deadline. That is no deviation, because nobody
-// signs the log's timestamps, and a repair of the log can reset them.
+// noteLateness adds a note if the session began after its deadline. This is not a deviation,
+// because log timestamps are unsigned and repairing the log can reset them.
 func (e *Entry) noteLateness() {
 	if e.described == nil || !e.isJoint() {
 		return
@@ -93,8 +93,8 @@ func (e *Entry) noteLateness() {
 	}
 }
 
-// absentFrom returns the members under some terms that the session's roster lacks. If the roster is
-// unknown, those are the members without a head.
+// absentFrom returns the members of t that are missing from the session's roster. If the roster is
+// unknown, it returns the members that sent no head.
 func (e *Entry) absentFrom(t config.Terms) []string {
 	return slices.DeleteFunc(t.Consortium.Roster().Names(), func(name string) bool {
 		if e.described.CheckRoster() != nil {
@@ -104,7 +104,7 @@ func (e *Entry) absentFrom(t config.Terms) []string {
 	})
 }
 
-// retiredKeys returns the members that have other keys in the session than in some terms.
+// retiredKeys returns the members whose keys in the session differ from their keys in t.
 func (e *Entry) retiredKeys(t config.Terms) (names []string) {
 	agreed := t.Consortium.Roster()
 	for i, name := range e.named.Roster.Names() {
@@ -115,10 +115,11 @@ func (e *Entry) retiredKeys(t config.Terms) (names []string) {
 	return names
 }
 
-// countRuns returns the runs among the entries of a month, their limit or 0, and any deviation.
+// countRuns returns the session IDs of a month's runs, the run limit (0 if unlimited), and a
+// deviation if it is exceeded.
 func countRuns(t config.Terms, entries []*Entry) (runs []string, limit int, deviations texts) {
 	limit = t.MaxRuns
-	var own []int // the limits of the terms that the runs followed
+	var own []int // run limit in each run's own terms
 	for _, e := range entries {
 		if e.Run {
 			runs = append(runs, e.Session)
@@ -132,7 +133,7 @@ func countRuns(t config.Terms, entries []*Entry) (runs []string, limit int, devi
 	}
 	slices.Sort(own)
 	for earlier, allowed := range own {
-		if earlier >= allowed { // no later edition can permit a run in retrospect
+		if earlier >= allowed { // a later edition cannot permit a run retroactively
 			limit = allowed
 		}
 	}
@@ -143,11 +144,11 @@ func countRuns(t config.Terms, entries []*Entry) (runs []string, limit int, devi
 	return runs, limit, deviations
 }
 
-// Comparison is what the register would say about a single session.
+// Comparison holds the register's findings for a single session.
 type Comparison struct {
-	Deviations []string // from the terms, including too many runs of its month
+	Deviations []string // violations of the terms, including too many runs in the month
 	Notes      []string
-	OtherRuns  []string // the month's further sessions in which scores were sent
+	OtherRuns  []string // other sessions of the month in which scores were sent
 }
 
 // Compare compares a replayed propagation with the terms and the other sessions of its month.
@@ -167,7 +168,8 @@ func (v *Survey) Compare(ctx context.Context, s evidence.Replay, month string) (
 	own := slices.IndexFunc(entries, func(e *Entry) bool { return e.Session == s.Session })
 	var c Comparison
 	for i, e := range entries {
-		e.Run = e.Run || (e.isJoint() && v.confirmsRun(month, e.Session)) || (i == own && s.Run)
+		replayShowsRun := i == own && s.Run
+		e.Run = e.Run || (e.isJoint() && v.confirmsRun(month, e.Session)) || replayShowsRun
 		v.compareTerms(e)
 		if i != own {
 			if e.Run {
@@ -187,7 +189,7 @@ func (v *Survey) Compare(ctx context.Context, s evidence.Replay, month string) (
 
 // MainTerms summarizes the terms that limit what a month discloses.
 func MainTerms(t config.Terms) string {
-	m, _ := t.Session.PropagateManifest(t.Consortium, [32]byte{}) // ParseInvitation has checked it
+	m, _ := t.Session.PropagateManifest(t.Consortium, [32]byte{}) // validated by ParseInvitation
 	var ceilings texts
 	for _, name := range t.Consortium.Roster().Names() {
 		if ceiling := cmp.Or(t.Session.Ceilings[name], int(m.MaxAccounts)); ceiling > 0 {
