@@ -15,43 +15,43 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Map says how to read tables that are not in riskprop's own form: which columns they have, and what
-// is written in them. A column is given by its name, or by its position as in "column 3". Columns
-// that are not named do not exist.
+// Map describes the columns and value formats of tables that are not in riskprop's own format. A
+// column is identified by name, or by position as in "column 3". An empty name means that the
+// column is absent.
 type Map struct {
-	Delimiter rune            // between the values; 0: what the header has
-	Decimal   rune            // 0: what the numbers show
-	Encoding  string          // empty: detected
-	Sheet     string          // of a workbook; empty: the one with the columns
-	Header    *bool           // whether tables that are mapped by position have one; nil: detected
-	Missing   map[string]bool // further placeholders for an account or a bank, in upper case
+	Delimiter rune            // field separator; 0 to detect it from the header
+	Decimal   rune            // decimal separator; 0 to detect it
+	Encoding  string          // character encoding; empty to detect it
+	Sheet     string          // worksheet name; empty selects the sheet with the mapped columns
+	Header    *bool           // whether tables mapped by position have a header row; nil to detect it
+	Missing   map[string]bool // extra upper-case values that mean "no account" or "no bank"
 
 	Transactions TransactionColumns
 	Accounts     AccountColumns
 
 	Negative        Negative
-	Debits, Credits map[string]bool // values of the direction column, in upper case; nil: the usual ones
-	Only, Skip      []Condition     // a row counts if it meets all of Only and none of Skip
-	Reversals       []Condition     // a row that meets one of these reverses a payment
+	Debits, Credits map[string]bool // upper-case values of the direction column; nil for the defaults
+	Only, Skip      []Condition     // a row is included if it matches all of Only and none of Skip
+	Reversals       []Condition     // a row that matches any of these reverses a payment
 
 	Time  Time
-	Rates map[string]Rate // by currency; nil: there is only one
+	Rates map[string]Rate // exchange rates by currency; nil for a single currency
 
-	Banks      map[string]string // the names in the consortium of banks that the tables call otherwise
-	StripZeros bool              // 010 and 10 are the same bank
+	Banks      map[string]string // maps bank codes in the tables to consortium names
+	StripZeros bool              // ignore leading zeros in bank codes, so 010 equals 10
 
-	CashIn, CashOut map[string]bool // kinds of transactions in which cash is paid in or out, in upper case
-	CashFromSource  bool            // the account that cash is paid into is in the column of the source
-	ScoreConstant   float64         // see package prepare
-	AllCash         bool            // every row is cash that is paid in or out
+	CashIn, CashOut map[string]bool // upper-case transaction kinds for cash deposits and withdrawals
+	CashFromSource  bool            // the account receiving a cash deposit is in the source column
+	ScoreConstant   float64         // c in the initial score cash/(cash+income+c)
+	AllCash         bool            // every row is a cash deposit or withdrawal
 
-	Currency string // of amounts whose row names none, as an ISO code; empty: not stated
-	Base     string // the currency of the result, if an invitation names it
+	Currency string // ISO currency code for rows that specify none; may be empty
+	Base     string // currency that amounts are converted to, if the invitation sets one
 
-	Sources      []Source // further layouts of transactions; if there are any, Transactions may be zero
-	AccountFiles []string // like Source.Files, for the tables of accounts
+	Sources      []Source // additional transaction layouts; if set, Transactions may be zero
+	AccountFiles []string // path patterns of the account tables, as in Source.Files
 
-	Dismiss []string // suspected shapes of table that the user has ruled out, such as change-feeds
+	Dismiss []string // table-shape warnings to suppress, such as change-feeds
 }
 
 // OutsideBank stands in for a bank that an export does not name. No member can have this name.
@@ -61,15 +61,17 @@ const OutsideBank = "(outside)"
 type TransactionColumns struct {
 	Source, SourceBank, Destination, DestinationBank, Amount, Currency, Time, Kind, Label string
 
-	Account, Counterparty, CounterpartyBank string // of a statement; Source and Destination may replace the last two
-	Debit, Credit                           string // in place of Amount
-	Direction                               string // says whether Amount is a debit or a credit
-	TimeOfDay                               string // if Time has only the date
-	Count                                   string // how many payments a row adds up
-	ID, IDPart                              string // identify a payment, together; IDPart may be empty
+	// Columns of an account statement. Source and Destination may replace Counterparty and
+	// CounterpartyBank.
+	Account, Counterparty, CounterpartyBank string
+	Debit, Credit                           string // separate amount columns, used instead of Amount
+	Direction                               string // marks Amount as a debit or a credit
+	TimeOfDay                               string // used if the Time column holds only the date
+	Count                                   string // number of payments aggregated in the row
+	ID, IDPart                              string // together identify a payment; IDPart is optional
 }
 
-// Negative says what a negative amount means. It is empty if the mapping does not say.
+// Negative is the meaning of a negative amount, or empty if the mapping does not specify one.
 type Negative string
 
 // The meanings of a negative amount.
@@ -79,15 +81,14 @@ const (
 	NegativeCredit   Negative = "credit"
 )
 
-// FoldValue returns the spelling in which the values that a mapping lists are kept and compared:
-// upper case, in one Unicode form.
-// It is exported for riskprop's own commands.
+// FoldValue normalizes text to upper-case NFKC, the form in which a mapping's values are stored and
+// compared.
 func FoldValue(text string) string { return strings.ToUpper(norm.NFKC.String(text)) }
 
-// Condition holds for a row whose column has one of the values.
+// Condition matches a row whose Column holds one of Values.
 type Condition struct {
 	Column string
-	Values []string // in upper case; * stands for any text
+	Values []string // upper-case patterns; * matches any text
 }
 
 // AccountColumns are the columns of a table of accounts.
@@ -95,13 +96,13 @@ type AccountColumns struct {
 	ID, Bank, Score, OwnFunds, Business, Label string
 }
 
-// Rate is what a unit of a currency is worth in the currency of the result, in units of 1e-8.
+// Rate is the value of one unit of a currency in the base currency, in multiples of 1e-8.
 type Rate uint64
 
-// OneRate is the rate of the currency of the result.
+// OneRate is an exchange rate of 1, the rate of the base currency.
 const OneRate Rate = 1e8
 
-// LoadMap reads and parses a mapping file, which may be larger than other files.
+// LoadMap reads and parses a mapping file of at most 512 KiB.
 func LoadMap(path string) (*Map, error) {
 	data, err := ReadFile(path, mapLimits.bytes)
 	if err != nil {
@@ -110,7 +111,7 @@ func LoadMap(path string) (*Map, error) {
 	return ParseMap(path, data)
 }
 
-// ParseMap parses a file that describes tables.
+// ParseMap parses the contents of a mapping file.
 func ParseMap(file string, data []byte) (*Map, error) {
 	m := open(&document{file: file, limits: mapLimits}, data, []string{
 		"delimiter", "decimal", "encoding", "sheet", "header", "missing", "transactions", "accounts", "negative",
@@ -145,7 +146,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 	return described, nil
 }
 
-// dismissed reads the optional field dismiss.
+// dismissed reads the optional "dismiss" field, which lists the table-shape warnings to suppress.
 func (m *mapping) dismissed() []string {
 	if !m.has("dismiss") {
 		return nil
@@ -159,7 +160,7 @@ func (m *mapping) dismissed() []string {
 	})
 }
 
-// mapFormat reads how the cells of a table are written.
+// mapFormat reads the file format settings, such as the encoding and delimiter.
 func (m *mapping) mapFormat(described *Map) {
 	described.Encoding, described.Sheet = m.textOr("encoding", ""), m.textOr("sheet", "")
 	m.check("encoding", tabular.CheckEncoding(described.Encoding))
@@ -172,7 +173,7 @@ func (m *mapping) mapFormat(described *Map) {
 	if m.has("header") {
 		described.Header = new(m.choice("header", "true", "false") == "true")
 	}
-	if text, _ := plain(m.fields["delimiter"]); text == "\x01" { // which choice refuses as invisible
+	if text, _ := plain(m.fields["delimiter"]); text == "\x01" { // choice would reject this unprintable character
 		described.Delimiter = 1
 	} else if m.has("delimiter") {
 		delimiters := map[string]rune{",": ',', ";": ';', "|": '|', "~": '~', "tab": '\t', `\x01`: 1}
@@ -180,7 +181,7 @@ func (m *mapping) mapFormat(described *Map) {
 	}
 }
 
-// mapRows reads what the rows of a table of transactions mean.
+// mapRows reads the settings for interpreting transaction rows: columns, signs, filters and cash.
 func (m *mapping) mapRows(described *Map) {
 	c := m.mapTransactions()
 	described.Transactions = c
@@ -203,7 +204,7 @@ func (m *mapping) mapRows(described *Map) {
 	}
 }
 
-// mapTransactions reads the columns of a list of payments or of a statement.
+// mapTransactions reads the column names of a payment list or an account statement.
 func (m *mapping) mapTransactions() TransactionColumns {
 	t := m.mapping("transactions", "source", "source_bank", "destination", "destination_bank",
 		"account", "counterparty", "counterparty_bank", "amount", "debit", "credit", "direction", "currency", "time",
@@ -221,7 +222,7 @@ func (m *mapping) mapTransactions() TransactionColumns {
 		t.exclude("name either source and destination, or account and counterparty",
 			"source", "source_bank", "destination", "destination_bank")
 		c.Account = t.text("account")
-		if t.has("counterparty_bank") { // otherwise optional: a table of cash or cards has none
+		if t.has("counterparty_bank") { // counterparty is otherwise optional: cash and card tables have none
 			t.require("counterparty")
 		}
 		c.Counterparty, c.CounterpartyBank = t.textOr("counterparty", ""), t.textOr("counterparty_bank", "")
@@ -245,7 +246,7 @@ func (m *mapping) mapTransactions() TransactionColumns {
 	return c
 }
 
-// idColumns reads the optional field id, which is a column or a list of two.
+// idColumns reads the optional "id" field, which names one or two columns.
 func (m *mapping) idColumns() (id, part string) {
 	if _, list := m.fields["id"].(*ast.SequenceNode); !list {
 		return m.textOr("id", ""), ""
@@ -255,7 +256,7 @@ func (m *mapping) idColumns() (id, part string) {
 	return columns[0], columns[1]
 }
 
-// mapBookings reads the fields about signs, reversals and filters.
+// mapBookings reads the settings for amount signs, reversals and row filters.
 func (m *mapping) mapBookings(described *Map) {
 	c := described.Transactions
 	if m.has("negative") {
@@ -281,7 +282,7 @@ func (m *mapping) mapBookings(described *Map) {
 	described.Reversals = m.conditions("reversals")
 }
 
-// conditions is an optional field that maps columns to a value or a list of values.
+// conditions reads an optional field that maps each column to a value or a list of values.
 func (m *mapping) conditions(key string) (all []Condition) {
 	if !m.has(key) {
 		return nil
@@ -306,7 +307,7 @@ func (m *mapping) conditions(key string) (all []Condition) {
 	return all
 }
 
-// mapMoney reads the fields about currencies and scores.
+// mapMoney reads the currency, exchange rate and score settings.
 func (m *mapping) mapMoney(described *Map) {
 	described.Rates, described.Currency = m.rates(), m.currency()
 	stated := described.Currency != "" ||
@@ -329,11 +330,11 @@ func (m *mapping) mapMoney(described *Map) {
 	}
 }
 
-// maxPairs is the largest number of pairs in a field with any keys.
+// maxPairs limits the number of entries in a user-defined map or list.
 const maxPairs = 10_000
 
-// anyKeys is a field with a mapping of up to limit keys of the user's choice, which it
-// also returns.
+// anyKeys reads a YAML mapping with up to limit user-defined keys, and returns it along with the
+// keys.
 func (m *mapping) anyKeys(key string, limit int) (*mapping, []string) {
 	all := entries(m.fields[key])
 	switch {
@@ -352,8 +353,8 @@ func (m *mapping) anyKeys(key string, limit int) (*mapping, []string) {
 	return m.mapping(key, keys...), keys
 }
 
-// pairs is a field with a mapping from any texts to others. The function add returns an error for a
-// pair that is not valid.
+// pairs reads a string-to-string mapping and calls add for each entry. If add returns an error, the
+// entry is reported as invalid.
 func (m *mapping) pairs(key string, add func(key, value string) error) {
 	table, keys := m.anyKeys(key, maxPairs)
 	for _, key := range keys {
@@ -363,7 +364,7 @@ func (m *mapping) pairs(key string, add func(key, value string) error) {
 	}
 }
 
-// set is a field with a list of texts, which may be missing. They are returned in upper case.
+// set reads an optional list of strings into a set, normalizing them with FoldValue.
 func (m *mapping) set(key string) map[string]bool {
 	set := make(map[string]bool)
 	if m.has(key) {

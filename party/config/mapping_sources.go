@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// Source is one layout of the transactions that a system exports. Its Map has only what describes a
-// table. Periods, banks, rates, accounts and scores are those of the whole mapping.
+// Source describes one layout in which a system exports transactions. Its Map holds only per-table
+// settings; periods, banks, rates, accounts and scores come from the enclosing mapping.
 type Source struct {
-	Name  string   // the layouts of one system share it
-	Files []string // patterns of [path.Match] for the end of a file's path; nil: any file
+	Name  string   // name of the exporting system, shared by all its layouts
+	Files []string // [path.Match] patterns for the end of a file's path; nil matches any file
 	Map
 }
 
@@ -25,7 +25,8 @@ var (
 	rowKeys    = []string{"transactions", "negative", "direction", "reversals", "only", "skip", "cash"}
 )
 
-// mapSources reads the sources. They inherit no layout, so keys without effect are refused.
+// mapSources reads the "sources" list. Sources do not inherit the top-level layout, so top-level
+// keys that would have no effect are rejected.
 func (m *mapping) mapSources(described *Map) {
 	if !m.has("sources") {
 		return
@@ -52,7 +53,7 @@ func (m *mapping) mapSources(described *Map) {
 	}
 }
 
-// checkSourceTimes refuses a field time that does not suit the sources.
+// checkSourceTimes rejects top-level time settings that are incompatible with the sources.
 func (m *mapping) checkSourceTimes(described *Map) {
 	for _, s := range described.Sources {
 		if described.Time.Layout == "" {
@@ -64,7 +65,7 @@ func (m *mapping) checkSourceTimes(described *Map) {
 	}
 }
 
-// patterns is an optional field with a pattern for paths, or a list of them.
+// patterns reads an optional field holding one path pattern or a list of them.
 func (m *mapping) patterns(key string) []string {
 	if !m.has(key) {
 		return nil
@@ -81,7 +82,7 @@ func (m *mapping) patterns(key string) []string {
 	return []string{pattern}
 }
 
-// maps reports whether any layout names a column.
+// hasColumn reports whether the field selected by column is set in m or in any of its sources.
 func (m *Map) maps(column func(TransactionColumns) string) bool {
 	return column(m.Transactions) != "" ||
 		slices.ContainsFunc(m.Sources, func(s Source) bool { return column(s.Transactions) != "" })

@@ -10,29 +10,32 @@ import (
 	_ "time/tzdata" // containers and Windows have no zone database
 )
 
-// The margin around a period, in days.
+// Default and maximum values of Time.Margin, in days.
 const (
 	defaultMargin = 5
 	maxMargin     = 31
 )
 
-// Time says how times are written, and how long a period is. With the zero value there is one period.
+// Time describes the format of timestamps and their grouping into periods. The zero value means a
+// single period.
 type Time struct {
-	Layout string        // of the date, such as DD.MM.YYYY, or unix or serial; empty: numbers
-	Unit   time.Duration // of the numbers; 0: they are periods
-	Days   int           // length of a period; 0: a month of the calendar
-	Start  time.Time     // when period 0 begins; zero: the first day in the tables, or day 0 of one bank's numbers
-	End    time.Time     // the last day that counts; zero: no limit
-	Margin int           // days before and after a period whose payments confirm pairs of accounts
+	Layout string        // date format such as DD.MM.YYYY, "unix" or "serial"; empty for plain numbers
+	Unit   time.Duration // unit of numeric times; 0 if they are period numbers
+	Days   int           // period length; 0 means a calendar month
+	// Start is the first day of period 0. If zero, it is the earliest day in the tables, or day 0
+	// if the tables cover a single bank and use numeric times.
+	Start  time.Time
+	End    time.Time // last day to include; zero means no limit
+	Margin int       // days around a period used to match payments that banks booked on different days
 
-	Zone       *time.Location // in which the consortium's days begin; nil: not given
-	ExportZone *time.Location // of times without an offset; nil: Zone
+	Zone       *time.Location // consortium's time zone, which sets day boundaries; may be nil
+	ExportZone *time.Location // zone of timestamps without an offset; nil means Zone
 
-	InFileName string // the number of the period is in the name of the file, after this text
+	InFileName string // if set, the text that precedes the period number in file names
 	OnePeriod  bool   // all days are in period 0, and Days is unused
 }
 
-// mapTime reads the fields about time.
+// mapTime reads the top-level "time" section.
 func (m *mapping) mapTime(described *Map) {
 	t := &described.Time
 	if !m.has("time") && described.Sources == nil {
@@ -49,7 +52,7 @@ func (m *mapping) mapTime(described *Map) {
 	}
 	if described.Sources != nil && !m.has("transactions") {
 		f.exclude(belongsToSource, "layout")
-		t.Layout = described.Sources[0].Time.Layout // the result has dates
+		t.Layout = described.Sources[0].Time.Layout // a non-empty Layout marks times as calendar dates
 	} else if !m.mapTimeLayout(f, described) {
 		return
 	}
@@ -69,7 +72,8 @@ func (m *mapping) mapTime(described *Map) {
 	}
 }
 
-// mapTimeLayout reads the layout from f, the field time. It returns false if the times are periods.
+// mapTimeLayout reads the layout from the "time" section f. It returns false if the time column
+// already holds period numbers.
 func (m *mapping) mapTimeLayout(f *mapping, described *Map) bool {
 	t := &described.Time
 	if described.Transactions.Time == "" {
@@ -78,7 +82,7 @@ func (m *mapping) mapTimeLayout(f *mapping, described *Map) bool {
 	layout := f.text("layout")
 	switch layout {
 	case "periods":
-		m.mapping("time", "layout") // there is nothing else to say
+		m.mapping("time", "layout") // rejects every key other than layout
 		return false
 	case "days":
 		t.Unit = 24 * time.Hour
@@ -99,7 +103,7 @@ func (m *mapping) mapTimeLayout(f *mapping, described *Map) bool {
 	return true
 }
 
-// mapDate is an optional field with a date.
+// mapDate reads an optional date field.
 func (m *mapping) mapDate(key string, t *Time) time.Time {
 	if !m.has(key) {
 		return time.Time{}
@@ -111,7 +115,7 @@ func (m *mapping) mapDate(key string, t *Time) time.Time {
 	return date
 }
 
-// mapZone is an optional field with a time zone. "Local" is refused: it differs between machines.
+// mapZone reads an optional time zone field. It rejects "Local", which differs between machines.
 func (m *mapping) mapZone(key string, t *Time) *time.Location {
 	if !m.has(key) {
 		return nil
@@ -135,7 +139,7 @@ var layoutForm = regexp.MustCompile(
 // dateLayout returns the date part of a layout such as YYYY-MM-DD hh:mm. A time of day needs no
 // layout.
 func dateLayout(layout string) (string, error) {
-	if strings.Contains(layout, "yy") { // as in Java and spreadsheets
+	if strings.Contains(layout, "yy") { // lower-case notation, as used by Java and spreadsheets
 		layout = strings.ToUpper(layout)
 	}
 	found := layoutForm.FindStringSubmatch(strings.Replace(layout, "MON", "MMM", 1))

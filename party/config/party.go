@@ -17,54 +17,56 @@ import (
 	"riskprop/schema"
 )
 
-// Party is the configuration of one party. Paths are absolute, or relative to the working
-// directory. A literal needs Name, Identity and Consortium, and Servers unless the program supplies
-// the connection. Only the commands use Monitor, Metrics and MetricsFolder.
+// Party is the configuration of one party. Paths are absolute or relative to the working directory.
+// A Party built in code must set Name, Identity and Consortium, and also Servers unless the program
+// supplies the connection. Only riskprop's commands use Monitor, Metrics and MetricsFolder.
 type Party struct {
-	File          string // from which it was read
+	File          string // path of the configuration file
 	Name          string
-	Identity      string     // file
-	Passphrase    Passphrase // of the identity and of key shares, where these are encrypted
-	Consortium    string     // file, or that of Invitation
+	Identity      string     // path of the identity file
+	Passphrase    Passphrase // source of the passphrase for an encrypted identity and key shares
+	Consortium    string     // path of the consortium file or invitation
 	Servers       []string
-	Log           string   // its name; by default RISK, or the current month's in a file with an invitation
-	JWT           string   // file with the party's JWT, for servers that want one; empty: none
-	Creds         string   // a provider's file with a JWT and its seed, in place of JWT
-	Proxy         Proxy    // through which the servers are reached
-	CA            string   // file with the certificate of the servers' authority; empty: the system's roots
-	Monitor       []string // addresses of the servers' monitoring, without a slash at the end
+	Log           string   // log name; defaults to RISK, or to this month's log if the file names an invitation
+	JWT           string   // path of the party's JWT, if the servers require one
+	Creds         string   // path of a NATS provider's credentials (JWT and seed); replaces JWT
+	Proxy         Proxy    // proxy for connections to the servers
+	CA            string   // path of the servers' CA certificate; empty for the system roots
+	Monitor       []string // monitoring URLs of the servers, without a trailing slash
 	Data          string   // folder with accounts.csv and transactions.csv, see DataDir; members only
 	Scores        string   // folder for the results; members only
-	Keys          string   // folder for imported key shares; empty: none
-	State         string   // folder for the party's watermarks; by default that of the identity
-	Metrics       string   // host:port to serve metrics at; empty: none
-	MetricsFolder string   // folder for files that node_exporter reads; empty: none
-	Workers       *Workers // nil: the party computes everything itself
+	Keys          string   // optional folder for imported key shares
+	State         string   // folder for watermarks; defaults to the identity file's folder
+	Metrics       string   // optional host:port on which to serve metrics
+	MetricsFolder string   // optional folder for node_exporter metrics files
+	Workers       *Workers // nil if the party computes everything itself
 
-	Session       string // file of the session that commands use unless they are given one; may be empty
-	SharedAccount bool   // all parties use one NATS account, and not one each
-	AllowNonTLS   bool   // Servers may have nats:// on other machines
+	Session       string // path of the default session file for commands; may be empty
+	SharedAccount bool   // all parties share one NATS account
+	AllowNonTLS   bool   // permits unencrypted nats:// connections to remote servers
 
-	// Other logins than JWT and Creds. At most one is set.
+	// Login methods other than JWT and Creds. At most one may be set.
 	User, PasswordFile string
 	TokenFile          string
-	NKeyFile           string // with a user's seed
+	NKeyFile           string // file holding a NATS user seed
 
-	CertFile, KeyFile string // a TLS client certificate and its key; empty: none
-	InboxPrefix       string // of the subjects on which replies arrive; empty: _INBOX_ and Name
+	CertFile, KeyFile string // optional TLS client certificate and key
+	InboxPrefix       string // prefix of reply subjects; defaults to "_INBOX_" + Name
 
-	Invitation *Invitation // nil unless the party has joined with one
-	Monthly    *Monthly    // nil: the bank prepares its data itself
+	Invitation *Invitation // nil unless the party joined by invitation
+	Monthly    *Monthly    // nil if the bank prepares its own data
 
-	// HubLimit lowers the scores of the bank's accounts that have more counterparties, in the sessions
-	// of the neighbourhood method that it begins from now on. 0: none.
+	// HubLimit, if non-zero, lowers the scores of the bank's accounts with more than this many
+	// counterparties. It applies to newly started sessions that use the neighbourhood method.
 	HubLimit uint32
 
-	literalMonths int // how often MONTH is in the part of Data that is the file's own folder
+	// literalMonths counts the occurrences of MONTH in Data that come from the configuration file's
+	// folder and so are not placeholders.
+	literalMonths int
 }
 
-// ShareFile returns the path of the member's backup of its share of a session's key, or "" if the
-// configuration names no folder for backups.
+// ShareFile returns the path of the member's key share backup for session, or "" if p.Keys is
+// empty.
 func (p *Party) ShareFile(session string) string {
 	if p.Keys == "" {
 		return ""
@@ -77,17 +79,17 @@ func (p *Party) Watermark(kind, session string) string {
 	return filepath.Base(p.Store().Watermark(kind, session).Path)
 }
 
-// DefaultLog is the name of the log if a configuration names none.
+// DefaultLog is the log name used when the configuration does not set one.
 const DefaultLog = "RISK"
 
-// The largest numbers of entries in lists.
+// Maximum lengths of server lists and of passphrase_command.
 const (
 	maxServers   = 16
 	maxArguments = 64
 )
 
-// ParseParty parses the configuration of a party. Relative paths in the file start from its folder.
-// It reads the invitation that the configuration names.
+// ParseParty parses a party's configuration and loads the invitation it refers to, if any. Relative
+// paths are resolved against the folder containing file.
 func ParseParty(file string, data []byte) (*Party, error) {
 	m := parse(file, data, "name", "identity", "passphrase_file", "passphrase_command", "consortium", "servers",
 		"ca", "monitor", "data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
@@ -145,7 +147,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	return p, nil
 }
 
-// servers is the field with the addresses of the servers, and whether they may do without TLS.
+// servers reads the "servers" and "allow_non_tls" fields.
 func (m *mapping) servers() (servers []string, allowNonTLS bool) {
 	allowNonTLS = m.flag("allow_non_tls")
 	servers = m.texts("servers", maxServers, func(text string) error { return CheckServer(text, allowNonTLS) })
@@ -155,8 +157,8 @@ func (m *mapping) servers() (servers []string, allowNonTLS bool) {
 	return servers, allowNonTLS
 }
 
-// CheckServer returns an error if a party cannot have a server's address in its configuration.
-// It is exported for riskprop's own commands.
+// CheckServer returns an error if address is not a valid server address for a party. Remote servers
+// must use TLS unless allowNonTLS is set.
 func CheckServer(address string, allowNonTLS bool) error {
 	err := checkServer(address)
 	switch {
@@ -168,7 +170,7 @@ func CheckServer(address string, allowNonTLS bool) error {
 	return fmt.Errorf("%w, or on a private network set allow_non_tls: true (--allow-non-tls)", err)
 }
 
-// passphrase is the fields that say where the passphrase comes from. Both may be missing.
+// passphrase reads the optional, mutually exclusive fields passphrase_file and passphrase_command.
 func (m *mapping) passphrase() Passphrase {
 	p := Passphrase{File: m.pathOr("passphrase_file")}
 	if m.has("passphrase_command") {
@@ -180,10 +182,10 @@ func (m *mapping) passphrase() Passphrase {
 	return p
 }
 
-// path is a field with a path. A relative one starts from the folder of the file.
+// path reads a path field, resolving a relative path against the configuration file's folder.
 func (m *mapping) path(key string) string {
 	path := m.text(key)
-	if seedPattern.MatchString(path) { // errors would quote it
+	if seedPattern.MatchString(path) { // a seed used as a path would leak into error messages
 		m.refuse(key, "this is a secret seed: write the path of its file")
 	}
 	if path == "" || filepath.IsAbs(path) {
@@ -192,7 +194,7 @@ func (m *mapping) path(key string) string {
 	return filepath.Join(filepath.Dir(m.doc.file), path)
 }
 
-// pathOr is a field with a path that may be missing. Then the path is empty.
+// pathOr is like path but returns "" if the field is missing.
 func (m *mapping) pathOr(key string) string {
 	if !m.has(key) {
 		return ""
@@ -200,7 +202,7 @@ func (m *mapping) pathOr(key string) string {
 	return m.path(key)
 }
 
-// checkLog returns an error for a name that a log cannot have.
+// checkLog returns an error if name is not a valid log name.
 func checkLog(name string) error {
 	if len(name) > schema.MaxName || schema.ValidateSession(name) != nil {
 		return fmt.Errorf("the name of a log must have 1 to %d letters, digits, \"-\" or \"_\", such as %s",
@@ -222,8 +224,8 @@ func checkInboxPrefix(prefix string) error {
 
 var errNeedsTLS = errors.New("a connection to another machine needs TLS: write tls:// instead of nats://")
 
-// checkServer returns an error if a text is not the address of a NATS server. Only a server on this
-// machine may do without TLS.
+// checkServer returns an error if text is not a valid NATS server address. TLS is required except
+// for loopback addresses.
 func checkServer(text string) error {
 	const form = "this must be a server's address such as tls://nats-1.example.com:4222 or wss://nats-1.example.com"
 	address, err := bareURL(text)
@@ -245,15 +247,15 @@ func checkServer(text string) error {
 	return errors.New(form)
 }
 
-// websocket reports whether a server's address has the scheme wss.
+// isWebSocket reports whether the address server has the wss scheme.
 func websocket(server string) bool { return strings.HasPrefix(strings.ToLower(server), "wss:") }
 
-// hostAndOptionalPort reports whether a URL has a host, and a valid port or none.
+// hostAndOptionalPort reports whether u has a host and its port, if any, is valid.
 func hostAndOptionalPort(u *url.URL) bool {
 	return checkAddress(u.Host) == nil || checkAddress(u.Host+":443") == nil
 }
 
-// checkMonitor returns an error if a text is not the address of a server's monitoring.
+// checkMonitor returns an error if text is not a valid server monitoring URL.
 func checkMonitor(text string) error {
 	address, err := bareURL(text)
 	if err != nil || address.Path != "" || (address.Scheme != "http" && address.Scheme != "https") {
@@ -262,8 +264,8 @@ func checkMonitor(text string) error {
 	return nil
 }
 
-// bareURL parses scheme://host:port, perhaps with a path. Anything else in a URL could be a secret,
-// or would be ignored.
+// bareURL parses scheme://host:port with an optional path; wss URLs may omit the port. Other URL
+// components are rejected because they could hold a secret or would be ignored.
 func bareURL(text string) (*url.URL, error) {
 	address, err := url.Parse(text)
 	if err != nil {
@@ -278,13 +280,13 @@ func bareURL(text string) (*url.URL, error) {
 	return address, checkAddress(address.Host)
 }
 
-// loopback reports whether a host is this machine.
+// isLoopback reports whether host is localhost or a loopback IP address.
 func loopback(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return host == "localhost" || (err == nil && ip.IsLoopback())
 }
 
-// checkAddress returns an error if a text is not host:port.
+// checkAddress returns an error if text is not of the form host:port.
 func checkAddress(text string) error {
 	host, port, err := net.SplitHostPort(text)
 	if err != nil || host == "" {

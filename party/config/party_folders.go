@@ -9,27 +9,28 @@ import (
 	"riskprop/schema"
 )
 
-// Store returns the owner of the party's files.
-// It is exported for riskprop's own commands, and its result may change in any release.
+// Store returns the store that manages the party's files. It is exported for riskprop's own
+// commands, and its result may change in any release.
 func (p *Party) Store() store.Bank {
 	return store.Bank{Name: p.Name, Data: p.Data, LiteralMonths: p.literalMonths, Scores: p.Scores, State: p.State}
 }
 
-// Month returns the month of a propagation, or "" if it has none, or its id names several.
+// Month returns m.Covers if that is a month, and otherwise the month in the session ID. It returns
+// "" if the ID contains no month or several.
 func Month(m schema.PropagateManifest) string { return string(store.MonthOf(m.Session, m.Covers)) }
 
-// IsMonth reports whether a text names a month, as 2026-11 does.
+// IsMonth reports whether text is a month in YYYY-MM format.
 func IsMonth(text string) bool { return store.Month(text).Valid() }
 
-// DataDir returns the folder with the member's data for a propagation: Data, with the session's
-// month for the word MONTH. That month is covers if it is one, such as 2026-11, and otherwise the
-// one in the session's id. Both are signed, so an audit finds the folder that the party has read.
-// If the month was repeated, that is FOLDER.SESSION, to which monthly has moved it.
+// DataDir returns the member's data folder for the propagation m: p.Data with MONTH replaced by the
+// session's [Month]. The month comes from signed manifest fields, so an audit finds the same folder
+// that the party read. If riskprop monthly moved the data to FOLDER.SESSION in order to repeat the
+// month, DataDir returns that folder.
 func (p *Party) DataDir(m schema.PropagateManifest) (string, error) {
 	return p.Store().SessionData(store.MonthOf(m.Session, m.Covers), m.Session)
 }
 
-// LatestDataDir is [Party.DataDir] without a session: it takes the latest month that has a folder.
+// LatestDataDir is like [Party.DataDir] but uses the latest month that has a data folder.
 func (p *Party) LatestDataDir() (string, error) {
 	files := p.Store()
 	if !files.ByMonth() {
@@ -47,8 +48,8 @@ func (p *Party) LatestDataDir() (string, error) {
 	return "", fmt.Errorf("no month's data folder matches %s: create one, such as %s", p.Data, files.DataDir("2026-11"))
 }
 
-// Results returns the folders with the data and the results of a month's latest finished run. month
-// is such as 2026-11, or last. The folder of the results is named after the run's session.
+// Results returns the data and result folders of the latest finished run of month, which is YYYY-MM
+// or "last". The result folder is named after the run's session.
 func (p *Party) Results(month string) (data, scores string, err error) {
 	_, named := cutMonth("@"+month, time.Now())
 	if named == "" {
@@ -58,7 +59,7 @@ func (p *Party) Results(month string) (data, scores string, err error) {
 		return "", "", fmt.Errorf("the configuration of %s must set data and scores: "+
 			"use a member's configuration", p.Name)
 	}
-	if forgotten, _ := p.Forgotten(); forgotten.Has(named) { // a damaged record hides no result
+	if forgotten, _ := p.Forgotten(); forgotten.Has(named) { // a damaged record must not block access to results
 		return "", "", fmt.Errorf("%s has deleted %s with riskprop forget: choose another month", p.Name, named)
 	}
 	files, m := p.Store(), store.Month(named)
@@ -77,6 +78,6 @@ func (p *Party) Results(month string) (data, scores string, err error) {
 	return data, run.Dir, err
 }
 
-// LocalFolder returns the folder of a month's local report. It is one level below those of the
-// sessions, where no reader of their results looks.
+// LocalFolder returns the folder of month's local report. It is nested one level deeper than the
+// session folders, so it is not mistaken for a session's results.
 func (p *Party) LocalFolder(month string) string { return p.Store().LocalDir(store.Month(month)) }

@@ -8,19 +8,18 @@ import (
 	"slices"
 )
 
-// Forgotten are the months that a bank has deleted, or begun to delete, with riskprop forget.
-// It is exported for riskprop's own commands.
+// Forgotten is the set of months that a bank has deleted, or begun to delete, with riskprop forget.
 type Forgotten struct {
 	Before string   `json:"before"`
 	Except []string `json:"except,omitempty"`
 }
 
-// Has reports whether a text names a forgotten month.
+// Has reports whether month is in the set.
 func (f Forgotten) Has(month string) bool {
 	return IsMonth(month) && month < f.Before && !slices.Contains(f.Except, month)
 }
 
-// FirstKept returns the first month of a range that is not forgotten, or "".
+// FirstKept returns the first month in m that is not forgotten, or "" if there is none.
 func (f Forgotten) FirstKept(m Months) string {
 	kept := append(slices.Clone(f.Except), max(f.Before, m.From))
 	slices.Sort(kept)
@@ -30,7 +29,7 @@ func (f Forgotten) FirstKept(m Months) string {
 	return ""
 }
 
-// Union returns the months that either has.
+// Union returns the set of months that are in f or other.
 func (f Forgotten) Union(other Forgotten) Forgotten {
 	union := Forgotten{Before: max(f.Before, other.Before)}
 	for _, month := range slices.Concat(f.Except, other.Except) {
@@ -49,16 +48,16 @@ type forgottenFile struct {
 
 // Marshal returns the content of [Party.ForgottenFile].
 func (f Forgotten) Marshal() []byte {
-	text, _ := json.Marshal(forgottenFile{fileVersion, f}) // strings and a number
+	text, _ := json.Marshal(forgottenFile{fileVersion, f}) // cannot fail for strings and an int
 	return append(text, '\n')
 }
 
-// ForgottenFile returns the path of the record of the forgotten months.
-// It is exported for riskprop's own commands.
+// ForgottenFile returns the path of the file that records the forgotten months. It is exported for
+// riskprop's own commands.
 func (p *Party) ForgottenFile() string { return p.Store().ForgottenFile() }
 
-// Forgotten reads the record of the forgotten months. Without one there are none.
-// It is exported for riskprop's own commands.
+// Forgotten reads [Party.ForgottenFile], returning an empty set if it does not exist. It is
+// exported for riskprop's own commands.
 func (p *Party) Forgotten() (Forgotten, error) {
 	text, err := ReadFile(p.ForgottenFile(), fileLimits.bytes)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -7,24 +7,24 @@ import (
 	"riskprop/schema"
 )
 
-// Monthly says how a bank gets from its exports to the data of a month.
+// Monthly configures how a bank's exports are converted into each month's data.
 type Monthly struct {
-	Exports string // folder with a folder for each month, such as 2026-11
-	Mapping string // file
-	Labels  string // the one file of outcomes
+	Exports string // folder with one subfolder per month, such as 2026-11
+	Mapping string // path of the mapping file
+	Labels  string // path of the file of alert outcomes, shared by all months
 
-	Learn       bool     // initial scores come from a model of past reports
-	HideReports bool     // a reported account sends the model's score, not 1
-	TrainOn     []string // more labels that mark reported accounts
-	Experience  string   // folder with other banks' experience files; empty: none
+	Learn       bool     // derive initial scores from a model trained on past reports
+	HideReports bool     // send the model's score instead of 1 for reported accounts
+	TrainOn     []string // additional labels that mark an account as reported
+	Experience  string   // optional folder of other banks' experience files
 
-	Alerts int // open alerts in a report; 0: the default
+	Alerts int // number of open alerts per report; 0 for the default
 }
 
-// MaxAlerts is the most open alerts in a report, beyond which a browser is of no use.
+// MaxAlerts limits the number of open alerts in a report, to keep it usable in a browser.
 const MaxAlerts = 5000
 
-// monthly reads the fields below monthly of a party.
+// monthly reads the "monthly" section of a party's configuration.
 func (m *mapping) monthly() *Monthly {
 	settings := &Monthly{
 		Exports: m.path("exports"), Mapping: m.path("mapping"), Labels: inAnyFormat(m.path("labels")),
@@ -44,8 +44,8 @@ func (m *mapping) monthly() *Monthly {
 	return settings
 }
 
-// invited reads the field invitation of a party, which supplies the consortium, and the defaults
-// of servers, log and ca.
+// loadInvitation loads the file named by the "invitation" field, which supplies p's consortium and
+// its default servers, log and CA.
 func (m *mapping) invited(p *Party) {
 	m.exclude("the invitation already defines the consortium: remove the line", "consortium")
 	m.exclude("the invitation decides this for all parties: remove the line", "shared_account")

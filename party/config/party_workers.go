@@ -7,22 +7,22 @@ import (
 	"strings"
 )
 
-// Workers says how a party or one of its workers reaches their server inside the bank.
+// Workers configures the connection of a party or its workers to the bank's internal NATS server.
 type Workers struct {
 	Servers     []string // tls://host:port
-	CA          string   // file with the certificate of the servers' authority; empty: the system's roots
+	CA          string   // path of the servers' CA certificate; empty for the system roots
 	Credentials string   // private file with the seed of a NATS user
-	Jobs        int      // how many jobs the party keeps under way; 0: the default
+	Jobs        int      // number of jobs the party keeps in flight; 0 for the default
 }
 
 const maxJobs = 1024
 
-// Validate returns an error if a server's address is malformed, or if something is missing.
+// Validate returns an error if the servers or credentials are missing or malformed.
 func (w Workers) Validate() error {
 	if len(w.Servers) == 0 || w.Credentials == "" {
 		return errors.New("workers need a server and credentials: see riskprop worker-config")
 	}
-	if seedPattern.MatchString(w.Credentials) { // errors would quote it
+	if seedPattern.MatchString(w.Credentials) { // a seed used as a path would leak into error messages
 		return errors.New("the credentials are a secret seed: write the path of its file")
 	}
 	for i, server := range w.Servers {
@@ -41,7 +41,8 @@ func checkWorkersServer(text string) error {
 	return nil
 }
 
-// workers is the section of a party whose log is on the given servers.
+// workers reads the "workers" section. It rejects any server in logServers, the consortium's
+// servers, because jobs reveal the bank's data.
 func (m *mapping) workers(log []string) *Workers {
 	w := &Workers{CA: m.pathOr("ca"), Credentials: m.path("credentials")}
 	w.Servers = m.texts("servers", maxServers, func(server string) error {

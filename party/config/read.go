@@ -9,17 +9,18 @@ import (
 	"syscall"
 )
 
-// readFile reads a regular file or a pipe, of at most 64 KiB. It returns the error of check, which may
-// be nil.
+// readFile reads a regular file or pipe of at most 64 KiB. If check is non-nil, the file must pass
+// it before being read.
 func readFile(path string, check func(os.FileInfo) error) ([]byte, error) {
 	return readUpTo(path, maxFile, check)
 }
 
-// readPublic is readFile for a file without secrets, which may be larger if it is an invitation.
+// readPublic reads a non-secret file. The size limit is maxInvitation for invitations and maxFile
+// otherwise.
 func readPublic(path string) ([]byte, error) {
 	data, err := ReadFile(path, maxInvitation)
 	if len(data) > maxFile && !isInvitation(data) {
-		return readFile(path, nil) // for its error
+		return readFile(path, nil) // reread to produce the size limit error
 	}
 	return data, err
 }
@@ -28,9 +29,9 @@ func readPublic(path string) ([]byte, error) {
 // open a named pipe.
 func ReadFile(path string, limit int) ([]byte, error) { return readUpTo(path, limit, nil) }
 
-// readUpTo is readFile with another limit.
+// readUpTo is like readFile but accepts up to limit bytes.
 func readUpTo(path string, limit int, check func(os.FileInfo) error) ([]byte, error) {
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would block
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // do not wait for a named pipe's writer
 	if err != nil {
 		return nil, fmt.Errorf("cannot read: %w", err)
 	}
@@ -42,9 +43,8 @@ func readUpTo(path string, limit int, check func(os.FileInfo) error) ([]byte, er
 	return data, nil
 }
 
-// CheckPrivate returns an error if other users than its owner have access to a secret's file, which this
-// program does not read itself.
-// It is exported for riskprop's own commands.
+// CheckPrivate returns an error if the secret file at path is accessible to users other than its
+// owner. It does not read the file.
 func CheckPrivate(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -72,7 +72,7 @@ func readOpen(file *os.File, limit int, check func(os.FileInfo) error) ([]byte, 
 			return nil, err
 		}
 	}
-	if info.Mode().IsRegular() { // readAll allocates the whole limit
+	if info.Mode().IsRegular() { // shrink limit, since readAll allocates that many bytes
 		limit = cmp.Or(int(info.Size()), min(limit, maxInvitation))
 	}
 	data, err := readAll(file, limit)
@@ -82,8 +82,8 @@ func readOpen(file *os.File, limit int, check func(os.FileInfo) error) ([]byte, 
 	return data, nil
 }
 
-// readAll reads up to limit bytes into a single buffer, so that no copy is left behind. The caller
-// wipes the result, also if there is an error.
+// readAll reads up to limit bytes into a single buffer, so that reallocation leaves no copy of a
+// secret in memory. The caller must wipe the result, even on error.
 func readAll(r io.Reader, limit int) ([]byte, error) {
 	buffer := make([]byte, limit+1)
 	n := 0
@@ -101,13 +101,14 @@ func readAll(r io.Reader, limit int) ([]byte, error) {
 	}
 }
 
-// readJWT returns the JWT in a file, as nsc writes it, and nothing else: the servers get to see it.
+// readJWT extracts the JWT from a file in nsc's format. It discards the rest of the file, because
+// the result is sent to the servers.
 func readJWT(path string) (string, error) {
 	data, err := readFile(path, nil)
 	if err != nil {
 		return "", err
 	}
-	defer clear(data) // it may be a .creds file
+	defer clear(data) // a .creds file also contains a secret seed
 	jwt := jwtPattern.Find(data)
 	if jwt == nil {
 		return "", fmt.Errorf("%s: there is no JWT in this file, or it is not UTF-8 text: "+

@@ -9,20 +9,20 @@ import (
 	"syscall"
 )
 
-// checkPrivate returns an error if other users than the owner have access to a file.
+// checkPrivate returns an error if the file is accessible to users other than its owner.
 func checkPrivate(info os.FileInfo) error {
 	owner, known := info.Sys().(*syscall.Stat_t)
-	// macOS reports mode 0660 for an anonymous pipe, although no other user can open it. Unlike a
-	// named pipe, it is on no device.
+	// macOS reports mode 0660 for anonymous pipes, although no other user can open them. Device
+	// number 0 distinguishes them from named pipes.
 	if known && info.Mode().Type() == fs.ModeNamedPipe && owner.Dev == 0 {
 		return nil
 	}
 	return checkMode(info.Mode().Perm(), known && owner.Uid == 0 && os.Geteuid() != 0)
 }
 
-// checkMode returns an error if a file's mode gives other users access to it. If the file belongs to
-// root, and this process does not, its group may read it: so systemd and Kubernetes hand secrets to a
-// service.
+// checkMode returns an error if mode gives other users access. Group read access is allowed if
+// providedByRoot is set, meaning that root owns the file and this process is not root. That is how
+// systemd and Kubernetes pass secrets to a service.
 func checkMode(mode fs.FileMode, handed bool) error {
 	if (handed && mode&0o037 == 0) || mode&0o077 == 0 {
 		return nil

@@ -2,5 +2,5 @@ package config
 
 import "os"
 
-// checkPrivate accepts every file: on Windows, its mode does not say who has access.
+// checkPrivate accepts every file, because file modes do not reflect access rights on Windows.
 func checkPrivate(os.FileInfo) error { return nil }

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	maxWorkFactor = 20 // the most that a file may demand of its reader: 1 GiB
+	maxWorkFactor = 20 // log2 of the highest scrypt cost accepted when decrypting (1 GiB of memory)
 	maxPassphrase = 1024
 )
 
@@ -28,12 +28,13 @@ func checkPassphrase(passphrase []byte) error {
 	return nil
 }
 
-// isEncrypted reports whether data begin like the result of encrypt.
+// isEncrypted reports whether data starts with the age armor header.
 func isEncrypted(data []byte) bool {
 	return bytes.HasPrefix(bytes.TrimSpace(data), []byte(armor.Header))
 }
 
-// encrypt returns an armored age file that the passphrase opens, with scrypt at cost 2^work.
+// encrypt encrypts plaintext with passphrase, using scrypt cost 2^work, and returns an armored age
+// file.
 func encrypt(plaintext, passphrase []byte, work int) ([]byte, error) {
 	if err := checkPassphrase(passphrase); err != nil {
 		return nil, err
@@ -65,8 +66,7 @@ func writeEncrypted(path string, text, passphrase []byte, work int) error {
 	return disk.Create(path, data, disk.Secret)
 }
 
-// decrypt opens the result of encrypt. No error contains anything of the plaintext, which the
-// caller wipes.
+// decrypt reverses encrypt. Its errors contain no plaintext. The caller must wipe the result.
 func decrypt(file string, data, passphrase []byte) ([]byte, error) {
 	if err := checkPassphrase(passphrase); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
@@ -85,7 +85,7 @@ func decrypt(file string, data, passphrase []byte) ([]byte, error) {
 	}
 	var plaintext []byte
 	if err == nil {
-		plaintext, err = readAll(r, len(data)) // it is shorter than the file
+		plaintext, err = readAll(r, len(data)) // the plaintext is shorter than the ciphertext
 	}
 	if err != nil {
 		clear(plaintext)

@@ -11,10 +11,10 @@ import (
 	"riskprop/schema"
 )
 
-// Grant lets a supervisor replay a member's side of one session. It opens what was sealed for the
-// member in that session. It cannot sign, and is of no use in any other session.
+// Grant lets a supervisor replay a member's side of one session by decrypting the messages sealed
+// for that member. It cannot be used to sign, and is useless in any other session.
 type Grant struct {
-	Name    string // of the member
+	Name    string // member's name
 	Session party.Session
 	Keys    party.SessionKeys
 }
@@ -29,7 +29,7 @@ func (g Grant) Format(f fmt.State, _ rune) {
 func WriteGrant(path string, g Grant, passphrase []byte) error {
 	keys := g.Keys.Bytes()
 	defer clear(keys)
-	text := make([]byte, 0, maxFile) // so that no copy is left behind by growing
+	text := make([]byte, 0, maxFile) // preallocated so that append leaves no copy of the keys
 	text = fmt.Appendf(text, "version: %d\nname: %s\nkind: %s\nsession: %s\nroster: %x\nkeys: ",
 		fileVersion, quoted(g.Name), g.Session.Proto, quoted(g.Session.ID), g.Session.Roster.Digest())
 	text = append(hex.AppendEncode(text, keys), '\n')
@@ -37,7 +37,7 @@ func WriteGrant(path string, g Grant, passphrase []byte) error {
 	return writeEncrypted(path, text, passphrase, scrypt.WorkFactor)
 }
 
-// ReadGrant reads a grant of a member of the roster.
+// ReadGrant reads and decrypts a grant, which must belong to a member of roster.
 func ReadGrant(path string, passphrase []byte, roster *schema.Roster) (Grant, error) {
 	data, err := readEncrypted(path, "riskprop audit grant")
 	if err != nil {
@@ -51,7 +51,7 @@ func ReadGrant(path string, passphrase []byte, roster *schema.Roster) (Grant, er
 	return parseGrant(path, text, roster)
 }
 
-// parseGrant parses the text of the file.
+// parseGrant parses a decrypted grant file.
 func parseGrant(file string, data []byte, roster *schema.Roster) (Grant, error) {
 	m := parseSecret(file, data, "name", "kind", "session", "roster", "keys")
 	g := Grant{Name: m.name("name")}

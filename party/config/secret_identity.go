@@ -21,18 +21,20 @@ import (
 	"riskprop/schema"
 )
 
-// Identity is the secret of a party. It must not be used while it is being wiped.
+// Identity holds the secret seed from which a party's keys are derived. It must not be used
+// concurrently with Wipe.
 type Identity struct {
 	Name   string
 	Role   Role
-	Access string    // what the nkey comes from besides the seed: a party can have a new one, and keep its other keys
-	seed   *[32]byte // a pointer, so that copies share the seed and [Identity.Wipe] reaches it
+	Access string    // extra input to the nkey derivation, so that the nkey can be rotated on its own
+	seed   *[32]byte // shared between copies so that [Identity.Wipe] clears them all
 }
 
 // Format writes only the name, whatever the verb, so that no secret is printed by mistake.
 func (id Identity) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, id.Name) }
 
-// NewIdentity makes an identity with a seed from random, which must be a cryptographic source.
+// NewIdentity creates an identity with a seed read from random, which must be cryptographically
+// secure.
 func NewIdentity(name string, role Role, random io.Reader) (*Identity, error) {
 	if err := schema.ValidateName(name); err != nil {
 		return nil, err
@@ -50,16 +52,16 @@ func NewIdentity(name string, role Role, random io.Reader) (*Identity, error) {
 	return id, nil
 }
 
-// Renew gives the party a new nkey. Its other keys stay, and so do its shares of keys. Who has the
-// identity as it was does not know the new nkey.
+// Renew rotates the party's nkey, leaving its other keys and key shares unchanged. The new nkey
+// cannot be derived from an old copy of the identity.
 func (id *Identity) Renew() {
 	random := make([]byte, 32)
 	rand.Read(random) // never fails
 	id.Access = hex.EncodeToString(random)
 }
 
-// checkSeed returns an error if the seed was wiped or never drawn. Everybody knows the keys of a
-// zero seed. It also fails if Go would refuse to derive the keys.
+// checkSeed returns an error if the seed was wiped or never generated, since anyone can derive the
+// keys of a zero seed. It also fails if FIPS 140-only mode forbids a member's keys.
 func (id *Identity) checkSeed() error {
 	if id.seed == nil || *id.seed == [32]byte{} {
 		return errors.New("the identity has no seed: it was wiped or never generated")
@@ -70,7 +72,8 @@ func (id *Identity) checkSeed() error {
 	return nil
 }
 
-// Wipe overwrites the seed. Keys that were derived before stay in memory; no more can be derived.
+// Wipe overwrites the seed, so that no more keys can be derived. Previously derived keys remain in
+// memory.
 func (id *Identity) Wipe() {
 	if id.seed != nil {
 		clear(id.seed[:])
@@ -88,8 +91,8 @@ func (id *Identity) Party() (*party.Identity, error) {
 	return party.NewIdentity(id.Name, *id.seed)
 }
 
-// NKey returns the public key by which the servers know the party, and a function that signs their
-// nonces. The function returns an error after the identity was wiped.
+// NKey returns the party's public NATS key and a function that signs server nonces. The function
+// fails once the identity has been wiped.
 func (id *Identity) NKey() (public string, sign func(nonce []byte) ([]byte, error), err error) {
 	pair, err := id.nkey()
 	if err != nil {
@@ -111,7 +114,7 @@ func (id *Identity) NKey() (public string, sign func(nonce []byte) ([]byte, erro
 	return public, sign, nil
 }
 
-// nkey derives the pair of keys for the servers. The caller wipes it.
+// nkey derives the party's NATS key pair. The caller must wipe it.
 func (id *Identity) nkey() (nkeys.KeyPair, error) {
 	if err := id.checkSeed(); err != nil {
 		return nil, err
@@ -129,7 +132,7 @@ func (id *Identity) nkey() (nkeys.KeyPair, error) {
 	return pair, nil
 }
 
-// Public returns the public file of the party. It panics if the identity was wiped.
+// Public returns the party's name, role and public keys. It panics if the identity was wiped.
 func (id *Identity) Public() Public {
 	public := Public{Version: fileVersion, Name: id.Name, Role: id.Role}
 	nkey, _, err := id.NKey()
@@ -148,8 +151,8 @@ func (id *Identity) Public() Public {
 	return public
 }
 
-// marshal returns the text of an identity file. It is secret, and the caller wipes it. The capacity
-// suffices from the beginning, so that no copy is left behind by growing.
+// marshal returns the plaintext of an identity file, which the caller must wipe. The buffer is
+// preallocated so that append leaves no copy of the seed.
 func (id *Identity) marshal() []byte {
 	text := make([]byte, 0, 512)
 	text = fmt.Appendf(text, "version: %d\nname: %s\nrole: %s\n", fileVersion, quoted(id.Name), id.Role)
@@ -160,10 +163,11 @@ func (id *Identity) marshal() []byte {
 	return append(hex.AppendEncode(text, id.seed[:]), '\n')
 }
 
-// maxAccess is the largest number that version 0.1.0 has written for Access, in place of a random one.
+// maxAccess limits Identity.Access in files from release 0.1.0, which stored a small number instead
+// of a random value.
 const maxAccess = 1_000_000
 
-// access is the field Access of an identity.
+// access reads Identity.Access: either 64 hex digits or a legacy number, where 0 means unset.
 func (m *mapping) access(key string) string {
 	text := m.text(key)
 	switch {
@@ -193,8 +197,8 @@ func parseIdentity(file string, data []byte) (*Identity, error) {
 	return id, nil
 }
 
-// EncodeIdentity returns the content of an identity file, encrypted unless passphrase is nil.
-// Without a passphrase it is secret, and the caller wipes it.
+// EncodeIdentity returns the contents of an identity file, encrypted unless passphrase is nil. The
+// caller must wipe an unencrypted result.
 func EncodeIdentity(id *Identity, passphrase []byte) ([]byte, error) {
 	if err := id.checkSeed(); err != nil {
 		return nil, err
@@ -228,10 +232,11 @@ func CreateIdentity(path, name string, role Role, passphrase []byte) (Public, er
 	return id.Public(), nil
 }
 
-// ReadIdentity reads an identity file, to which only its owner may have access. It calls passphrase
-// only if the file is encrypted, and overwrites the result after use.
+// ReadIdentity reads an identity file, which must be accessible only to its owner. It calls
+// passphrase only if the file is encrypted, and wipes the passphrase after use.
 func ReadIdentity(path string, passphrase func() ([]byte, error)) (*Identity, error) {
-	if strings.HasSuffix(path, ".pub.yaml") { // it may have any mode, which is no reason to replace the secret
+	// Catch a public file first, or the permission check might wrongly advise replacing the secret.
+	if strings.HasSuffix(path, ".pub.yaml") {
 		return nil, fmt.Errorf("%s: this is a party's public file: use its identity.yaml instead", path)
 	}
 	data, err := readFile(path, checkPrivate)

@@ -13,15 +13,15 @@ import (
 	"riskprop/schema"
 )
 
-// KeyShare is a member's result of a key generation. The member can read it from the log again, so
-// a file with it is a backup, which is needed only if the log is lost.
+// KeyShare is a member's output from a key generation. The member can recover it from the log, so a
+// key share file is a backup, needed only if the log is lost.
 type KeyShare struct {
-	Name     string // of the member
-	Session  string // of the key generation
+	Name     string // member's name
+	Session  string // ID of the key generation session
 	Manifest schema.KeygenManifest
 	Key      *paillier.Key
-	ID       [32]byte // of the key
-	Share    *big.Int // of the decryption key; secret
+	ID       [32]byte // key ID, as computed by keygen.KeyID
+	Share    *big.Int // secret share of the decryption key
 }
 
 // Format writes only the member and the session, whatever the verb, so that no secret is printed by
@@ -37,9 +37,9 @@ func WriteKeyShare(path string, share KeyShare, passphrase []byte) error {
 	return writeEncrypted(path, text, passphrase, scrypt.WorkFactor)
 }
 
-// ReadKeyShare reads a share and checks that it belongs to a member of the roster, that manifest and
-// key are in range and fit each other and the roster, that the key has its id, and that the number is
-// the member's share of this key.
+// ReadKeyShare reads and decrypts a key share file. It checks that the owner is in roster, that the
+// manifest and key are valid and consistent with each other and with roster, that the key matches
+// its ID, and that the share is the owner's share of that key.
 func ReadKeyShare(path string, passphrase []byte, roster *schema.Roster) (KeyShare, error) {
 	data, err := readEncrypted(path, "riskprop key export")
 	if err != nil {
@@ -60,15 +60,15 @@ func ReadKeyShare(path string, passphrase []byte, roster *schema.Roster) (KeySha
 	return share, nil
 }
 
-// CheckEncryptedShare returns an error if a file cannot be read or is not encrypted. More cannot be
-// checked without the passphrase.
-// It is exported for riskprop's own commands.
+// CheckEncryptedShare returns an error if the file at path is unreadable or not encrypted. Further
+// checks would require the passphrase.
 func CheckEncryptedShare(path string) error {
 	_, err := readEncrypted(path, "riskprop key export")
 	return err
 }
 
-// readEncrypted reads an encrypted file, which a command of this program has written.
+// readEncrypted reads an encrypted file without decrypting it. If the file is not encrypted, the
+// error tells the user to get one from command.
 func readEncrypted(path, command string) ([]byte, error) {
 	data, err := readFile(path, nil)
 	if err != nil {
@@ -81,8 +81,8 @@ func readEncrypted(path, command string) ([]byte, error) {
 	return data, nil
 }
 
-// marshal returns the text of the file. It is secret, and the caller wipes it. The capacity
-// suffices from the beginning, so that no copy is left behind by growing.
+// marshal returns the plaintext of a key share file, which the caller must wipe. The buffer is
+// preallocated so that append leaves no copy of the share.
 func (k KeyShare) marshal() []byte {
 	m := k.Manifest
 	text := make([]byte, 0, maxFile)
@@ -101,8 +101,8 @@ func (k KeyShare) marshal() []byte {
 	return append(k.Share.Append(text, 16), '\n')
 }
 
-// parseKeyShare parses the text of the file. The key holds only its numbers until complete makes it
-// usable.
+// parseKeyShare parses a decrypted key share file. The key holds only its parameters and is
+// unusable until complete is called.
 func parseKeyShare(file string, data []byte) (KeyShare, error) {
 	m := parseSecret(file, data, "name", "session", "roster", "key_bits", "threshold", "kappa", "batch", "trial_to",
 		"deadline", "key", "n", "h_s", "y", "verification", "share")
@@ -126,7 +126,7 @@ func parseKeyShare(file string, data []byte) (KeyShare, error) {
 	return share, m.verdict(nil)
 }
 
-// complete checks a share that was parsed, and makes its key usable.
+// complete validates a parsed share against roster and initializes its key.
 func (k *KeyShare) complete(roster *schema.Roster) error {
 	if digest := roster.Digest(); digest != k.Manifest.Roster {
 		return errors.New("roster: the share is from another consortium: " +

@@ -8,20 +8,21 @@ import (
 	"os/exec"
 )
 
-// minPassphrase is the smallest number of bytes in a new passphrase. Whoever has the encrypted file
-// can try a few passphrases a second on each core.
+// minPassphrase is the minimum length of a new passphrase in bytes. An attacker with the encrypted
+// file can try a few passphrases per second per core.
 const minPassphrase = 12
 
-// Passphrase says where a passphrase comes from. The zero value is the terminal.
+// Passphrase specifies the source of a passphrase. The zero value means that the caller must prompt
+// on the terminal.
 type Passphrase struct {
-	File    string   // which has it in its first line; only its owner has access
-	Command []string // prints it in its first line; a program and its arguments, without a shell
+	File    string   // owner-only file whose first line is the passphrase
+	Command []string // program and arguments, run without a shell; its first output line is the passphrase
 }
 
-// Asked reports whether somebody has to be asked for the passphrase.
+// Asked reports whether the user must be prompted for the passphrase.
 func (p Passphrase) Asked() bool { return p.File == "" && len(p.Command) == 0 }
 
-// String returns where the passphrase comes from.
+// String describes the file or command that supplies the passphrase.
 func (p Passphrase) String() string {
 	if p.File != "" {
 		return p.File
@@ -29,7 +30,7 @@ func (p Passphrase) String() string {
 	return "the output of " + p.Command[0]
 }
 
-// Read returns the passphrase. The caller wipes it.
+// Read returns the passphrase from p.File or p.Command. The caller must wipe it.
 func (p Passphrase) Read(ctx context.Context) (line []byte, err error) {
 	var data []byte
 	if p.File != "" {
@@ -49,7 +50,8 @@ func (p Passphrase) Read(ctx context.Context) (line []byte, err error) {
 	return bytes.Clone(line), nil
 }
 
-// ReadNew returns a passphrase for a file that is going to be encrypted. The caller wipes it.
+// ReadNew is like Read but also enforces the minimum length for encrypting a new file. The caller
+// must wipe the result.
 func (p Passphrase) ReadNew(ctx context.Context) ([]byte, error) {
 	line, err := p.Read(ctx)
 	if err != nil {
@@ -62,8 +64,7 @@ func (p Passphrase) ReadNew(ctx context.Context) ([]byte, error) {
 	return line, nil
 }
 
-// CheckNewPassphrase returns an error if a passphrase is too short for a new file.
-// It is exported for riskprop's own commands.
+// CheckNewPassphrase returns an error if passphrase is too short for encrypting a new file.
 func CheckNewPassphrase(passphrase []byte) error {
 	if len(passphrase) < minPassphrase {
 		return fmt.Errorf("the passphrase is too short: choose one of at least %d characters, "+
@@ -72,8 +73,8 @@ func CheckNewPassphrase(passphrase []byte) error {
 	return nil
 }
 
-// output returns what a command prints, at most 64 KiB. The caller wipes it, also if there is an
-// error. What the command says on standard error can be seen by the user.
+// commandOutput runs command and returns its standard output, limited to 64 KiB. Standard error is
+// passed through to the user. The caller must wipe the result, even on error.
 func output(ctx context.Context, command []string) ([]byte, error) {
 	c := exec.CommandContext(ctx, command[0], command[1:]...)
 	c.Stdin, c.Stderr = os.Stdin, os.Stderr
@@ -84,10 +85,12 @@ func output(ctx context.Context, command []string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("passphrase_command: %w", err)
 	}
-	defer context.AfterFunc(ctx, func() { _ = pipe.Close() })() // others may have it open, and stay after the command
+	// Unblock the read on cancellation: child processes may outlive the command and keep the pipe
+	// open.
+	defer context.AfterFunc(ctx, func() { _ = pipe.Close() })()
 	data, err := readAll(pipe, maxFile)
 	if err != nil {
-		_ = c.Process.Kill() // it may not end by itself while it cannot write
+		_ = c.Process.Kill() // the command could otherwise block forever on a full pipe
 		_ = c.Wait()
 	} else {
 		err = c.Wait()

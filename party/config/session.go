@@ -16,65 +16,68 @@ import (
 	"riskprop/schema"
 )
 
-// Defaults for the fields that the file of a session need not contain.
+// Defaults for the optional fields of a session file.
 const (
 	DefaultKeyBits    = 2048
 	SecureKeyBits     = 2048    // shorter keys are for tests
 	DefaultKappa      = 80      // statistical security of the key generation in bits
-	defaultBatch      = 384     // candidates in an attempt at a key; see below
-	defaultTrialTo    = 1 << 17 // largest number for trial division; see below
+	defaultBatch      = 384     // candidate moduli per key generation attempt; see below
+	defaultTrialTo    = 1 << 17 // upper bound for trial division; see below
 	DefaultScoreBits  = 32      // fixed-point bits of an initial score
 	DefaultWeightBits = 32      // fixed-point bits of a weight
 
-	DefaultMaxEdges = 1 << 22 // between two banks, in version 1; in version 2 it is schema.MaxEdges2
+	DefaultMaxEdges = 1 << 22 // edge limit per pair of banks in version 1; later versions use schema.MaxEdges2
 	defaultGrace    = time.Minute
 )
 
-// defaultTrialTo and defaultBatch cost little CPU time per key on all processors. They follow from
-// measurements with three parties in one process on two cores. Parties whose programs have other
-// defaults can only take part in the same session if its file names both numbers.
+// defaultTrialTo and defaultBatch were chosen to keep the CPU time per key low on all processors,
+// based on measurements with three parties in one process on two cores. Parties built with
+// different defaults can share a session only if its file sets both values.
 //
-// Trial division. The factors p and q of a candidate have no prime factor up to B1, which is 313
-// for keys of 2048 bits. Trial division up to B2 lets a share (ln B1/ln B2)² of the candidates
-// pass. The CPU times of all parties per candidate in ms, for keys of 2048 bits and in parentheses
-// of 3072 bits, are:
+// Trial division: the factors p and q of a candidate have no prime factor up to B1, which is 313
+// for 2048-bit keys. A fraction (ln B1/ln B2)² of the candidates survives trial division up to B2.
+// The table shows the CPU time per candidate in ms, summed over all parties, for 2048-bit keys
+// (3072-bit keys in parentheses):
 //
 //	               up to 2^16   up to 2^17    up to 2^18    up to 2^19
 //	ADX            0.9          1.0 (2.5)     0.9 (2.4)     1.0
 //	AVX512-IFMA    0.38         0.35 (0.72)   0.35 (0.69)   0.37
 //
-// Batch. A key takes 4,690 candidates (9,100). On average half a batch is tested in vain after the
-// right one, and one more batch has been prepared, but each attempt costs two rounds. With
-// AVX512-IFMA a key takes 2.2 s of CPU time, and 3 % less with 640 candidates per batch.
+// Batch size: finding a key takes 4,690 candidates (9,100 for 3072 bits). Large batches waste work:
+// on average half a batch is tested after the successful candidate, and another has already been
+// prepared. Small batches need more attempts, at two rounds each. With AVX512-IFMA a key takes 2.2
+// s of CPU time, or 3 % less with 640 candidates per batch.
 
-// Session is the parameters of a session, which are the same at all parties. It must come from
+// Session holds the session parameters, which are the same for all parties. It must be created by
 // [Parameters.Session], [LoadSession] or [ParseSession].
 type Session struct {
-	Version uint8  // of the file, and so of the manifest: it selects the protocol; read-only
+	Version uint8  // file and manifest version, which selects the protocol; read-only
 	Kind    string // schema.Keygen or schema.Propagate; read-only
-	ID      string // names one run; set it to start another with the same parameters
+	ID      string // identifies a run; change it to start another with the same parameters
 
-	// A change to these is not signed, but the party acts on it: at its Deadline it aborts the
-	// session for all, and after its Grace it votes to exclude silent members. To pause a run,
-	// cancel its context instead.
-	Deadline time.Time     // UTC; zero: none
-	Grace    time.Duration // how long the opening of the scores waits for silent members
+	// Changing Deadline or Grace does not alter the signed manifest, but this party acts on the new
+	// values: it aborts the session for everyone at Deadline, and votes to exclude silent members
+	// after Grace. To pause a run, cancel its context instead.
+	Deadline time.Time     // in UTC; zero means no deadline
+	Grace    time.Duration // how long to wait for silent members when decrypting the scores
 
-	Warnings []string // about values that may not mean what was intended
+	Warnings []string // warnings about valid but possibly unintended settings
 
-	// These terms of a month are not in the manifest. [Terms.Digest] covers them.
-	StartBy   time.Time      // from then on the month may run without some members; zero: never
-	Ceilings  map[string]int // by member: the most accounts that it may announce; nil: none are agreed
-	MeanScore float64        // to which a month scales the initial scores; a party only checks it; 0: none
+	// The following monthly terms are covered by [Terms.Digest] rather than by the manifest.
+	StartBy  time.Time      // time after which the month may run without late members; zero means never
+	Ceilings map[string]int // maximum number of accounts each member may announce; nil if not agreed
+	// MeanScore, if non-zero, is the mean to which a monthly run scales the initial scores. A
+	// standalone session only checks it.
+	MeanScore float64
 
-	file      string                   // for errors
-	keygen    schema.KeygenManifest    // if the file has no threshold, it is 0 here, and it has no roster
-	propagate schema.PropagateManifest // without roster and key
+	file      string                   // file name for error messages
+	keygen    schema.KeygenManifest    // Roster is unset; Threshold is 0 if the file omits it
+	propagate schema.PropagateManifest // Roster and Key are filled in by PropagateManifest
 
-	ceilingKeys []*token.Token // the names under max_accounts, for errors
+	ceilingKeys []*token.Token // member names under max_accounts, kept for error positions
 }
 
-// ParseSession parses the file of a session.
+// ParseSession parses the contents of a session file.
 func ParseSession(file string, data []byte) (*Session, error) {
 	common := []string{"kind", "session", "deadline", "key_bits", "threshold"}
 	keygen := []string{"kappa", "batch", "trial_to"}
@@ -127,10 +130,10 @@ func ParseSession(file string, data []byte) (*Session, error) {
 	return s, nil
 }
 
-// count32 is a field with a number whose range is checked later, by Validate of the manifest.
+// count32 reads a uint32 field. The manifest's Validate method checks its range later.
 func (m *mapping) count32(key string) uint32 { return uint32(m.count(key, math.MaxUint32)) }
 
-// count32Or is such a field that may be missing.
+// count32Or is like count32 but returns fallback if the field is missing.
 func (m *mapping) count32Or(key string, otherwise uint32) uint32 {
 	if !m.has(key) {
 		return otherwise
@@ -148,7 +151,8 @@ func (m *mapping) keygen() schema.KeygenManifest {
 	return k
 }
 
-// keySize reads key_bits and threshold. A threshold of 0 stands for the consortium's.
+// keySize reads key_bits and threshold. A missing threshold is returned as 0, which selects the
+// consortium's threshold.
 func (m *mapping) keySize() (bits, threshold uint32) {
 	bits = m.count32Or("key_bits", DefaultKeyBits)
 	threshold = m.count32Or("threshold", 0)
@@ -215,8 +219,8 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 	}
 }
 
-// deltas reads iterations and delta. The latter is a number, a list of numbers, or a mapping with a
-// and b, which stands for a/(i+1)^b in iteration i.
+// deltas returns the damping factor for each iteration. The "delta" field is a number, a list of
+// numbers, or a mapping with keys a and b, meaning a/(i+1)^b in iteration i.
 func (m *mapping) deltas() []float64 {
 	if !m.require("delta") {
 		return nil
@@ -263,14 +267,14 @@ func (m *mapping) iterations(listed int) int {
 	return n
 }
 
-// decimal is a field with a decimal fraction, as text.
+// decimal validates a decimal number field and returns its text.
 func (m *mapping) decimal(key string) string {
 	text := m.text(key)
 	m.check(key, checkDecimal(text))
 	return text
 }
 
-// share is a field with a fraction or a percentage, in units of 1/schema.ShareUnit.
+// share reads a fraction or percentage and returns it in units of 1/schema.ShareUnit.
 func (m *mapping) share(key string) uint32 {
 	text, percent := strings.CutSuffix(m.text(key), "%")
 	x, err := fixed.ParseDecimal(strings.TrimSpace(text))
@@ -284,7 +288,7 @@ func (m *mapping) share(key string) uint32 {
 	return uint32(math.Round(x * schema.ShareUnit))
 }
 
-// Notice returns one line on what version 2 corrects, or "" if the file has that version.
+// Notice returns a one-line upgrade hint for a version 1 session file, or "" for later versions.
 func (s *Session) Notice() string {
 	if s.Version != schema.ManifestVersion {
 		return ""
@@ -293,20 +297,20 @@ func (s *Session) Notice() string {
 		"a fee or a late booking no longer drops all payments between two accounts; existing keys work with both."
 }
 
-// checkDecimal returns an error if a text is not a decimal fraction.
+// checkDecimal returns an error if text is not a decimal number.
 func checkDecimal(text string) error {
 	_, err := fixed.ParseDecimal(text)
 	return err
 }
 
-// validate checks what does not depend on the consortium and the key.
+// validate runs the checks that need neither the consortium nor the key.
 func (s *Session) validate() error {
 	if s.Kind == schema.Keygen {
 		k := s.keygen
 		k.Threshold = max(k.Threshold, 1)
 		return k.Validate(schema.MaxMembers)
 	}
-	err := propagate.ScorePacking(s.propagate).Validate() // m.propagate has validated the manifest itself
+	err := propagate.ScorePacking(s.propagate).Validate() // mapping.propagate already validated the manifest
 	if err == nil && s.propagate.OwnKey() {
 		_, err = propagate.PerCiphertext(s.propagate, int(s.propagate.KeyBits))
 	}

@@ -10,7 +10,7 @@ import (
 	"riskprop/schema"
 )
 
-// sessionOf returns the session with the parameters of a valid manifest.
+// sessionOf builds a Session from m, which must be valid.
 func sessionOf(m schema.PropagateManifest) *Session {
 	s := &Session{Version: m.Version, Kind: schema.Propagate, ID: m.Session,
 		Grace: time.Duration(m.Grace) * time.Second, propagate: m}
@@ -29,8 +29,8 @@ func (s *Session) Renamed(id string) *Session {
 	return &renamed
 }
 
-// KeySession returns the id of the session that generates the key. A key generation returns its
-// own, and a session of version 3 none.
+// KeySession returns the ID of the session that generates the key: s.ID for a key generation, and
+// "" for version 3, which has no separate key session.
 func (s *Session) KeySession() string {
 	if s.Kind == schema.Keygen {
 		return s.ID
@@ -46,16 +46,16 @@ func (s *Session) Propagation() (schema.PropagateManifest, error) {
 			s.file)
 	}
 	manifest := s.propagate
-	manifest.Session = s.ID // the caller may have changed it
+	manifest.Session = s.ID // the caller may have changed s.ID
 	return manifest, nil
 }
 
-// Differences returns the names of the parameters in which the file differs from a signed manifest.
-// The key's id is not in the file, and is not compared.
+// Differences returns the names of the parameters that differ between s and a signed manifest. The
+// key ID and roster are not in the session file and are not compared.
 func (s *Session) Differences(c *Consortium, signed []schema.Field) (names []string) {
 	own := s.withThreshold(c).Fields()
 	if s.Kind == schema.Keygen {
-		manifest, _ := s.KeygenManifest(c) // an invalid one differs from every signed one
+		manifest, _ := s.KeygenManifest(c) // on error, the zero manifest differs from any signed manifest
 		own = manifest.Fields()
 	}
 	for _, f := range own {
@@ -66,8 +66,8 @@ func (s *Session) Differences(c *Consortium, signed []schema.Field) (names []str
 	return names
 }
 
-// check returns an error if the session is of another kind, or if a program has given an exported
-// field an invalid value.
+// check returns an error if s is not of the given kind or an exported field has been set to an
+// invalid value.
 func (s *Session) check(kind string) error {
 	version := s.propagate.Version
 	if kind == schema.Keygen {
@@ -103,8 +103,8 @@ func (s *Session) KeygenManifest(c *Consortium) (schema.KeygenManifest, error) {
 	return manifest, nil
 }
 
-// PropagateManifest returns the manifest that a member sends at the beginning of a propagation with
-// a key. A session of version 3 generates its own, and ignores the argument.
+// PropagateManifest returns the manifest that a member sends at the start of a propagation, given
+// the key's ID. Version 3 sessions generate their own key and ignore the key argument.
 func (s *Session) PropagateManifest(c *Consortium, key [32]byte) (schema.PropagateManifest, error) {
 	if err := s.check(schema.Propagate); err != nil {
 		return schema.PropagateManifest{}, err
@@ -120,7 +120,8 @@ func (s *Session) PropagateManifest(c *Consortium, key [32]byte) (schema.Propaga
 	return manifest, nil
 }
 
-// withThreshold returns the parameters of a propagation, with the default of the threshold.
+// withThreshold returns the propagation manifest. If the session generates its own key, an unset
+// threshold defaults to c.Threshold.
 func (s *Session) withThreshold(c *Consortium) schema.PropagateManifest {
 	manifest := s.propagate
 	manifest.Session = s.ID

@@ -7,22 +7,23 @@ import (
 	"riskprop/schema"
 )
 
-// The default precision of the neighbourhood method. Its error grows with the size of an account's
-// neighbourhood; PROTOCOL.md, section 3.7.
+// Default precision of the neighbourhood method, whose rounding error grows with the size of an
+// account's neighbourhood. See PROTOCOL.md, section 3.7.
 const (
 	neighbourhoodScoreBits  = 52
 	neighbourhoodWeightBits = 48
 )
 
-// useNeighbourhood selects that method, with its defaults.
+// useNeighbourhood selects the neighbourhood method and its default precision.
 func useNeighbourhood(p *schema.PropagateManifest) {
 	p.Neighbourhood = true
 	p.ScoreBits = neighbourhoodScoreBits
 	p.WeightBits = neighbourhoodWeightBits
 }
 
-// useAlerts sets alert_share, after the method. An alert has 26 fractional bits, so by default scores
-// and weights get fewer bits than otherwise; PROTOCOL.md, section 4.
+// useAlerts sets p.AlertShare and lowers the default precision of scores and weights, since alert
+// values have only 26 fractional bits. Call it after selecting the method. See PROTOCOL.md, section
+// 4.
 func useAlerts(p *schema.PropagateManifest, share uint32) {
 	p.AlertShare = share
 	p.ScoreBits, p.WeightBits = 24, 28
@@ -91,7 +92,7 @@ func setNoise(p *schema.PropagateManifest, sigma float64) error {
 	return nil
 }
 
-// setMethod passes the method and the limits on disclosure to a manifest.
+// setMethod validates the method and disclosure limits of p and stores them in m.
 func (p Parameters) setMethod(m *schema.PropagateManifest) error {
 	switch p.Method {
 	case "", schema.Flow:

@@ -15,13 +15,12 @@ import (
 	"riskprop/schema"
 )
 
-// monthly stands for the month in the file of a session that is repeated every month, and in a
-// party's data.
+// monthPlaceholder is replaced by the month in session templates and in a party's data path.
 const monthly = "MONTH"
 
-// LoadSession reads the file of a session. If the path ends in @2026-11, the word MONTH in the file
-// stands for 2026-11, and after @last for the month before this one. So the members of a consortium agree
-// on one file for all months. An invitation stands for its template.
+// LoadSession reads a session file, or the session template of an invitation. If path has a suffix
+// such as @2026-11, that month replaces the word MONTH in the file; @last selects the previous
+// month. This lets a consortium agree on one file for all months.
 func LoadSession(path string) (*Session, error) {
 	file, month := cutMonth(path, time.Now())
 	data, err := readPublic(file)
@@ -42,7 +41,8 @@ func LoadSession(path string) (*Session, error) {
 	return s, err
 }
 
-// parseMonthly parses a template for a month, or another session file if month is empty.
+// parseMonthly parses data as a template for month, or as an ordinary session file if month is
+// empty.
 func parseMonthly(file string, data []byte, month string) (*Session, error) {
 	switch repeated := regexp.MustCompile(`(?m)^session:.*` + monthly).Match(data); {
 	case repeated && month == "":
@@ -54,7 +54,8 @@ func parseMonthly(file string, data []byte, month string) (*Session, error) {
 	return ParseSession(file, bytes.ReplaceAll(data, []byte(monthly), []byte(month)))
 }
 
-// meant says what somebody may have meant by the path of a session's file that is not there.
+// missingFileHint returns an error suffix suggesting a correction to a nonexistent session file
+// path, or "".
 func meant(path string) string {
 	if at := strings.LastIndex(path, "@"); at >= 0 && store.Exists(path[:at]) {
 		return fmt.Sprintf(": specify the month as in %s@2026-11 or %s@last", path[:at], path[:at])
@@ -65,7 +66,7 @@ func meant(path string) string {
 	return ""
 }
 
-// cutMonth cuts the month off a path, if there is one.
+// cutMonth splits an @YYYY-MM or @last suffix from path. Without such a suffix, month is empty.
 func cutMonth(path string, now time.Time) (file, month string) {
 	at := strings.LastIndex(path, "@")
 	if at < 0 {
@@ -84,13 +85,13 @@ func cutMonth(path string, now time.Time) (file, month string) {
 // afterMonth matches a time such as "10d after 2026-11".
 var afterMonth = regexp.MustCompile(`^([0-9]{1,3})d after ([0-9]{4}-[0-9]{2})$`)
 
-// deadline is a field with a time, or with the number of days after the end of a month.
+// deadline reads a timestamp, or a number of days after the end of a month.
 func (m *mapping) deadline(key string) time.Time {
 	found := afterMonth.FindStringSubmatch(m.text(key))
 	if found == nil {
 		return m.instant(key)
 	}
-	days, _ := strconv.Atoi(found[1]) // digits
+	days, _ := strconv.Atoi(found[1]) // cannot fail: the pattern matched 1 to 3 digits
 	month, err := time.Parse(dates.MonthLayout, found[2])
 	at := month.AddDate(0, 1, days)
 	if err == nil && (at.Unix() < 1 || at.Unix() > schema.MaxDeadline) {

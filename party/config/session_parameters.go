@@ -14,43 +14,45 @@ import (
 	"riskprop/schema"
 )
 
-// Parameters are the terms of a run without session files. The zero value has the defaults of the
-// command.
+// Parameters configures a run without session files. The zero value selects the same defaults as
+// the riskprop command.
 type Parameters struct {
-	KeyBits   int // 0: 2048
-	Threshold int // number of colluding banks that cannot decrypt; 0: the largest below half
+	KeyBits   int // key size; 0 means 2048
+	Threshold int // maximum number of colluding banks tolerated; 0 means (banks-1)/2
 
-	// Delta is the damping of each iteration of a period, from 0 to below 1: how much of a score
-	// comes from the payers. Empty: three iterations with 0.8.
+	// Delta holds the damping factor, in [0, 1), for each iteration of a period: the fraction of a
+	// score that comes from the account's payers. The default is three iterations of 0.8.
 	Delta []float64
 
-	LeaveOut       []string // kinds of payments that do not count, such as wages
-	ReferenceRules bool     // own funds are no income, and an account without income loses score
-	IgnoreOutside  bool     // money from banks that do not take part is no income
+	LeaveOut       []string // payment kinds to exclude, such as wages
+	ReferenceRules bool     // exclude own funds from income, and let scores of accounts without income decay
+	IgnoreOutside  bool     // exclude money from non-member banks from income
 
-	// Method is [schema.Flow], the default, or [schema.Neighbourhood], which takes one period and
-	// none of Delta, ReferenceRules and IgnoreOutside.
+	// Method is [schema.Flow], the default, or [schema.Neighbourhood]. The latter requires a single
+	// period and cannot be combined with Delta, ReferenceRules or IgnoreOutside.
 	Method    string
-	MinAmount fixed.Amount // smaller edges are left out
-	Noise     float64      // σ of the noise on the scores that leave a bank, from 0 to 1
-	OpenShare float64      // of each bank's accounts, with the neighbourhood method; 0: all
+	MinAmount fixed.Amount // edges below this amount are omitted
+	Noise     float64      // standard deviation (0 to 1) of the noise added to outgoing scores
+	OpenShare float64      // fraction of each bank's scores to release (neighbourhood only); 0 means all
 
-	// AlertShare is the share of each bank's accounts that can become alerts; no other score is opened.
-	// It excludes Noise and OpenShare, and selects protocol 6. 0: no such limit.
+	// AlertShare, if non-zero, is the fraction of each bank's accounts that can become alerts; no
+	// other scores are revealed. It selects protocol 6 and cannot be combined with Noise or
+	// OpenShare.
 	AlertShare float64
 
-	// HubLimit is the [Party.HubLimit] of every bank in a local run. It needs the neighbourhood
-	// method. 0: none.
+	// HubLimit, if non-zero, is the [Party.HubLimit] of every bank in a local run. It requires the
+	// neighbourhood method.
 	HubLimit uint32
 
-	// Covers names the data, such as 2026-11. A bank refuses to send scores in more than MaxRuns
-	// sessions with the same Covers, because each reveals more. MaxRuns 0 keeps the limit of the
-	// earlier sessions, if any. A local run has new identities, so it is always their first.
+	// Covers identifies the input data, such as 2026-11. A bank refuses to send scores in more than
+	// MaxRuns sessions with the same Covers, because each session reveals more. If MaxRuns is 0,
+	// any limit from earlier sessions still applies. A local run uses fresh identities, so it
+	// always counts as the first.
 	Covers  string
 	MaxRuns uint32
 
-	// Deadline is when waiting parties end the session. It is signed, in whole seconds, so it must be
-	// the same at all of them. Zero: none.
+	// Deadline, if non-zero, is the time at which waiting parties abort the session. It is part of
+	// the signed manifest, in whole seconds, so all parties must use the same value.
 	Deadline time.Time
 }
 
@@ -73,7 +75,7 @@ func (p Parameters) Deltas() []float64 {
 	return p.Delta
 }
 
-// Rules returns the rules by which the banks' data are read.
+// Rules returns the rules for building each bank's ledger.
 func (p Parameters) Rules() ledger.Rules {
 	kinds := slices.Compact(slices.Sorted(slices.Values(p.LeaveOut)))
 	flow := p.Method != schema.Neighbourhood
@@ -81,7 +83,7 @@ func (p Parameters) Rules() ledger.Rules {
 		Reconcile: true, Neighbourhood: !flow, MinAmount: p.MinAmount}.WithHubLimit(p.HubLimit)
 }
 
-// Keygen returns the manifest of a key generation among a number of banks, without the roster.
+// Keygen returns a key generation manifest for the given number of banks, with the roster unset.
 func (p Parameters) Keygen(banks int) (schema.KeygenManifest, error) {
 	m := defaultKeygen()
 	if banks < schema.MinMembers || banks > schema.MaxMembers {
@@ -96,8 +98,9 @@ func (p Parameters) Keygen(banks int) (schema.KeygenManifest, error) {
 	return m, m.Validate(banks)
 }
 
-// Propagate returns the manifest of a propagation over a number of periods, without the roster and
-// the key, and in protocol 6 without the default of the threshold. An error says which parameter to change.
+// Propagate returns a propagation manifest for the given number of periods. The roster and key are
+// unset, and in protocol 6 a zero threshold is not yet replaced by its default. Errors name the
+// parameter to change.
 func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 	m, rules := defaultPropagate(), p.Rules()
 	m.Periods = uint32(periods)
@@ -133,7 +136,8 @@ func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 		return m, fmt.Errorf("%w%s", err, advice)
 	}
 	if _, err := packing.PerCiphertext(bits); err != nil {
-		// PerCiphertext advises to change the bits of a weight, which is no parameter here.
+		// Replace PerCiphertext's error: it suggests changing the weight bits, which Parameters
+		// does not expose.
 		return m, fmt.Errorf("with %s, scores need %d bits, too many for a %d-bit key: use a longer key, "+
 			"or fewer iterations or periods%s",
 			human.Iterations(m.Iterations(), periods), packing.SlotBits(), bits, advice)
@@ -149,10 +153,10 @@ func (p Parameters) useOwnKey(m *schema.PropagateManifest) {
 	m.Threshold = uint32(p.Threshold)
 }
 
-// Session returns a propagation that generates its own key, as a session file of version 3 with the
-// same values does. Every party must use the same arguments, and an id names one run: running it
-// again resumes it, or returns its result. The payments' periods are numbered from 0 to periods-1.
-// A Threshold of 0 selects the consortium's.
+// Session returns a propagation session that generates its own key, equivalent to a version 3
+// session file. All parties must pass the same arguments. The id identifies one run: reusing it
+// resumes that run or returns its result. Periods are numbered from 0 to periods-1. A zero
+// Threshold selects the consortium's threshold.
 func (p Parameters) Session(id string, periods int) (*Session, error) {
 	if p.HubLimit > 0 {
 		return nil, errors.New("each bank chooses its own hub limit: move HubLimit from Parameters to config.Party")

@@ -15,22 +15,22 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// Limits of a file. A valid one stays far below them.
+// Limits on YAML input. Valid files stay far below them.
 const (
-	maxFile   = 64 << 10 // bytes
+	maxFile   = 64 << 10 // file size in bytes
 	maxTokens = 8192
-	maxNested = 4 // brackets and braces around a value
+	maxNested = 4 // nesting depth of brackets and braces
 
-	// The parser stores the path of every node, so its memory grows with the length of keys
-	// and their depth.
-	maxKey    = 200 // bytes
+	// These two limits apply to mapping files. The parser stores the path of every node, so its
+	// memory use grows with key length and depth.
+	maxKey    = 200 // key length in bytes
 	maxIndent = 24
 )
 
-// limits are those that depend on the kind of file.
+// limits holds the size limits for one kind of file.
 type limits struct {
 	bytes, tokens int
-	hint          string // follows an error about either
+	hint          string // appended to the error when a limit is exceeded
 }
 
 var (
@@ -39,13 +39,12 @@ var (
 		"%d bank codes", maxPairs)}
 )
 
-// errSyntax is the text for every syntax error. The library's own texts quote the file, which may
-// be secret.
+// errSyntax is the message for every syntax error. The YAML library's own messages quote the file,
+// which may be secret.
 const errSyntax = "this is not valid YAML: check the indentation, colons, quotes and brackets here and just before"
 
-// parseYAML returns the mapping at the top of a file. Its keys may still be repeated. Before the
-// library's parser runs, it refuses what no file needs, and what would take the parser too much
-// time or stack.
+// parseYAML returns the top-level mapping of a file, without checking for duplicate keys. It first
+// rejects unsupported YAML features and input that would cost the parser too much time or stack.
 func parseYAML(file string, data []byte, limit limits) (*ast.MappingNode, error) {
 	if len(data) > limit.bytes {
 		return nil, fmt.Errorf("%s: the file is longer than %d bytes%s", file, limit.bytes, limit.hint)
@@ -92,7 +91,7 @@ var (
 	tabbed = regexp.MustCompile(`(?m)^ *\t[ \t]*(\S+:|- )`)
 )
 
-// withCause adds the likely cause to the error of a file that cannot be parsed.
+// withCause appends the likely cause to the parse error err, if it finds one in data.
 func withCause(err error, data []byte) error {
 	switch {
 	case fence.Match(data):
@@ -103,14 +102,15 @@ func withCause(err error, data []byte) error {
 	return err
 }
 
-// plainSpace replaces the no-break spaces that come with text copied from a web page, and the line
-// ends that the lexer miscounts.
+// plainSpace normalizes no-break spaces, common in text copied from web pages, and CR and CRLF line
+// endings, which the lexer miscounts.
 var plainSpace = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u00a0", " ", "\u202f", " ")
 
-// isControl reports whether a character is a control character that no text file needs.
+// isControl reports whether r is an ASCII control character other than tab, CR or LF.
 func isControl(r rune) bool { return (r < ' ' && r != '\n' && r != '\r' && r != '\t') || r == 0x7f }
 
-// checkTokens returns an error for what the parser must not see.
+// checkTokens rejects invalid or unsupported tokens, and input that exceeds the size or nesting
+// limits.
 func checkTokens(file string, tokens token.Tokens, limit limits) error {
 	var nested, entryLine, count int
 	for _, t := range tokens {
@@ -140,8 +140,12 @@ func checkTokens(file string, tokens token.Tokens, limit limits) error {
 			nested--
 		case token.MappingValueType:
 			key := t.Prev
-			if limit == mapLimits && key != nil &&
-				(len(key.Value) > maxKey || (nested <= 0 && key.Position.Column > maxIndent+1)) {
+			if limit != mapLimits || key == nil {
+				continue
+			}
+			tooLong := len(key.Value) > maxKey
+			tooDeep := nested <= 0 && key.Position.Column > maxIndent+1
+			if tooLong || tooDeep {
 				return errorAt(file, key,
 					fmt.Sprintf("a key must be at most %d bytes long and indented by at "+
 						"most %d spaces", maxKey, maxIndent))
@@ -156,8 +160,8 @@ func checkTokens(file string, tokens token.Tokens, limit limits) error {
 	return nil
 }
 
-// unsupported returns an error text for the parts of YAML that no file needs, and "" for all
-// others.
+// unsupported returns an error message if t belongs to an unsupported YAML feature, and ""
+// otherwise.
 func unsupported(t token.Type) string {
 	switch t {
 	case token.AnchorType, token.AliasType, token.MergeKeyType:
@@ -176,7 +180,7 @@ func unsupported(t token.Type) string {
 	return ""
 }
 
-// errorAt returns an error with the place of a token.
+// errorAt returns an error prefixed with file and the line and column of t.
 func errorAt(file string, t *token.Token, why string) error {
 	return fmt.Errorf("%s:%d:%d: %s", file, t.Position.Line, t.Position.Column, why)
 }
