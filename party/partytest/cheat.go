@@ -6,10 +6,10 @@ import (
 	"riskprop/party"
 )
 
-// Cheat returns a round like first, but the party sends something else: alter gets the name of the
-// round and every chunk, and returns what is sent in its place. A chunk without data is left out.
-// The result is sealed and signed like an honest message, so the other parties have to find the
-// error.
+// Cheat wraps first and the rounds that follow it to simulate a malicious party. It calls alter
+// with the round's name and each outgoing chunk, and sends the result instead. Empty chunks are
+// omitted. Altered messages are sealed and signed like honest ones, so the other parties must
+// detect the error from their content.
 func Cheat(first party.Round, alter func(round string, chunk party.Chunk) party.Chunk) party.Round {
 	return &cheat{first, alter}
 }
@@ -19,8 +19,8 @@ type cheat struct {
 	alter func(string, party.Chunk) party.Chunk
 }
 
-// Plan allows up to twice the planned length for every message, so that the machine of the cheat
-// accepts them.
+// Plan relaxes each message's length limits to the range 0 to 2*Max+1, so that the cheating party's
+// own machine accepts the altered messages.
 func (c *cheat) Plan() party.Plan {
 	plan := c.Round.Plan()
 	messages := make([]party.Message, len(plan.Messages))

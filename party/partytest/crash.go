@@ -5,19 +5,19 @@ import (
 	"fmt"
 )
 
-// Others says how the other members take part while one party crashes.
+// Others selects how the other members are simulated while one party crashes.
 type Others int
 
-// The kinds of Others.
+// Values of Others.
 const (
-	Live     Others = iota // they run
-	Recorded               // their records of the undisturbed session are written again, which is faster
+	Live     Others = iota // run the other members' machines
+	Recorded               // replay their records from the reference run, which is faster
 )
 
-// CrashEverywhere runs the session once for every moment before and after an operation of one
-// member. There the member crashes and is restarted. The log must be the same, with the same order,
-// since all parties run in turn. A stride of n takes every n-th moment. It returns the number of
-// runs.
+// CrashEverywhere reruns the session once per crash point, crashing and restarting member at that
+// point. There is a crash point before and after each of member's operations; a stride of n tests
+// every n-th one. Parties take turns, so even the order of the log must match the reference. It
+// returns the number of runs.
 func (ref *Reference) CrashEverywhere(member int, others Others, stride int) (int, error) {
 	for at := 0; ; at += stride {
 		faults := func(start int) func(Step) error {
@@ -31,19 +31,20 @@ func (ref *Reference) CrashEverywhere(member int, others Others, stride int) (in
 			return at / stride, fmt.Errorf("crash at moment %d: %w", at, err)
 		}
 		if n == 1 {
-			return at / stride, nil // it has ended before that moment
+			return at / stride, nil // the session finished before this crash point
 		}
 	}
 }
 
-// CrashAgainAndAgain runs the session once, and crashes the member at moment k after its k-th
-// start. It returns the number of starts.
+// CrashAgainAndAgain runs the session once and crashes member repeatedly: after its k-th start, at
+// the k-th crash point. It returns the number of starts.
 func (ref *Reference) CrashAgainAndAgain(member int, others Others) (int, error) {
 	return ref.crash(member, others, failAt)
 }
 
-// FailAndRetry runs the session twice. Every operation of the member fails once, in the first run
-// before its effect and in the second run after it. The process goes on with what is due then.
+// FailAndRetry runs the session twice, failing each of member's operations once: before it takes
+// effect in the first run, and afterwards in the second. The member continues with the same machine
+// instead of restarting.
 func (ref *Reference) FailAndRetry(member int) error {
 	for _, after := range []bool{false, true} {
 		failed := make(map[Step]bool)
@@ -70,9 +71,8 @@ func (ref *Reference) FailAndRetry(member int) error {
 	return nil
 }
 
-// AllCrashes applies the three rules above: one member crashes at every moment (see Stride), each
-// time in a new session; it crashes again and again in one session; and every operation of every
-// member fails once. It returns the number of runs, and of starts in one session.
+// AllCrashes runs CrashEverywhere (with [Stride]) and CrashAgainAndAgain for member, then
+// FailAndRetry for every member. It returns the counts that the first two report.
 func (ref *Reference) AllCrashes(member int) (runs, starts int, err error) {
 	if runs, err = ref.CrashEverywhere(member, Live, Stride); err != nil {
 		return runs, 0, err
@@ -89,7 +89,7 @@ func (ref *Reference) AllCrashes(member int) (runs, starts int, err error) {
 	return runs, starts, errors.Join(errs...)
 }
 
-// failAt returns a fault at one moment.
+// failAt returns a [Reader.Fault] hook that fails with errCrash on call number at, counting from 0.
 func failAt(at int) func(Step) error {
 	return func(Step) error {
 		at--
@@ -100,8 +100,8 @@ func failAt(at int) func(Step) error {
 	}
 }
 
-// crash runs the session in turn. The member gets a new fault with every start, counted from 0. It
-// returns the number of starts.
+// runWithCrashes runs the session, restarting member after each crash, and returns the number of
+// starts. faults supplies the Fault hook for each start, counting from 0.
 func (ref *Reference) crash(member int, others Others, faults func(start int) func(Step) error) (int, error) {
 	log, starts := NewLog(ref.session.Roster), 0
 	err := ref.survive(log, member, others, func() (*Reader, error) {
@@ -115,8 +115,8 @@ func (ref *Reference) crash(member int, others Others, faults func(start int) fu
 	return starts, err
 }
 
-// survive runs the session in turn, and compares it with the undisturbed one. The member gets its
-// reader from start, at first and after each crash.
+// runAndCompare runs the session with the parties taking turns and compares the outcome with the
+// reference. It calls start to get member's reader, initially and after each crash.
 func (ref *Reference) survive(log *Log, member int, others Others, start func() (*Reader, error)) error {
 	r, err := start()
 	if err != nil {
@@ -137,7 +137,8 @@ func (ref *Reference) survive(log *Log, member int, others Others, start func() 
 	return errors.Join(ref.same(log, true), ref.sameResult(member, r.Machine))
 }
 
-// among runs one member, given by its step, in turn with the others.
+// runWithOthers runs all members in turn. It drives member by calling step, and simulates the rest
+// as selected by others.
 func (ref *Reference) among(log *Log, member int, others Others, step func() (bool, error)) error {
 	var readers []*Reader
 	defer func() { closeAll(readers) }()
@@ -163,9 +164,10 @@ func (ref *Reference) among(log *Log, member int, others Others, step func() (bo
 	return allDone(readers)
 }
 
-// TakeOver runs the session twice for every record of one member. A second copy of the member runs
-// from the beginning. The first copy stops for good before it writes the record, or after that,
-// mostly in the middle of a message. It returns the number of runs.
+// TakeOver tests failover between two copies of member that both run from the start. For each
+// record that member writes, it runs the session twice, stopping the first copy permanently just
+// before or just after the write, usually in the middle of a message. It returns the number of
+// runs.
 func (ref *Reference) TakeOver(member int) (int, error) {
 	runs := 0
 	for _, subject := range ref.Log.Order {
@@ -208,7 +210,7 @@ func (ref *Reference) takeOver(member int, end Step) error {
 		if !stopped && err != nil {
 			return false, err
 		}
-		stepped, err := second.Step() // never ahead of the first
+		stepped, err := second.Step() // steps last, so that it does not overtake the first copy
 		return moved || stepped, err
 	})
 	first.Close()

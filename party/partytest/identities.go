@@ -9,8 +9,8 @@ import (
 	"riskprop/schema"
 )
 
-// Identities returns a roster of parties with the given names, and their identities in its order.
-// The keys follow from the names, so they are for tests only.
+// Identities returns a roster of parties with the given names, and their identities in roster
+// order. The keys are derived from the names, so they are for tests only.
 func Identities(names ...string) (*schema.Roster, []*party.Identity, error) {
 	var members []schema.Member
 	var identities []*party.Identity
@@ -31,7 +31,7 @@ func Identities(names ...string) (*schema.Roster, []*party.Identity, error) {
 
 func seed(name string) [32]byte { return seal.Derive([]byte(name), "partytest") }
 
-// SignHead returns the record of a head, signed with the key that Identities gives its sender.
+// SignHead encodes head and signs it with the key that [Identities] derives for slot.From.
 func SignHead(slot schema.Slot, head schema.Head) []byte {
 	secret := seed(slot.From)
 	private := seal.Derive(secret[:], "riskprop/v1 signing key")

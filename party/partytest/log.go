@@ -12,15 +12,16 @@ import (
 	"riskprop/schema"
 )
 
-// Log is a log in memory. It behaves as package bus requires.
+// Log is an in-memory log with the semantics that package bus requires.
 type Log struct {
 	Heads   []string          // subjects of the heads and their pages, in order
 	Order   []string          // subjects of all records, in order
-	Records map[string][]byte // by subject
+	Records map[string][]byte // record contents, keyed by subject
 	roster  *schema.Roster
-	opened  *sync.Map // by subject: the schema.Event of a verified head
+	opened  *sync.Map // cache of verified heads, from subject to schema.Event
 
-	// Started, if not nil, is called with every new reader of the log, unless it is a [Cheat]'s.
+	// Started, if not nil, is called with each new reader of the log, except readers that run a
+	// [Cheat].
 	Started func(*Reader)
 }
 
@@ -29,10 +30,10 @@ func NewLog(roster *schema.Roster) *Log {
 	return &Log{Records: make(map[string][]byte), roster: roster, opened: new(sync.Map)}
 }
 
-// ErrTaken is returned by Append for a subject that holds other bytes.
+// ErrTaken is wrapped by Put and Append when the subject already holds different data.
 var ErrTaken = errors.New("taken by other bytes")
 
-// Put stores a record. A subject can be written again with the same bytes only.
+// Put stores data under subject. Rewriting a subject succeeds only if the data is identical.
 func (l *Log) Put(subject string, data []byte) error {
 	if stored, taken := l.Records[subject]; taken {
 		if !bytes.Equal(stored, data) {
@@ -48,10 +49,10 @@ func (l *Log) Put(subject string, data []byte) error {
 	return nil
 }
 
-// Append performs an effect of kind Append.
+// Append stores the record carried by a [party.Append] effect.
 func (l *Log) Append(effect party.Effect) error { return l.Put(effect.Slot.Subject(), effect.Data) }
 
-// Event opens the record under a subject. It verifies a head once for all readers.
+// Event decodes the record stored under subject. Verified heads are cached for all readers.
 func (l *Log) Event(subject string) (schema.Event, error) {
 	raw := l.Records[subject]
 	stored, _ := l.opened.Load(subject)
@@ -82,7 +83,7 @@ func (l *Log) withoutVotes() *Log {
 	copied := NewLog(l.roster)
 	for _, subject := range l.Order {
 		if event, err := l.Event(subject); err != nil || event.Head == nil || event.Head.Kind != schema.Vote {
-			_ = copied.Put(subject, l.Records[subject]) // it cannot fail: the subject is free
+			_ = copied.Put(subject, l.Records[subject]) // cannot fail: each subject is written once
 		}
 	}
 	return copied

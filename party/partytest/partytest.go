@@ -1,28 +1,29 @@
-// Package partytest runs machines on a log in memory, without package node, for tests of package
-// party and of protocols.
+// Package partytest runs state machines on an in-memory log, without package node, to test package
+// party and the protocols built on it.
 //
-// A [Reader] is one party. It does one operation a step, so a test decides who does what when:
-// [Run] steps the readers in turn, [Shuffle] in a random order that follows from a seed, with heads
-// delivered late. A reader can be made to fail before or after any effect, and a new one can
-// replace it, as after a crash. Two readers can run the same party at once. [Cheat] changes what a
-// party sends; the changed messages are sealed and signed like honest ones.
+// A [Reader] drives one party, one operation per step, so that a test controls the interleaving.
+// [Run] steps the readers in turn. [Shuffle] steps them in a seeded random order and delays the
+// delivery of heads (the signed records that end each member's turn in a round). A reader can be
+// made to fail before or after any effect, and be replaced to simulate a restart. Two readers can
+// run the same party at once. [Cheat] alters a party's messages, which are still sealed and signed
+// like honest ones.
 //
 // # Rules
 //
-// A [Session] says how the parties of a session are made, and [Session.Run] runs it undisturbed.
-// The outcome is a [Reference]. Every other way to run the session must lead to the same log, byte
-// for byte, and to the same results. Only votes may differ, as none is due any more once a majority
-// has voted:
+// A [Session] describes how to create the parties, and [Session.Run] runs them without faults to
+// produce a [Reference]. Every other run must produce the same results and the same log, byte for
+// byte. Only votes may differ, because members stop voting once a majority has voted. Each of these
+// checks, called rules, disturbs the session differently:
 //
 //   - [Reference.CrashEverywhere]: a party crashes before and after every operation
-//   - [Reference.CrashAgainAndAgain]: it crashes many times, each time one operation later
-//   - [Reference.FailAndRetry]: every operation fails once, with and without its effect
-//   - [Reference.TakeOver]: a party stops while it writes, and a second copy of it goes on
-//   - [Reference.Twins]: every party runs twice at once
+//   - [Reference.CrashAgainAndAgain]: a party crashes repeatedly, later after each restart
+//   - [Reference.FailAndRetry]: every operation fails once, with and without taking effect
+//   - [Reference.TakeOver]: a party stops while writing, and a second copy takes over
+//   - [Reference.Twins]: two copies of every party run at once
 //   - [Reference.Schedule]: heads arrive late, some parties are slow, and some crash
 //
-// The order in the last two follows from a seed. Seeds that once found an error are kept in a file;
-// see [Cases].
+// The last two derive their order from a seed. Seeds that have exposed a bug are saved as
+// regression cases; see [Cases].
 //
 // This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package partytest
@@ -43,7 +44,8 @@ func Run(log *Log, machines ...*party.Machine) error {
 	return RunReaders(readers...)
 }
 
-// RunReaders is like Run for readers. Each does all it can before the next one continues.
+// RunReaders is like [Run] but takes readers. Each runs until it is idle before the next gets a
+// turn.
 func RunReaders(readers ...*Reader) error {
 	defer closeAll(readers)
 	turns := make([]func() (bool, error), len(readers))
@@ -56,8 +58,8 @@ func RunReaders(readers ...*Reader) error {
 	return allDone(readers)
 }
 
-// inTurn calls each function until it has nothing to do, then the next one, until none has anything
-// to do.
+// roundRobin cycles through steps, calling each function until it reports no progress. It returns
+// on an error, or when a whole cycle makes no progress.
 func inTurn(steps []func() (bool, error)) error {
 	for moved := true; moved; {
 		moved = false

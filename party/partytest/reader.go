@@ -9,51 +9,52 @@ import (
 	"riskprop/schema"
 )
 
-// Op is the kind of an operation of a reader.
+// Op identifies a kind of [Reader] operation.
 type Op string
 
 // The operations of a reader.
 const (
 	Fold   Op = "fold"   // apply the next head
-	Fetch  Op = "fetch"  // apply a part of a complete round
+	Fetch  Op = "fetch"  // fetch and apply a message part
 	Append Op = "append" // write a part or a head
 	Lookup Op = "look"   // restore a part that was written before a restart
 )
 
-// Step is an operation of a reader, before or after its effect.
+// Step identifies the point just before or just after a reader's operation.
 type Step struct {
 	Op      Op
 	Subject string
 	After   bool
 }
 
-// Reader is a party that does one operation in each call of Step, so that a test can interleave
-// parties as finely as processes would be.
+// Reader drives one party's machine, performing one operation per call to Step, so that a test can
+// interleave parties as finely as real processes.
 type Reader struct {
 	Machine *party.Machine
-	// Fault, if not nil, is called before and after every effect. Its error ends the step. An error
-	// after the effect stands for an operation that had its effect, but was reported as failed.
+	// Fault, if not nil, is called before and after every effect. If it returns an error, the step
+	// fails. An error after the effect simulates an operation that succeeded but was reported as
+	// failed.
 	Fault func(Step) error
-	// NoPrefetch is set if the reader does not fetch parts of a round that is not complete. So it
-	// does not vote either, if there are any.
+	// NoPrefetch stops the reader from fetching parts until their round is complete. This also
+	// keeps it from voting in a round that has parts to fetch.
 	NoPrefetch bool
 
 	log         *Log
-	read        int           // number of heads that were applied
-	visible     int           // number of heads that have been delivered; -1: all
-	withheld    *party.Effect // a part to fetch that its sender has not written yet
+	read        int           // number of heads applied or ignored so far
+	visible     int           // number of heads delivered to this reader, or -1 for all
+	withheld    *party.Effect // pending fetch of a part that its sender has not written yet
 	next        func() (party.Effect, error, bool)
 	stop        func()
 	sending     bool                // the current effects write this party's messages and its head
 	prefetching bool                // the current effects fetch parts of an incomplete round, and may fail
-	refused     map[schema.Slot]int // parts that could not be prefetched, with the number of records at that time
+	refused     map[schema.Slot]int // length of the log when each part's prefetch last failed
 	sent        int                 // one more than the last round in which this reader has sent its head
-	voted       int                 // number of the last vote
+	voted       int                 // round number in the slot of this reader's last vote
 	ignored     int
-	err         error // of the last step
+	err         error // error returned by the last step
 }
 
-// NewReader returns a reader that is at the beginning of the log.
+// NewReader returns a reader that drives m from the beginning of log.
 func NewReader(log *Log, m *party.Machine) *Reader {
 	r := &Reader{Machine: m, log: log, visible: -1, refused: make(map[schema.Slot]int)}
 	if _, cheats := m.Round().(*cheat); log.Started != nil && !cheats {
@@ -79,7 +80,7 @@ func (r *Reader) Close() {
 	}
 }
 
-// Step does one operation, and reports whether there was one to do.
+// Step performs one operation and reports whether there was one to perform.
 func (r *Reader) Step() (bool, error) {
 	stepped, err := r.step()
 	r.err = err
@@ -122,9 +123,9 @@ func (r *Reader) step() (bool, error) {
 	return true, r.perform(effect)
 }
 
-// begin decides what to do next: fetch the parts of a complete round, else apply the next head,
-// else send this party's messages, else prefetch, else vote. It returns false if there is nothing
-// to do.
+// begin selects the reader's next task and reports whether there is one. In order of priority, the
+// tasks are: fetch the parts of a complete round, apply the next head, send this party's messages,
+// prefetch, and vote. To request the next head, it leaves r.next nil.
 func (r *Reader) begin() bool {
 	m := r.Machine
 	unread := r.read < len(r.log.Heads) && (r.visible < 0 || r.read < r.visible)
@@ -147,8 +148,8 @@ func (r *Reader) begin() bool {
 	return true
 }
 
-// beginFetch begins to fetch the parts of a round that was decided by votes, as far as they are
-// there.
+// beginFetch queues fetches for a round that was decided by vote, skipping parts that are not yet
+// on the log.
 func (r *Reader) beginFetch() bool {
 	var effects []party.Effect
 	for effect := range r.Machine.Ready() {
@@ -159,8 +160,8 @@ func (r *Reader) beginFetch() bool {
 	return r.perhaps(effects)
 }
 
-// beginPrefetch begins to fetch the parts that heads of an incomplete round list. A part that was
-// not there is tried again when the log has grown.
+// beginPrefetch queues fetches for the parts listed in the heads of an incomplete round. A failed
+// prefetch is retried once the log has grown.
 func (r *Reader) beginPrefetch() bool {
 	var effects []party.Effect
 	for _, slot := range r.Machine.Prefetch() {
@@ -172,13 +173,13 @@ func (r *Reader) beginPrefetch() bool {
 	return r.prefetching
 }
 
-// beginVote begins to vote, if that is due.
+// beginVote queues the machine's vote, if it has a new one, and reports whether it did.
 func (r *Reader) beginVote(overdue bool) bool {
 	effect, due := r.Machine.Vote(overdue)
 	return due && effect.Slot.Round > r.voted && r.perhaps([]party.Effect{effect})
 }
 
-// perhaps begins to perform some effects, and reports whether there are any.
+// queue makes effects the reader's pending work. It returns false if effects is empty.
 func (r *Reader) perhaps(effects []party.Effect) bool {
 	if len(effects) == 0 {
 		return false
@@ -194,8 +195,9 @@ func (r *Reader) perhaps(effects []party.Effect) bool {
 	return true
 }
 
-// Settle votes to go on without the members that are missing, as package node does after its grace.
-// It reports whether that was possible. The vote counts when the reader applies it.
+// Settle votes to continue without the missing members, as package node does after its grace
+// period. It reports whether a vote was possible. The vote takes effect when the reader reads it
+// back from the log.
 func (r *Reader) Settle() (bool, error) {
 	r.Close()
 	if !r.beginVote(true) {
@@ -206,7 +208,7 @@ func (r *Reader) Settle() (bool, error) {
 	return true, err
 }
 
-// around calls Fault before and after an effect.
+// withFault runs effect, calling r.Fault before and after it.
 func (r *Reader) around(op Op, subject string, effect func() error) error {
 	if r.Fault == nil {
 		return effect()
@@ -255,9 +257,9 @@ func (r *Reader) perform(effect party.Effect) error {
 	return nil
 }
 
-// conflict returns the error for a slot of this party that holds another record: nil if that record
-// serves as well, this party's abort, or err. If the machine has adopted the record, the next step
-// begins the round again.
+// resolveConflict handles an append whose slot already holds a different record. It returns nil if
+// that record is an acceptable substitute, a [party.Aborted] if it is this party's abort, and err
+// otherwise. If the machine adopts the record, the next step restarts the round.
 func (r *Reader) conflict(effect party.Effect, err error) error {
 	judged := r.Machine.ResolveConflict(effect, r.log.Records[effect.Slot.Subject()])
 	var aborted *party.Aborted
@@ -271,7 +273,8 @@ func (r *Reader) conflict(effect party.Effect, err error) error {
 	return err
 }
 
-// fold applies the next head, and counts those that it ignores. A head that fails stays the next one.
+// fold applies the next head. Untrusted and stale heads are counted and skipped. After any other
+// error, the next call retries the same head.
 func (r *Reader) fold() error {
 	subject := r.log.Heads[r.read]
 	err := r.around(Fold, subject, func() error {
@@ -294,7 +297,7 @@ func (r *Reader) fold() error {
 // errStall is wrapped when no party has anything to do and not all are done.
 var errStall = errors.New("the session stands still")
 
-// errStalled returns the error for a machine that waits in vain.
+// stallError wraps errStall with m's current round and the members it is waiting for.
 func errStalled(m *party.Machine) error {
 	return fmt.Errorf("%w in round %d (%s), waiting for %v", errStall, m.Number(), m.Name(), m.Waiting())
 }

@@ -5,17 +5,17 @@ import (
 	"riskprop/schema"
 )
 
-// recorded is a member that writes the records of an earlier run again, each when the records of
-// the round before are there. A record after its head of a round was withheld until all heads were
-// there.
+// replayer simulates a member by replaying its records from an earlier run. It writes each record
+// once the previous round is fully on the new log. Records that follow the member's head within a
+// round are withheld parts, so they also wait for all of that round's heads.
 type recorded struct {
 	from, to *Log
-	subjects []string          // subjects, in order
-	before   map[int]int       // the number of the round before each, as numbers can have gaps
+	subjects []string          // subjects still to replay, in order
+	before   map[int]int       // maps each round to its predecessor; round numbers can have gaps
 	total    map[int]int       // number of records in the earlier run, by round
 	written  map[int]int       // number of records on the new log, by round
 	heads    map[int]party.Set // members whose head is on the new log, by round
-	read     int               // number of records that are in written and heads
+	read     int               // number of records on the new log scanned so far
 	member   int
 }
 
@@ -58,7 +58,8 @@ func (r *recorded) step() (bool, error) {
 	return true, r.to.Put(next, r.from.Records[next])
 }
 
-// sender returns the index of the member that wrote a record of an undisturbed session.
+// sender returns the roster index of the sender named in subject. It panics if the sender is not a
+// member.
 func sender(roster *schema.Roster, subject string) int {
 	index, ok := roster.Index(parse(subject).From)
 	if !ok {

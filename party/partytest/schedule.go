@@ -1,19 +1,19 @@
 package partytest
 
 import (
-	_ "embed" // seeds.csv
+	_ "embed" // for embedding seeds.csv
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 )
 
-// Twins runs every party twice at once, in a random order that follows from the seed. The log must
-// be the same up to its order, and both copies must have the same result.
+// Twins runs two copies of every party in a random order derived from seed. Both copies' results
+// must match the reference, and so must the log, apart from order and votes.
 func (ref *Reference) Twins(seed uint64) error { return ref.schedule(seed, 2, 0) }
 
-// Schedule runs the session in a random order that follows from the seed, with delays, slow parties
-// and up to three crashes. The log must be the same up to its order.
+// Schedule runs the session in a random order derived from seed, with delays, slow parties and up
+// to three crashes. The log must match the reference, apart from order and votes.
 func (ref *Reference) Schedule(seed uint64) error { return ref.schedule(seed, 1, 3) }
 
 func (ref *Reference) schedule(seed uint64, copies, crashes int) error {
@@ -60,8 +60,8 @@ func (s Session) member(i, copies int) int {
 	return i % s.Roster.Len()
 }
 
-// Try runs a rule with the seeds that a file of cases has for it, and then with fresh ones. Its
-// error says how to keep the seed that failed.
+// Try calls run with each regression seed that cases lists for rule (see [Cases]), then with each
+// seed in fresh. If a seed fails, the error explains how to save it as a regression case.
 func Try(cases []byte, rule string, fresh []uint64, run func(seed uint64) error) error {
 	kept, err := Cases(cases, rule)
 	if err != nil {
@@ -76,13 +76,13 @@ func Try(cases []byte, rule string, fresh []uint64, run func(seed uint64) error)
 	return nil
 }
 
-// casesHeader is the first line of a file of cases.
+// casesHeader is the header line of a regression seed file.
 const casesHeader = "rule,seed,reason"
 
-// Cases returns the seeds of one rule from a file of cases: seeds that once found an error, and are
-// tried in every run. The file is CSV with the header line "rule,seed,reason". A missing header or
-// a malformed line is an error with the number of the line. A rule without a case is an error too,
-// since every rule has one.
+// Cases returns the regression seeds that file lists for rule. These seeds once exposed a bug and
+// are retried in every test run. The file is CSV with the header "rule,seed,reason". A missing
+// header or malformed line is reported with its line number. It is also an error if rule has no
+// seeds, since every rule should have one.
 func Cases(file []byte, rule string) ([]uint64, error) {
 	lines := strings.Split(strings.TrimSuffix(string(file), "\n"), "\n")
 	if lines[0] != casesHeader {
@@ -108,13 +108,13 @@ func Cases(file []byte, rule string) ([]uint64, error) {
 	return seeds, nil
 }
 
-// kept is the file of cases of this module.
+// regressionSeeds holds this module's saved seeds, in the format read by [Cases].
 //
 //go:embed seeds.csv
 var kept []byte
 
-// TryKept runs a rule with the kept seeds, and then with count new ones, or fewer under the race
-// detector.
+// TryKept calls [Try] with the regression seeds in seeds.csv and count new seeds from draw, or
+// fewer under the race detector.
 func TryKept(rule string, count int, draw func() uint64, run func(seed uint64) error) error {
 	fresh := make([]uint64, count/Stride)
 	for i := range fresh {

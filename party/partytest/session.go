@@ -8,19 +8,20 @@ import (
 	"riskprop/schema"
 )
 
-// Session says how the parties of a session are made.
+// Session describes how to create the parties of a session under test.
 type Session struct {
 	Roster *schema.Roster
-	// Start returns a new machine of a member, as after a restart, or that of an auditor for -1.
+	// Start returns a fresh machine for member, as after a restart. A member of -1 means an
+	// auditor.
 	Start func(member int) (*party.Machine, error)
 	// Result formats the final round with all its secrets, so that two runs can be compared.
 	Result func(party.Round) string
-	// Watch, if not nil, is called with the empty log of the undisturbed run, and of every run whose
-	// records can have another order.
+	// Watch, if not nil, is called with the empty log before the reference run, and before each run
+	// that may write its records in a different order.
 	Watch func(*Log)
 }
 
-// newLog returns an empty log that is watched.
+// newLog creates an empty log and passes it to s.Watch, if set.
 func (s Session) newLog() *Log {
 	log := NewLog(s.Roster)
 	if s.Watch != nil {
@@ -29,21 +30,20 @@ func (s Session) newLog() *Log {
 	return log
 }
 
-// Reference is the outcome of an undisturbed session, which all other runs of it must have as well.
+// Reference is the outcome of a fault-free run of a session. All other runs must match it.
 type Reference struct {
 	Log     *Log
-	Results []string // by member; the last one is an auditor's
+	Results []string // each member's result in roster order, then the auditor's
 	session Session
 }
 
-// ErrDiffers is wrapped when a run leads to another log or another result than the undisturbed
-// session.
+// ErrDiffers is wrapped when a run's log or result differs from the reference.
 var ErrDiffers = errors.New("differs from the undisturbed session")
 
-// errCrash is the error of a reader whose process crashes.
+// errCrash is injected into a reader to simulate a process crash.
 var errCrash = errors.New("crash")
 
-// Run runs all members and an auditor undisturbed, in turn.
+// Run runs all members and an auditor in turn, without faults, and returns the outcome.
 func (s Session) Run() (*Reference, error) {
 	log := s.newLog()
 	readers, err := s.readers(log, 1)
@@ -73,7 +73,7 @@ func (s Session) readers(log *Log, copies int) ([]*Reader, error) {
 	return readers, nil
 }
 
-// reader starts a member.
+// reader returns a reader of log with a fresh machine for member.
 func (s Session) reader(log *Log, member int) (*Reader, error) {
 	m, err := s.Start(member)
 	if err != nil {
@@ -82,8 +82,8 @@ func (s Session) reader(log *Log, member int) (*Reader, error) {
 	return NewReader(log, m), nil
 }
 
-// same compares the log of a run with that of the undisturbed session. If ordered is set, the order
-// of the records must be the same too. Otherwise the votes may differ.
+// checkLog returns an error if log differs from the reference log. Votes and the order of records
+// are ignored unless ordered is set.
 func (ref *Reference) same(log *Log, ordered bool) error {
 	if !ordered {
 		log, ref = log.withoutVotes(), &Reference{Log: ref.Log.withoutVotes()}
@@ -102,7 +102,8 @@ func (ref *Reference) same(log *Log, ordered bool) error {
 	return nil
 }
 
-// sameResult compares the result of a member, or of the auditor for -1.
+// checkResult returns an error unless m has finished with member's reference result. A member of -1
+// means the auditor.
 func (ref *Reference) sameResult(member int, m *party.Machine) error {
 	if member < 0 {
 		member = len(ref.Results) - 1

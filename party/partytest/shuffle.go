@@ -6,8 +6,8 @@ import (
 	"math/bits"
 )
 
-// Shuffle steps the readers in a random order that follows from the seed. Heads reach every reader
-// in the order of the log, but late, and some readers are slower than others.
+// Shuffle steps the readers in a random order derived from seed. Heads are delivered in log order
+// but with random delays, and some readers run more slowly than others.
 func Shuffle(seed uint64, readers ...*Reader) error {
 	keep := func(i int) (*Reader, error) { return readers[i], nil }
 	return shuffle(&random{seed}, readers, keep)
@@ -47,7 +47,7 @@ func shuffle(random *random, readers []*Reader, restart func(int) (*Reader, erro
 	if err := allDone(readers); !errors.Is(err, errStall) {
 		return err
 	}
-	if err := RunReaders(readers...); err != nil { // some may have had too few steps
+	if err := RunReaders(readers...); err != nil { // finish any readers that the random schedule starved
 		return fmt.Errorf("seed %d: %w", seed, err)
 	}
 	return nil
@@ -65,7 +65,7 @@ func weightedIndices(random *random, readers int) []int {
 	return indices
 }
 
-// random is the generator SplitMix64 (Steele, Lea, Flood: "Fast splittable pseudorandom number
+// random is a SplitMix64 generator (Steele, Lea, Flood: "Fast splittable pseudorandom number
 // generators", OOPSLA 2014).
 type random struct{ state uint64 }
 

@@ -8,18 +8,18 @@ import (
 	"riskprop/party"
 )
 
-// Vote is a small protocol that can do without some members. All members broadcast a number, in one
-// or more rounds, and then confirm.
+// Vote is a small test protocol that tolerates absent members. Each member broadcasts a number in
+// one or more rounds, and a confirmation round follows.
 type Vote struct {
-	Members int // 3 by default
-	Before  int // number of rounds before that need all members
-	Again   int // number of further rounds that can do without some
+	Members int // number of members; 0 means 3
+	Before  int // number of initial rounds that require all members
+	Again   int // number of extra "vote" rounds, which tolerate absent members
 
 	step    int
-	Inboxes []party.Inbox // of all rounds so far
+	Inboxes []party.Inbox // inbox of each completed round
 }
 
-// Plan returns the plan of the current round: before, vote, confirm or the end.
+// Plan returns the plan of the current round: "before", "vote", "confirm" or the final round.
 func (r *Vote) Plan() party.Plan {
 	members := cmp.Or(r.Members, 3)
 	switch {
@@ -42,10 +42,10 @@ func (r *Vote) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// Verify accepts every vote.
+// Verify accepts every message.
 func (r *Vote) Verify(party.Message, []byte) error { return nil }
 
-// Next keeps the inbox.
+// Next returns the next round, with this round's inbox appended to Inboxes.
 func (r *Vote) Next(in party.Inbox) (party.Round, error) {
 	next := *r
 	next.step = r.step + 1

@@ -9,8 +9,9 @@ import (
 	"riskprop/schema"
 )
 
-// keepAlerts leaves the joint scores of a bank's alerts, given the values of its accounts. All other
-// accounts get their scores alone. Of equal accounts it takes the first, where the protocol draws lots.
+// keepAlerts selects the bank's alerts from values, the propagated values of its accounts. Alerts
+// keep their joint scores, and all other accounts get their local scores. Ties go to the first
+// account, whereas the protocol breaks them at random.
 func (r *Result) keepAlerts(l *ledger.Ledger, values []float64, o Options) {
 	numbers := make([]uint64, len(l.Accounts))
 	for i, a := range l.Accounts {

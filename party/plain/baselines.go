@@ -6,20 +6,22 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Baselines are the values that a bank computes by itself, by account; see [ledger.Rules.Score].
-// What leaves the bank and comes back is only in Alone, and only with the neighbourhood method.
-// They are the values before [ledger.Hubs.Damp].
+// Baselines holds the values that a bank computes from its own data, indexed by account, before
+// [ledger.Hubs.Damp] and [ledger.Rules.Score] are applied. Risk that leaves the bank and returns is
+// included only in Alone, and only with the neighbourhood method.
 type Baselines struct {
-	Self          []float64 // without any other account
-	Inside, Alone []float64 // of the networks of these names
-	Sends         []float64 // with the neighbourhood method: q + Uq of Inside
+	Self          []float64 // value without contributions from other accounts
+	Inside, Alone []float64 // values on the [Inside] and [Alone] networks
+	Sends         []float64 // first iteration (q + Uq) on the Inside network; neighbourhood method only
 }
 
-// BaselinesOf computes them on one network, from which it takes away more and more.
+// BaselinesOf computes the baselines of l. It reuses one network, muting or removing arcs between
+// runs.
 func BaselinesOf(l *ledger.Ledger, o Options) (b Baselines) {
 	n, own := Alone(l, nil), int32(len(l.Accounts))
 	b.Alone = slices.Clone(n.last(o)[:own])
-	if !l.Rules.Neighbourhood { // scores are linear, so a part is a run in which other payers are muted
+	// Scores are linear, so muting the other payers isolates an account's own contribution.
+	if !l.Rules.Neighbourhood {
 		n.mute(func(a arc) bool { return a.source != a.destination })
 		b.Self, b.Inside = n.last(o), b.Alone
 		return b
@@ -34,7 +36,7 @@ func BaselinesOf(l *ledger.Ledger, o Options) (b Baselines) {
 	return b
 }
 
-// mute makes some arcs carry a score of 0.
+// mute makes the arcs selected by muted carry a score of 0. They keep their weights.
 func (n *Network) mute(muted func(arc) bool) {
 	for _, arcs := range n.periods {
 		for i, a := range arcs {

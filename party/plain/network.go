@@ -9,27 +9,29 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Network is the joint network of some banks. It can be used for any number of propagations.
+// Network is the payment graph of one or more banks. It can be reused for any number of
+// propagations.
 type Network struct {
 	ledgers []*ledger.Ledger
 	rules   ledger.Rules
-	initial []float64 // scores of all accounts, bank after bank, and then of those without a ledger
-	banks   []int32   // by account: the index of its ledger; nil if no score leaves a bank
+	initial []float64 // initial scores in ledger order, followed by accounts that are in no ledger
+	banks   []int32   // ledger index of each account; nil in a bank's local network
 	periods [][]arc
-	dropped [][]int // by ledger; see Result
+	dropped [][]int // Result.Dropped for each ledger
 	matched []ledger.Matching
 }
 
-// arc is a [ledger.Arc] that counts. Accounts are numbered as in Network.initial.
+// arc is a [ledger.Arc] that is included in the propagation. Its endpoints are indexes into
+// Network.initial.
 type arc struct {
-	source      int32 // outside: none, with a score of 0
+	source      int32 // account index, or the constant outside for an arc that carries a score of 0
 	destination int32
 	weight      float64
 }
 
 const outside = -1
 
-// stride is the number of edges that a processor takes at a time.
+// batchSize is the number of edges that a parallel worker processes at a time.
 const stride = 1 << 12
 
 // newNetwork returns a network without arcs.
@@ -44,9 +46,10 @@ func newNetwork(ledgers []*ledger.Ledger, matched []ledger.Matching) *Network {
 	return n
 }
 
-// Join returns the joint network of ledgers, which must be of different banks and have the same
-// rules. [ledger.Ledger.Arcs] says which edges between two banks count. It propagates
-// [ledger.Account.Sent], and [Network.Run] adds each bank's [Private] values.
+// Join returns the joint network of ledgers, which must belong to different banks and have the same
+// rules. [ledger.Ledger.Arcs] determines which interbank edges are included. The network propagates
+// the shared part of each score, [ledger.Account.Sent]; [Network.Run] then adds each bank's
+// [Private] values.
 func Join(ledgers []*ledger.Ledger) *Network {
 	n, numbers := newNetwork(ledgers, ledger.Match(ledgers)), make(map[ledger.Endpoint]int)
 	for i, l := range ledgers {
@@ -73,9 +76,10 @@ func Join(ledgers []*ledger.Ledger) *Network {
 	return n
 }
 
-// Alone returns the network of a bank by itself, the local baseline: accounts at other banks have
-// a score of 0. With the neighbourhood method they pass on the scores of the bank's own accounts.
-// Edges for which muted is true carry a score of 0; it may be nil, and is called concurrently.
+// Alone returns the network built from l only, which is the bank's local baseline. Accounts at
+// other banks start with a score of 0, but with the neighbourhood method they relay the scores of
+// the bank's own accounts. If muted is not nil, edges for which it returns true carry a score of 0.
+// It is called concurrently.
 func Alone(l *ledger.Ledger, muted func(ledger.Edge) bool) *Network {
 	return local(l, muted, l.Rules.Neighbourhood)
 }
@@ -101,8 +105,8 @@ func local(l *ledger.Ledger, muted func(ledger.Edge) bool, throughOthers bool) *
 	return n
 }
 
-// localArcs adds the arcs of an edge that end in the network. They are those of [ledger.Ledger.Arcs]
-// with [ledger.Ledger.Unmatched], found by the numbers of the accounts alone.
+// localArcs calls add for each arc of edge whose destination is in the network. It is equivalent to
+// [ledger.Ledger.Arcs] with [ledger.Ledger.Unmatched], but uses account indexes instead of names.
 func (n *Network) localArcs(l *ledger.Ledger, edge int, muted func(ledger.Edge) bool, add func(arc)) {
 	from, to := l.Numbers(edge)
 	amount, counts := l.Amount(edge)
@@ -131,7 +135,8 @@ func (n *Network) localArcs(l *ledger.Ledger, edge int, muted func(ledger.Edge) 
 	}
 }
 
-// add adds those arcs of a ledger's edges that count, between the accounts that place returns.
+// add adds the arcs of l under matching m to the network. resolve returns each arc's account
+// indexes and whether to include it.
 func (n *Network) add(l *ledger.Ledger, m ledger.Matching, place func(ledger.Arc) (from, to int, counts bool)) {
 	for period := range l.Periods() {
 		first, end := l.Period(period)
@@ -158,7 +163,7 @@ func (n *Network) weight(amount float64) float64 {
 	return amount
 }
 
-// arcs returns those of a period.
+// arcs returns the arcs of period, or nil if the network has no such period.
 func (n *Network) arcs(period int) []arc {
 	if period < len(n.periods) {
 		return n.periods[period]

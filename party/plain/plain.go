@@ -1,22 +1,24 @@
-// Package plain computes risk propagation in float64 on the ledgers of all banks together. No one
-// may hold these in practice, so the banks run the encrypted protocol. Tests and examples compare
-// its results with those of this package; they are equal up to rounding.
+// Package plain computes risk propagation in the clear, in float64, on the ledgers of all banks
+// together. In practice no one may hold all the ledgers, so the banks run the encrypted protocol.
+// Tests and examples check that the two agree up to rounding.
 //
-// In every iteration of every period all accounts change at once; PROTOCOL.md, section 3, after
-// [vE24]:
+// Each iteration of each period updates all accounts simultaneously (see PROTOCOL.md, section 3,
+// which is based on [vE24]):
 //
 //	new(a) = (1-δ)·old(a) + δ · Σ amount·old(source) / Σ amount      over a's income in the period
 //	new(a) = (1-δ)·old(a)                                            where a has no income
 //
-// If own funds count ([ledger.Rules]), an account without income keeps its score instead.
+// If [ledger.Rules] enables own funds, an account without income keeps its score instead.
 //
-// Scores carry over from one period to the next. δ starts again with its first value.
+// Scores carry over from one period to the next, while the sequence of δ values restarts.
 //
 // If the rules select the neighbourhood method, the same step runs twice over both directions of
-// each edge, with other weights, and gives g = U(q + Uq); docs/model.md.
+// each edge, with different weights. The result is g = U(q + Uq), where q holds the initial scores
+// and U is the normalized weight matrix; see docs/model.md.
 //
-// Without noise, results have the same bits on every processor: open_share selects accounts by
-// them, and an audit repeats that. So products are converted, which prevents fused multiply-adds.
+// Without noise, results are bit-identical on every processor. This matters because open_share uses
+// them to select accounts, and an audit repeats the selection. Products are therefore explicitly
+// converted to float64, which prevents fused multiply-adds.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -37,37 +39,38 @@ import (
 type Result struct {
 	Bank     string
 	Scores   []ledger.Score // sorted by account id
-	Dropped  []int          // income that the matching removes: indexes of the ledger's edges, ascending
+	Dropped  []int          // ascending ledger indexes of the incoming edges removed by matching
 	Matching ledger.Matching
 
-	// Ranges say what the flags of Options.AlertShare tell the bank about each account's alert value,
-	// in units of 2^-[ladder.Fraction]; see [ledger.Rules.AlertScale]. They are nil without that option.
+	// Ranges holds the bounds that alert selection reveals to the bank on each account's alert
+	// value, in units of 2^-[ladder.Fraction]; see [ledger.Rules.AlertScale]. It is nil unless
+	// Options.AlertShare is set.
 	Ranges []ladder.Range
 }
 
-// Propagate returns the scores after the given number of periods, in the order of ledgers, which
-// must be of different banks and have the same rules. See [Network.Propagate].
+// Propagate returns one result per ledger, in order, after the given number of periods. The ledgers
+// must belong to different banks and have the same rules. See [Network.Propagate].
 func Propagate(ledgers []*ledger.Ledger, delta []float64, periods int) []Result {
 	return Join(ledgers).Propagate(delta, periods)
 }
 
 // Options are the parameters of a propagation, apart from the rules of the ledgers.
 type Options struct {
-	// Every period has len(Delta) iterations, and Delta[i] is δ of iteration i. Edges of later
-	// periods do not count. The neighbourhood method ignores both.
+	// Delta holds δ for each iteration of a period. Periods is the number of periods to run; edges
+	// in later periods are ignored. The neighbourhood method uses neither field.
 	Delta   []float64
 	Periods int
 
-	Noise     float64 // σ of the noise on the scores that leave a bank; PROTOCOL.md, section 3.8
-	Seed      uint64  // of the noise
-	OpenShare float64 // of each bank's accounts; 0: all. See [Select]
+	Noise     float64 // σ of the noise added to scores that leave a bank; see PROTOCOL.md, section 3.8
+	Seed      uint64  // seed of the noise generator
+	OpenShare float64 // fraction of each bank's accounts that get a joint score, or 0 for all; see [Select]
 
-	// AlertShare is the share of each bank's accounts that can get a joint score, as in protocol 6;
-	// 0: all. It excludes Noise and OpenShare.
+	// AlertShare is the fraction of each bank's accounts that can get a joint score as alerts, as
+	// in protocol version 6. Zero means all. It must not be combined with Noise or OpenShare.
 	AlertShare float64
 }
 
-// Propagate is [Network.Run] without noise, and with all accounts opened.
+// Propagate is like [Network.Run], with no noise and with every account's score released.
 func (n *Network) Propagate(delta []float64, periods int) []Result {
 	return n.Run(Options{Delta: delta, Periods: periods})
 }
@@ -80,7 +83,7 @@ func (n *Network) Run(o Options) []Result {
 		r := Result{Bank: l.Bank, Dropped: n.dropped[i], Matching: n.matched[i]}
 		r.Scores = slices.Grow(r.Scores, len(l.Accounts))
 		matched := l.Without(r.Dropped)
-		if n.banks != nil { // the network of a bank by itself begins with the whole scores
+		if n.banks != nil { // a local network's initial scores already include the private parts
 			for j, private := range Private(matched, o) {
 				values[j] += private
 			}
@@ -107,7 +110,7 @@ func (n *Network) Run(o Options) []Result {
 	return results
 }
 
-// last returns the values after the last iteration, in a new slice.
+// finalValues returns the values after the last iteration, in a new slice.
 func (n *Network) last(o Options) (values []float64) {
 	for step := range n.Values(o) {
 		values = step
@@ -118,7 +121,8 @@ func (n *Network) last(o Options) (values []float64) {
 	return values
 }
 
-// Closed returns the score that each account has if it stays closed: what the bank computes [Alone].
+// Closed returns each account's score on the [Alone] network. It is used for closed accounts, whose
+// joint score is not released.
 func Closed(l *ledger.Ledger, o Options) []ledger.Score {
 	scores := Alone(l, nil).Propagate(o.Delta, o.Periods)[0].Scores
 	for i := range scores {
@@ -127,9 +131,9 @@ func Closed(l *ledger.Ledger, o Options) []ledger.Score {
 	return scores
 }
 
-// Select returns the count accounts that rank first alone by the neighbourhood method, as ascending
-// indexes; of equal ones it takes the first. It also returns the score that each account has if it
-// stays closed.
+// Select returns the ascending indexes of the count accounts with the highest local scores under
+// the neighbourhood method. Ties go to the lower index. It also returns every account's local
+// score; see [Closed].
 func Select(l *ledger.Ledger, count int) (opened []int, closed []ledger.Score) {
 	closed = Closed(l, Options{})
 	opened = make([]int, len(closed))

@@ -2,8 +2,8 @@ package plain
 
 import "riskprop/party/ledger"
 
-// Private returns, by account, the value that the private parts of a bank's scores add to the joint
-// one: what the bank computes alone from them. It returns nil if no score has such a part.
+// Private propagates the private parts of l's initial scores on the [Alone] network, and returns
+// the amount to add to each account's joint value. It returns nil if no score has a private part.
 func Private(l *ledger.Ledger, o Options) []float64 {
 	if !l.HasPrivate() {
 		return nil

@@ -10,14 +10,15 @@ import (
 	"riskprop/crypto/sample"
 )
 
-// Steps is [Network.Values] without noise.
+// Steps is like [Network.Values], but adds no noise.
 func (n *Network) Steps(delta []float64, periods int) iter.Seq[[]float64] {
 	return n.Values(Options{Delta: delta, Periods: periods})
 }
 
-// Values yields the values of all accounts, bank after bank, after each iteration. The last ones
-// are what the banks decrypt, before they add [Private] and [ledger.Rules.Score] limits them. Those
-// of the neighbourhood method are q + Uq, and then g. The next iteration overwrites the slice.
+// Values yields the values of all accounts, in ledger order, after each iteration. The final values
+// correspond to those that the banks decrypt, before adding [Private] and applying
+// [ledger.Rules.Score]. The neighbourhood method yields q + Uq and then g. Each iteration
+// overwrites the yielded slice.
 func (n *Network) Values(o Options) iter.Seq[[]float64] {
 	return func(yield func([]float64) bool) {
 		s := newState(n, o)
@@ -36,16 +37,18 @@ func (n *Network) Values(o Options) iter.Seq[[]float64] {
 	}
 }
 
-// state is a propagation between two iterations.
+// state holds the working data of a propagation in progress.
 type state struct {
 	*Network
 	values []float64
-	sums   []sum     // zero between iterations
-	roots  []float64 // by account: the root of its weighted degree; nil unless the method is neighbourhood
+	sums   []sum     // per-account accumulators, zero between iterations
+	roots  []float64 // square root of each account's weighted degree; nil unless the method is neighbourhood
 
-	sigma         float64
-	random        io.Reader
-	common, noise []float64 // by account: the draw for all iterations, and all noise of this one
+	sigma  float64
+	random io.Reader
+	// Per-account noise. common is drawn once and shared by all iterations; noise is the total for
+	// the current iteration.
+	common, noise []float64
 }
 
 // sum is the numerator and denominator of an account's weighted mean.
@@ -69,7 +72,7 @@ func newState(n *Network, o Options) *state {
 func (s *state) draw() float64 {
 	var uniform [12 * 4]byte
 	if _, err := io.ReadFull(s.random, uniform[:]); err != nil {
-		panic("plain: " + err.Error()) // a key stream does not end
+		panic("plain: " + err.Error()) // unreachable: the key stream is endless
 	}
 	x := -6.0
 	for term := range slices.Chunk(uniform[:], 4) {
@@ -78,7 +81,9 @@ func (s *state) draw() float64 {
 	return s.sigma * x
 }
 
-// neighbourhood runs that method. For y = x/sqrt(d), U is the weighted mean of step.
+// neighbourhood runs the two iterations of the neighbourhood method. It divides each value by the
+// square root of the account's weighted degree, which turns applying U into the weighted mean that
+// step computes.
 func (s *state) neighbourhood(yield func([]float64) bool) {
 	s.roots = make([]float64, len(s.values))
 	for _, e := range s.arcs(0) {
@@ -103,7 +108,8 @@ func (s *state) neighbourhood(yield func([]float64) bool) {
 	}
 }
 
-// scaled returns an account's value as the iterations hold it.
+// scaled converts x to the scale of s.values: with the neighbourhood method, it divides x by the
+// square root of account's weighted degree.
 func (s *state) scaled(account int, x float64) float64 {
 	switch {
 	case s.roots == nil:

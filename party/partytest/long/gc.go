@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Tests have small heaps, and spend about a sixth of their time on garbage collection. So a test
-// binary that go test has started collects less often, as under .ci/run, and its children inherit
-// that. Benchmarks, the race detector and an explicit GOGC keep their settings.
+// Tests have small heaps and spend about a sixth of their time on garbage collection, so init
+// raises GOGC, as .ci/run does, for binaries started by go test and their children. It does nothing
+// for benchmarks, under the race detector, or if GOGC is already set.
 func init() {
 	const percent = 400
 	byGoTest := slices.Contains(os.Args, "-test.paniconexit0")

@@ -1,5 +1,5 @@
-// Package long is the switch for slow tests: soaks, exhaustive sweeps, and drills with real
-// processes. They run in full if the environment variable RISKPROP_TEST_LONG is set to 1.
+// Package long controls whether slow tests run: soak tests, exhaustive sweeps, and scenarios with
+// real processes. They run in full if the environment variable RISKPROP_TEST_LONG is set to 1.
 // Importing the package also makes go test collect garbage less often, except in benchmarks.
 //
 // This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
@@ -23,8 +23,8 @@ func Test(t testing.TB) {
 	}
 }
 
-// NoRace is [Test] for a test that is slow only under the race detector. Use it only if the test
-// runs nothing concurrently, or if an unmarked test runs the same concurrent code.
+// NoRace skips t under the race detector unless slow tests are enabled. Use it only if the test
+// runs nothing concurrently, or if a test that is not skipped covers the same concurrent code.
 func NoRace(t testing.TB) {
 	t.Helper()
 	if Race {
@@ -40,11 +40,12 @@ func Count(n int) int {
 	return (n + 9) / 10
 }
 
-// Sampled reports whether this is the default run, with neither slow tests nor the race detector.
-// A table or sweep that consults it still runs in full under the detector.
+// Sampled reports whether tests should try just a sample of their cases. This is the default;
+// enabling slow tests or the race detector turns it off.
 func Sampled() bool { return !Enabled() && !Race }
 
-// Gate is [Test] for a slow test that the race detector must see: it skips only the default run.
+// Gate skips t unless slow tests or the race detector are enabled. Use it for slow tests that must
+// be checked for races.
 func Gate(t testing.TB) {
 	t.Helper()
 	if !Race {

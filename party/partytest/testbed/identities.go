@@ -1,5 +1,5 @@
-// Package testbed has consortiums for tests: one with files and a server, and one whose sessions
-// run in lock step without either.
+// Package testbed provides test consortiums. A [Site] has files on disk and a NATS server, while
+// [Sessions] runs the members in lock step in memory.
 //
 // This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package testbed
@@ -15,8 +15,8 @@ import (
 	"riskprop/party/config"
 )
 
-// KnownIdentities returns three members, an operator and an auditor that are the same in every run,
-// so that whole sessions are.
+// KnownIdentities returns fixed identities for three members, an operator and an auditor, and their
+// consortium. Fixed identities make whole sessions reproducible.
 func KnownIdentities(t testing.TB) ([]*config.Identity, *config.Consortium) {
 	t.Helper()
 	random := rand.NewChaCha8([32]byte{74})

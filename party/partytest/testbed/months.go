@@ -14,7 +14,8 @@ import (
 	"riskprop/schema"
 )
 
-// Invite returns an invitation whose sessions are called run-MONTH, given the rest of its template.
+// Invite returns an invitation whose sessions are named run-MONTH. The YAML in rest is appended to
+// its session template.
 func (s *Sessions) Invite(rest string) *config.Invitation {
 	s.T.Helper()
 	template := filepath.Join(s.T.TempDir(), "template.yaml")
@@ -28,7 +29,7 @@ func (s *Sessions) Invite(rest string) *config.Invitation {
 	return v
 }
 
-// Terms returns the terms of a month.
+// Terms returns v's terms for month, failing the test on error.
 func (s *Sessions) Terms(v *config.Invitation, month string) config.Terms {
 	s.T.Helper()
 	terms, err := v.Terms(month)
@@ -36,7 +37,8 @@ func (s *Sessions) Terms(v *config.Invitation, month string) config.Terms {
 	return terms
 }
 
-// Announce lets members publish their state in the first attempt at a month.
+// Announce publishes state on behalf of each named member, for the first attempt of the month in
+// terms.
 func (s *Sessions) Announce(terms config.Terms, state schema.MonthState, names ...string) {
 	s.T.Helper()
 	ids, _ := KnownIdentities(s.T)
@@ -50,13 +52,13 @@ func (s *Sessions) Announce(terms config.Terms, state schema.MonthState, names .
 	}
 }
 
-// The data of every member in [Sessions.BeginAttempt].
+// CSV input that [Sessions.BeginAttempt] gives to every member.
 const (
 	MonthAccounts     = "id,risk_score\nx,0.5\ny,0.1\n"
 	MonthTransactions = "id_source,bank_source,id_destination,bank_destination,amount\n"
 )
 
-// BeginAttempt starts an attempt at a month.
+// BeginAttempt starts every member's machine for the given attempt of the month in terms.
 func (s *Sessions) BeginAttempt(terms config.Terms, attempt int) {
 	s.T.Helper()
 	id, roster := client.MonthTerms(terms).SessionOf(attempt), s.Consortium.Roster()
@@ -74,7 +76,8 @@ func (s *Sessions) BeginAttempt(terms config.Terms, attempt int) {
 	}
 }
 
-// Withdraw lets a member abort an attempt as monthly does, without its machine.
+// Withdraw publishes the named member's abort of session id. Like the monthly command, it signs the
+// abort directly, without a machine.
 func (s *Sessions) Withdraw(terms config.Terms, id, name string) {
 	s.T.Helper()
 	fold := client.NewMonthReader(terms)

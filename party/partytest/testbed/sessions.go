@@ -15,19 +15,20 @@ import (
 	"riskprop/schema"
 )
 
-// Sessions is a consortium of three members whose sessions run in lock step, as far as a test
-// wants.
+// Sessions is a three-member consortium whose sessions run in lock step, so that a test can stop
+// them at any round.
 type Sessions struct {
 	T          *testing.T
 	ids        []*party.Identity
 	Consortium *config.Consortium
 	Log        *partytest.Log
 	readers    []*partytest.Reader
-	other      bool // the members bring something else, which changes everything that they send
+	other      bool // use a different input digest, which changes everything the members send
 
-	// Alter changes what a member sends, by its name; see partytest.Cheat.
+	// Alter maps a member's name to a function that tampers with its messages; see
+	// [partytest.Cheat].
 	Alter map[string]func(round string, chunk party.Chunk) party.Chunk
-	// PerPage makes the pages of a member smaller, by its name; see party.Machine.
+	// PerPage overrides [party.Machine.PerPage] for the named members, to make their pages smaller.
 	PerPage map[string]int
 }
 
@@ -43,7 +44,8 @@ func NewSessions(t *testing.T) *Sessions {
 	return s
 }
 
-// session returns a session, given the rest of its file.
+// session builds and parses a session file with the given kind and id, followed by the YAML in
+// rest.
 func (s *Sessions) session(kind, id, rest string) *config.Session {
 	s.T.Helper()
 	text := fmt.Sprintf("version: 1\nkind: %s\nsession: %s\n%s", kind, id, rest)
@@ -52,18 +54,19 @@ func (s *Sessions) session(kind, id, rest string) *config.Session {
 	return parsed
 }
 
-// Keys returns a key generation that needs a few attempts.
+// Keys returns the configuration of a key generation that takes a few attempts to succeed.
 func (s *Sessions) Keys() *config.Session {
 	return s.session("keygen", "keys-2026", "key_bits: 256\nbatch: 5\ntrial_to: 153\n")
 }
 
-// Run returns a propagation over two periods, with two iterations each.
+// Run returns the configuration of a propagation with two periods of two iterations each.
 func (s *Sessions) Run() *config.Session {
 	return s.session("propagate", "run-2026", "key_session: keys-2026\nperiods: 2\niterations: 2\n"+
 		"delta: 0.5\ndeadline: 2026-12-31T18:00:00Z\nrules: reference\n")
 }
 
-// begin starts every member's party.
+// begin creates a machine and reader for each member. first supplies the member's first round and
+// input digest.
 func (s *Sessions) begin(proto, id string, first func(member int) (party.Round, [32]byte, error)) {
 	s.T.Helper()
 	s.readers = nil
@@ -126,8 +129,8 @@ func (s *Sessions) BeginRun() {
 	})
 }
 
-// Play lets all members do what they can, in turn. A member with a limit stops when it comes to
-// that round.
+// Play steps the members in turn until none can make progress. A member named in limits stops on
+// reaching the given round number.
 func (s *Sessions) Play(limits map[string]int) {
 	s.T.Helper()
 	for moved := true; moved; {
@@ -146,8 +149,8 @@ func (s *Sessions) Play(limits map[string]int) {
 	}
 }
 
-// PlayToTheEnd lets all members do what they can. Those that find an error tell the others, and
-// stop.
+// PlayToTheEnd steps the members until none can make progress. A member that hits an error stops,
+// and publishes an abort if the error calls for one.
 func (s *Sessions) PlayToTheEnd() {
 	s.T.Helper()
 	stopped := make([]bool, len(s.readers))
@@ -169,12 +172,12 @@ func (s *Sessions) PlayToTheEnd() {
 	}
 }
 
-// Everybody returns the same limit for all members.
+// Everybody returns limits for [Sessions.Play] that stop all members at round.
 func Everybody(round int) map[string]int {
 	return map[string]int{"alice": round, "bob": round, "charlie": round}
 }
 
-// Until plays until alice comes to a round with this name.
+// Until advances the session until the first member, alice, reaches the named round.
 func (s *Sessions) Until(name string) {
 	s.T.Helper()
 	for s.readers[0].Machine.Name() != name {
@@ -196,7 +199,7 @@ func (s *Sessions) Reader(name string) *partytest.Reader {
 	return s.readers[i]
 }
 
-// Settle lets members vote to go on without those that are missing.
+// Settle makes the named members vote to continue without the missing members.
 func (s *Sessions) Settle(names ...string) {
 	s.T.Helper()
 	for _, name := range names {
@@ -206,7 +209,7 @@ func (s *Sessions) Settle(names ...string) {
 	}
 }
 
-// Abort lets a member abort.
+// Abort publishes an abort from the named member, with the given culprit and reason.
 func (s *Sessions) Abort(name, culprit, reason string) {
 	s.T.Helper()
 	effect, ok := s.Reader(name).Machine.Abort(culprit, reason)
@@ -221,7 +224,8 @@ func (s *Sessions) put(subject string, data []byte) {
 	must(s.T, s.Log.Put(subject, data))
 }
 
-// Split writes a member's head of the current round with another transcript.
+// Split simulates diverging transcripts in a key generation. It writes the named member's head for
+// the current round, taken from a run with different input.
 func (s *Sessions) Split(name string) {
 	s.T.Helper()
 	other := NewSessions(s.T)
@@ -235,7 +239,7 @@ func (s *Sessions) Split(name string) {
 	s.put(slot.Subject(), other.Log.Records[slot.Subject()])
 }
 
-// Store returns a copy of the log that can be followed.
+// Store copies the log into a [mem.Store], so that it can be read as a bus.Log.
 func (s *Sessions) Store() *mem.Store {
 	s.T.Helper()
 	store := mem.NewStore()

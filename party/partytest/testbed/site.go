@@ -21,33 +21,33 @@ import (
 	"riskprop/schema"
 )
 
-// Site is a consortium with its files in a folder, and a server.
+// Site is a test consortium with a directory of files and a NATS server.
 type Site struct {
 	T          *testing.T
 	IDs        map[string]*config.Identity
 	Consortium *config.Consortium
 	Hub        serverconf.Config
-	Edit       func(string) string // must change the server's configuration; may be nil
-	Plain      bool                // without TLS
-	Host       string              // of the server's certificate
-	Born       time.Time           // when the certificate begins
+	Edit       func(string) string // optional hook that edits the server's configuration; must change it
+	Plain      bool                // run the server without TLS
+	Host       string              // host name in the server's certificate
+	Born       time.Time           // time at which the certificate is issued
 	Server     *natsserver.Server
 	URL        string
-	Log        bytes.Buffer // what the server logs; to be read when it has stopped
+	Log        bytes.Buffer // server log output; read it only after the server has stopped
 
-	dir string // of the files; empty for the current folder
+	dir string // directory of the site's files; empty means the working directory
 }
 
-// NewSite writes the files into a temporary folder, which becomes the current one. The server is
-// not running yet.
+// NewSite creates a site in a temporary directory and makes that the working directory. It does not
+// start the server.
 func NewSite(t *testing.T) *Site {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	return NewSiteIn(t, "")
 }
 
-// NewSiteIn writes the files into dir and keeps the current folder, so that the test can run in
-// parallel.
+// NewSiteIn creates a site in dir without changing the working directory, so that the test can run
+// in parallel.
 func NewSiteIn(t *testing.T, dir string) *Site {
 	t.Helper()
 	ids, consortium := KnownIdentities(t)
@@ -83,7 +83,7 @@ func NewSiteIn(t *testing.T, dir string) *Site {
 	return c
 }
 
-// Path returns the path of a file of the site.
+// Path returns the path of name within the site's directory.
 func (c *Site) Path(name string) string { return filepath.Join(c.dir, name) }
 
 func (c *Site) Mkdir(path string) {
@@ -96,8 +96,8 @@ func (c *Site) Write(path, text string) {
 	must(c.T, os.WriteFile(c.Path(path), []byte(text), 0o600))
 }
 
-// Configure writes a party's configuration: the usual fields, some of them replaced by those given.
-// A field without a value is left out.
+// Configure writes the named party's configuration file. Each entry in fields is a "key: value"
+// line that overrides or extends the defaults. A key without a value removes that field.
 func (c *Site) Configure(name string, fields ...string) {
 	c.T.Helper()
 	lines := []string{"version: 1", "name: " + name, "identity: " + name + "/identity.yaml",
@@ -115,7 +115,7 @@ func (c *Site) Configure(name string, fields ...string) {
 	c.Write(name+".yaml", strings.Join(lines, "\n")+"\n")
 }
 
-// Start starts the server, and creates the log if asked to.
+// Start starts the server. If log is true, it also creates the log's streams.
 func (c *Site) Start(log bool) *Site {
 	c.T.Helper()
 	ca, certificates, err := certificate.Development([]string{c.Host}, c.Born)
@@ -136,7 +136,7 @@ func (c *Site) Start(log bool) *Site {
 		text = edited
 	}
 	c.Write("nats-1.conf", text)
-	logger := zerolog.New(zerolog.SyncWriter(&c.Log)).Level(zerolog.InfoLevel) // a trace prints every message
+	logger := zerolog.New(zerolog.SyncWriter(&c.Log)).Level(zerolog.InfoLevel) // trace level would log every message
 	c.Server, err = natsserver.StartFile(c.Path("nats-1.conf"), logger)
 	must(c.T, err)
 	c.T.Cleanup(c.Server.Shutdown)
@@ -153,7 +153,7 @@ func (c *Site) Records() (count uint64) {
 	c.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {
 		states, err := jet.Check(c.T.Context(), nc, log)
 		for _, s := range states {
-			if s.Member != "" { // the common stream has copies
+			if s.Member != "" { // skip the common stream, which holds copies
 				count += s.Messages
 			}
 		}
@@ -162,9 +162,9 @@ func (c *Site) Records() (count uint64) {
 	return count
 }
 
-// Publish copies the records of sessions in lock step to the server, each over its sender's
-// connection, and returns when they can be read. Like a party, it writes a head when it can read
-// those before it.
+// Publish copies sessions.Log to the server, writing each record over its sender's connection, and
+// returns once the records are readable. Like a real party, it writes a head only after the earlier
+// heads are readable.
 func (c *Site) Publish(sessions *Sessions) {
 	c.T.Helper()
 	logs := make(map[string]bus.Log)
@@ -185,13 +185,13 @@ func (c *Site) Publish(sessions *Sessions) {
 	}
 }
 
-// Settle waits until the common stream has all heads.
+// Settle waits until all heads written so far have reached the common stream.
 func (c *Site) Settle() {
 	c.T.Helper()
 	c.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error { return jet.Settle(c.T.Context(), nc, log) })
 }
 
-// AsOperator calls do with the operator's connection and the description of the log.
+// AsOperator connects as the operator and calls do with the connection and the log's configuration.
 func (c *Site) AsOperator(do func(*jet.Conn, jet.LogConfig) error) {
 	c.T.Helper()
 	p := &config.Party{Name: "oscar", Servers: []string{c.URL}, Log: config.DefaultLog, CA: c.Path("ca.pem")}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Trigger is an output that calls Do as soon as it holds Text.
+// Trigger is an io.Writer that calls Do once, as soon as the output written to it contains Text.
 type Trigger struct {
 	Seen bytes.Buffer
 	Text string
@@ -25,7 +25,7 @@ func (w *Trigger) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-// ErrBroken is an error for the hooks of a log.
+// ErrBroken is an error for tests to inject, for example through a log's hooks.
 var ErrBroken = errors.New("the disk is broken")
 
 // must fails the test on an error.

@@ -7,10 +7,11 @@ import (
 	"riskprop/bus"
 )
 
-// Epoch is when a log begins that Timed returns.
+// Epoch returns the start time of logs returned by [Timed].
 func Epoch() time.Time { return time.Date(2026, time.December, 30, 12, 0, 0, 0, time.UTC) }
 
-// Timed returns a log on which each record was stored a second after the one before.
+// Timed wraps log so that Tail reports deterministic timestamps: [Epoch] plus one second per
+// sequence number.
 func Timed(log bus.Log) bus.Log { return timedLog{log} }
 
 type timedLog struct{ bus.Log }
