@@ -20,31 +20,31 @@ import (
 	"riskprop/schema"
 )
 
-// Consortium holds the parties of all banks. They share nothing but the log: each has its own
-// identity, connection and machine, and trusts the others no more than over a network. Its methods
-// must not be called concurrently.
+// Consortium runs the parties of all banks in one process. They share only the log: each has its
+// own identity, connection and state machine, and trusts the others no more than it would over a
+// network. Consortium's methods must not be called concurrently.
 type Consortium struct {
 	// Observe receives the events of all members, from their goroutines. It may be nil.
 	Observe func(node.Event)
 
 	roster   *schema.Roster
-	publics  []config.Public // of the members
-	members  []*member       // in the roster's order
-	sessions []party.Session // that have ended with a result
+	publics  []config.Public // members' public identities
+	members  []*member       // all members, in roster order
+	sessions []party.Session // successfully completed sessions
 	server   *logServer      // nil in tests
 	hooks    client.Hooks
 }
 
-// member is the party of one bank.
+// member holds one bank's identity and log connection.
 type member struct {
 	bank     string
 	identity *party.Identity
 	log      bus.Log
-	written  int64 // bytes on the log
+	written  int64 // bytes appended to the log
 }
 
-// Start starts a server in this process, which opens no port and keeps its store in a temporary
-// folder, and gives every bank a new identity. The caller calls Close.
+// Start starts an in-process server and gives every bank a new identity. The server opens no port
+// and stores the log in a temporary folder. The caller must call Close.
 func Start(ctx context.Context, banks []string, hooks client.Hooks) (*Consortium, error) {
 	server, err := startServer(ctx, banks, hooks.Logger)
 	if err != nil {
@@ -61,7 +61,7 @@ func Start(ctx context.Context, banks []string, hooks client.Hooks) (*Consortium
 // Close stops the server and removes its store.
 func (c *Consortium) Close() error { return c.server.Stop() }
 
-// newConsortium gives every bank a new identity, and a connection to the log by open.
+// newConsortium gives every bank a new identity and calls open to connect it to the log.
 func newConsortium(banks []string, open func(bank string) (bus.Log, error), hooks client.Hooks) (*Consortium, error) {
 	c := &Consortium{hooks: hooks}
 	var public []schema.Member
@@ -86,7 +86,7 @@ func newConsortium(banks []string, open func(bank string) (bus.Log, error), hook
 	return c, err
 }
 
-// GenerateKey runs a key generation, and sets the roster in the manifest. The results are sorted by
+// GenerateKey sets manifest.Roster and runs a key generation session. The results are sorted by
 // bank.
 func (c *Consortium) GenerateKey(ctx context.Context, manifest *schema.KeygenManifest) ([]*keygen.Done, error) {
 	manifest.Roster = c.roster.Digest()
@@ -97,8 +97,9 @@ func (c *Consortium) GenerateKey(ctx context.Context, manifest *schema.KeygenMan
 	})
 }
 
-// Propagate runs a propagation with the result of GenerateKey, and sets the roster and the key in
-// the manifest. Ledgers and results are sorted by bank. A manifest of version 3 takes no keys.
+// Propagate sets manifest.Roster and manifest.Key and runs a propagation using keys from
+// GenerateKey. A version 3 session generates its own key and ignores keys. ledgers must be sorted
+// by bank, as the results are.
 func (c *Consortium) Propagate(
 	ctx context.Context, manifest *schema.PropagateManifest, keys []*keygen.Done, ledgers []*ledger.Ledger,
 ) ([]*propagate.Done, error) {
@@ -134,13 +135,13 @@ func runSession[R party.Round](ctx context.Context, c *Consortium,
 	c.sessions = append(c.sessions, machines[0].Session())
 	results := make([]R, len(machines))
 	for i, machine := range machines {
-		results[i] = machine.Round().(R) // it has ended with a result
+		results[i] = machine.Round().(R) // the session succeeded, so its final round has type R
 	}
 	return results, nil
 }
 
-// runNodes runs a node for every member until all have ended. It returns the error that caused the
-// others.
+// runNodes runs a node for every member and waits for all to finish. If any fail, it returns the
+// root cause.
 func (c *Consortium) runNodes(ctx context.Context, machines []*party.Machine) error {
 	all, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -175,7 +176,7 @@ func (c *Consortium) runNodes(ctx context.Context, machines []*party.Machine) er
 	return failures.cause()
 }
 
-// BytesWritten returns how much every bank has written to the log.
+// BytesWritten returns the number of bytes each bank has written to the log.
 func (c *Consortium) BytesWritten() map[string]int64 {
 	written := make(map[string]int64)
 	for _, m := range c.members {
@@ -184,17 +185,17 @@ func (c *Consortium) BytesWritten() map[string]int64 {
 	return written
 }
 
-// failures finds the member's error that caused the others.
+// failures collects the members' errors to identify the root cause of a failed session.
 type failures struct {
-	cancel context.CancelCauseFunc // ends the other members
+	cancel context.CancelCauseFunc // cancels all members' nodes
 
 	mu    sync.Mutex
-	first error // a member's own
-	told  error // another member's abort
+	first error // first error other than a peer's abort
+	told  error // first error that reports a peer's abort
 }
 
-// add notes a member's error. If that is another member's abort, the trouble began elsewhere, and the
-// others will read the abort as well. Otherwise they are cancelled.
+// add records a member's error and cancels the other members, unless err reports a peer's abort. In
+// that case the failure began elsewhere, and the others will read the abort from the log.
 func (f *failures) add(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -208,7 +209,7 @@ func (f *failures) add(err error) {
 	}
 }
 
-// cause returns the error that caused the others, or nil.
+// cause returns the root cause, or nil if no member failed.
 func (f *failures) cause() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

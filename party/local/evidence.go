@@ -8,10 +8,12 @@ import (
 	"riskprop/party/internal/evidence"
 )
 
-// auditorName is who exports the evidence of a demo. It cannot read what is sealed.
+// auditorName names the auditor that exports a demo's evidence. This auditor cannot decrypt sealed
+// messages.
 const auditorName = "demo-auditor"
 
-// WriteEvidence writes the sessions that have ended to a new file, as an auditor would export them.
+// WriteEvidence writes the successfully completed sessions to a new file at path, as an auditor
+// would export them.
 func (c *Consortium) WriteEvidence(ctx context.Context, path string) error {
 	operator, err := config.NewIdentity("demo-operator", config.Operator, rand.Reader)
 	if err != nil {

@@ -1,5 +1,5 @@
 // Package local runs the parties of all banks in this process, on an embedded server, one session
-// at a time. riskprop.Local does a whole run with it in one call.
+// at a time. riskprop.Local uses it to perform a complete run in one call.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -20,7 +20,7 @@ import (
 	"riskprop/party/config"
 )
 
-// logServer is the log's server, in this process, with its store in a temporary folder.
+// logServer is an in-process NATS server that stores the log in a temporary folder.
 type logServer struct {
 	dir      string
 	server   *natsserver.Server
@@ -29,7 +29,8 @@ type logServer struct {
 	stopping atomic.Bool
 }
 
-// startServer starts a server and creates the log of some banks. The caller stops it.
+// startServer starts a server and creates a log with banks as its members. The caller must call
+// Stop.
 func startServer(ctx context.Context, banks []string, logger zerolog.Logger) (*logServer, error) {
 	dir, err := os.MkdirTemp("", "riskprop-log-*")
 	if err != nil {
@@ -38,7 +39,9 @@ func startServer(ctx context.Context, banks []string, logger zerolog.Logger) (*l
 	s := &logServer{dir: dir}
 	s.logger = logger.Hook(zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
 		if s.stopping.Load() {
-			e.Discard() // a stream that closes while it copies heads warns, but the store is removed anyway
+			// Closing a stream while it copies heads logs a warning, which is harmless because the
+			// store is about to be removed.
+			e.Discard()
 		}
 	}))
 	s.server, err = natsserver.Start(natsserver.Config{StoreDir: dir, Name: "riskprop", Logger: s.logger})
@@ -51,7 +54,6 @@ func startServer(ctx context.Context, banks []string, logger zerolog.Logger) (*l
 	return s, nil
 }
 
-// createLog creates the log on the server.
 func (s *logServer) createLog(ctx context.Context, banks []string) error {
 	connection, err := jet.ConnectInProcess(s.server, "operator", s.asyncError("operator"))
 	if err != nil {
@@ -72,7 +74,7 @@ func (s *logServer) Open(ctx context.Context, bank string) (bus.Log, error) {
 	return jet.New(ctx, connection, jet.Config{Stream: config.DefaultLog, Party: bank, Auditor: bank == auditorName})
 }
 
-// asyncError returns a function that logs the events of a connection.
+// asyncError returns a handler that logs the named connection's asynchronous errors.
 func (s *logServer) asyncError(name string) func(error) {
 	return func(err error) { s.logger.Debug().Str("connection", name).Err(err).Msg("nats") }
 }

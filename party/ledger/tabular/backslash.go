@@ -8,37 +8,42 @@ import (
 	"strings"
 )
 
-// dialect says what a backslash means in a file.
+// dialect determines how backslashes in a file are interpreted.
 type dialect uint8
 
 const (
 	literal      dialect = iota
-	quoteEscapes         // it escapes a quote or a backslash, as in Spark
-	allEscapes           // also the delimiter or a line break, as in Snowflake, Redshift and MySQL
+	quoteEscapes         // a backslash escapes a quote or a backslash, as in Spark
+	// allEscapes also lets a backslash escape the delimiter or a line break, as in Snowflake,
+	// Redshift and MySQL.
+	allEscapes
 )
 
-// escapes is what a scanner knows about its dialect. Each row rules out those that it does not fit.
+// escapes holds a scanner's dialect detection state. Each row eliminates the dialects that parse it
+// worse than another does.
 type escapes struct {
-	dialect   dialect   // in use: the first of possible
-	possible  []dialect // shared with forks
-	rowWidth  int       // of a row that fits
-	shownLine int       // that has ruled out literal
-	byRow     bool      // a row says nothing about the others; see Options.Reopen
-	sawEscape bool      // the current record may have one
+	dialect   dialect   // current dialect, normally possible[0]
+	possible  []dialect // remaining candidates; the slice is shared with forks
+	rowWidth  int       // expected number of fields per row
+	shownLine int       // first line that ruled out the literal dialect, or 0
+	byRow     bool      // detect the dialect separately for each row; see Options.Reopen
+	sawEscape bool      // the current record may contain an escape
 
 	masks   [allEscapes + 1]*strings.Replacer
 	unmask  *strings.Replacer
 	options Options
 }
 
-// windowsPath matches a backslash that no unload writes as an escape.
+// windowsPath matches a backslash that looks like a Windows path separator rather than an escape in
+// a database export.
 var windowsPath = regexp.MustCompile(`\b[A-Z]:\\([^\\"]|$)|[^\\]\\[^\WNnrt0]`)
 
-// allowEscapes makes all dialects possible, once the delimiter is known.
+// allowEscapes starts dialect detection with all dialects as candidates. The delimiter must already
+// be set.
 func (s *scanner) allowEscapes(o Options) {
 	s.options = o
 	s.byRow = o.Reopen == nil
-	// No line has a CR, so it can mark the escaped characters.
+	// Lines never contain a CR, so it can serve as a marker for escaped characters.
 	s.masks[quoteEscapes] = strings.NewReplacer(`\\`, "\rb", `\"`, "\rq")
 	s.masks[allEscapes] = strings.NewReplacer(`\\`, "\rb", `\"`, "\rq", `\`+s.delimiter, "\rd")
 	s.unmask = strings.NewReplacer("\rb", `\`, "\rq", `"`, "\rd", s.delimiter, "\r\n", "\n", "\r", `\`)
@@ -49,12 +54,15 @@ func (s *scanner) allowEscapes(o Options) {
 
 func (s *scanner) allow(possible ...dialect) { s.dialect, s.possible = possible[0], possible }
 
-// likelyWidth returns the width of the first rows, if possible from those that have no escape.
+// likelyWidth estimates the number of fields per row from the first rows, preferring rows without
+// escapes.
 func (s *scanner) likelyWidth() int {
 	first, _ := s.peek(0)
 	plain := s.sample()
-	if width, rows := commonWidth(plain); rows > 0 && rows == len(plain) &&
-		((!strings.Contains(first, `\`+s.delimiter) && plain[0].stray == nil) || windowsPath.MatchString(first)) {
+	width, rows := commonWidth(plain)
+	uniform := rows > 0 && rows == len(plain)
+	unescaped := uniform && !strings.Contains(first, `\`+s.delimiter) && plain[0].stray == nil
+	if unescaped || (uniform && windowsPath.MatchString(first)) {
 		return width
 	}
 	s.allow(allEscapes)
@@ -69,14 +77,14 @@ func (s *scanner) mayHaveEscape(line string) bool {
 	return at >= 0 && (strings.Contains(line[at:], `\\`) || s.mayMoveFields(line[at:]))
 }
 
-// mayMoveFields reports whether the dialect can change where the fields of a line end.
+// mayMoveFields reports whether the field boundaries in line may depend on the dialect.
 func (s *scanner) mayMoveFields(line string) bool {
 	return strings.Contains(line, `\"`) || (slices.Contains(s.possible, allEscapes) &&
 		(strings.Contains(line, `\`+s.delimiter) || strings.HasSuffix(line, `\`)))
 }
 
-// masked is like peek, and hides escaped characters from split. A line whose break is escaped ends
-// in a CR.
+// masked is like peek, but replaces escape sequences with markers that split treats as text. An
+// escaped line break becomes a trailing CR.
 func (s *scanner) masked(at int) (string, bool) {
 	line, ok := s.peek(at)
 	if !s.mayHaveEscape(line) {
@@ -92,8 +100,8 @@ func (s *scanner) masked(at int) (string, bool) {
 	return line, ok
 }
 
-// narrow keeps the dialects that the record at a peeked line fits best. If it is then still open
-// whether backslashes are literal, a later row decides.
+// narrow keeps the dialects that best fit the record starting at s.peek(at). If it remains unclear
+// whether backslashes are literal and Options.Reopen is set, it searches later rows.
 func (s *scanner) narrow(at int) {
 	defer func(n *notes) { s.notes = n }(s.notes)
 	s.notes = new(notes)
@@ -113,8 +121,9 @@ func (s *scanner) narrow(at int) {
 
 func (s *scanner) undecided() bool { return s.dialect == literal && len(s.possible) > 1 }
 
-// fit rates a record in the current dialect: 0 if it is no row, or else 2 for each line, less 1 for
-// stray quotes. A last line that would be skipped anyway does not count.
+// fit scores the record starting at s.peek(at) in the current dialect. A malformed record scores 0.
+// Others normally score 2 per line, minus 1 for stray quotes. A trailing blank, comment or footer
+// line earns nothing.
 func (s *scanner) fit(at int) int {
 	r, n := s.parse(at)
 	first, _ := s.peek(at)
@@ -123,7 +132,7 @@ func (s *scanner) fit(at int) int {
 	switch {
 	case r.err != nil, len(r.Cells) != s.rowWidth && len(r.Cells) != s.width, unlikely && n > 1:
 		return 0
-	case unlikely: // the last resort
+	case unlikely: // probably a Windows path, so this dialect is a last resort
 		return 1
 	case n > 1 && (trim(last) == "" || last[0] == '#' || footer.MatchString(last) || client.MatchString(last)):
 		n--
@@ -134,7 +143,7 @@ func (s *scanner) fit(at int) int {
 	return 2 * n
 }
 
-// searchDialect reads the text a second time, up to a row that shows whether it has escapes.
+// searchDialect reopens the input and scans it until a row shows whether backslashes are escapes.
 func (s *scanner) searchDialect() {
 	text, err := s.options.Reopen()
 	s.options.Reopen = nil

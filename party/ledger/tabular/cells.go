@@ -9,7 +9,7 @@ import (
 // trim removes spaces, padding NULs, zero-width spaces and the DOS end-of-file mark around a cell,
 // and turns no-break spaces into spaces.
 func trim(cell string) string {
-	if cell == "" || (cell[0] > ' ' && cell[len(cell)-1] > ' ' && isASCII(cell)) { // nearly all cells
+	if cell == "" || (cell[0] > ' ' && cell[len(cell)-1] > ' ' && isASCII(cell)) { // fast path for most cells
 		return cell
 	}
 	return strings.ReplaceAll(strings.TrimFunc(cell, isPadding), "\u00a0", " ")

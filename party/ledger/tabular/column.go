@@ -5,27 +5,27 @@ import (
 	"strings"
 )
 
-// numberColumn is what the numbers of a column have shown so far.
+// numberColumn holds the number format inferred so far for a column.
 type numberColumn struct {
 	shown
-	aside shown // to NumberAside
+	aside shown // separate state used by NumberAside
 }
 
 type shown struct {
 	mark     rune
-	line     int  // that showed the mark
-	assumed  bool // only the delimiter speaks for the mark
-	searched bool // the rows ahead were searched for the mark
+	line     int  // line from which mark was inferred
+	assumed  bool // mark was guessed from the delimiter, and no number confirms it
+	searched bool // searchMark has already looked ahead in this column
 	currency string
 }
 
 // Number parses a cell of the current row; see [ParseNumber]. Typed cells ignore Options.Decimal.
-// Errors name neither the place nor the text.
+// Errors include neither the cell's position nor its text.
 //
-// Without Options.Decimal, all numbers of a column must have the same decimal mark, and 9.000 or
-// 1,234 is read by the mark that another number shows, above it or up to 10,000 rows below. If none
-// does, the error is [ErrAmbiguous], except for what riskprop itself writes: in comma-delimited
-// text, a point before three digits that do not end in 0 is a decimal point.
+// Without Options.Decimal, all numbers in a column must use the same decimal mark. For an ambiguous
+// number such as 9.000 or 1,234, the mark is inferred from earlier rows or the next 10,000. If that
+// fails, Number returns [ErrAmbiguous], with one exception for riskprop's own output: in
+// comma-delimited text, a point before three digits that do not end in 0 is a decimal point.
 func (r *Reader) Number(field int) (Number, error) {
 	text, c := r.Row[field], &r.columns[field]
 	if r.Kind(field) != Text {
@@ -71,8 +71,8 @@ func (r *Reader) Number(field int) (Number, error) {
 	return n, nil
 }
 
-// NumberAside is like Number, and keeps apart what the numbers show. It is for a second use of a
-// column, which takes further rows and must not change what Number returns.
+// NumberAside is like Number, but tracks the column's decimal mark and currency separately. Use it
+// to parse additional rows without affecting the results of Number.
 func (r *Reader) NumberAside(field int) (Number, error) {
 	c := &r.columns[field]
 	c.shown, c.aside = c.aside, c.shown
@@ -81,7 +81,7 @@ func (r *Reader) NumberAside(field int) (Number, error) {
 	return n, err
 }
 
-// searchMark looks ahead, once for each column, for a number that shows the decimal mark.
+// searchMark looks ahead, at most once per column, for a number with an unambiguous decimal mark.
 func (r *Reader) searchMark(field int) {
 	c := &r.columns[field]
 	if c.mark != 0 || c.searched {

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-// CheckEncoding returns an error unless a name is empty or the WHATWG or IANA name of an encoding,
+// CheckEncoding returns an error unless name is empty or the WHATWG or IANA name of an encoding,
 // such as utf-16le, windows-1250, cp1251, cp850, latin1 or shift_jis.
 func CheckEncoding(name string) error {
 	_, err := lookUp(name)
@@ -35,8 +35,8 @@ func lookUp(name string) (encoding.Encoding, error) {
 	return nil, fmt.Errorf("unknown encoding %.40q: use a name such as utf-8, utf-16le or windows-1252", name)
 }
 
-// decode converts text to UTF-8. A byte order mark overrides the named encoding. Text that is taken
-// for UTF-8 passes unchanged, with any invalid bytes.
+// decode converts text to UTF-8. A byte order mark, or zero bytes typical of UTF-16, overrides the
+// named encoding. UTF-8 input is passed through without validation.
 func decode(text io.Reader, name string) (io.Reader, error) {
 	e, err := lookUp(name)
 	if err != nil {
@@ -47,7 +47,9 @@ func decode(text io.Reader, name string) (io.Reader, error) {
 	if err != nil && err != io.EOF {
 		return nil, err
 	}
-	var zeros [2]int // at even and odd offsets: ASCII in UTF-16 has them on one side
+	// Count zero bytes at even and odd offsets. In ASCII text encoded as UTF-16, every other byte
+	// is zero.
+	var zeros [2]int
 	for i, c := range start {
 		if c == 0 {
 			zeros[i%2]++

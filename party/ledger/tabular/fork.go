@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Unread returns the text after the current row, and the number of its first line. It returns nil
-// while the reader has read ahead, and unless the table is text. With [Reader.Fork] and
-// [Reader.Skip], a caller can deal with most lines of a large table concurrently.
+// Unread returns the input after the current row and the number of its first line. It returns nil
+// if r has read ahead, has finished, or is not reading delimited text. Together with [Reader.Fork]
+// and [Reader.Skip], it lets callers parse a large table concurrently.
 func (r *Reader) Unread() (*Lines, int) {
 	if r.text == nil || r.ended || len(r.ahead) > 0 || r.text.head < len(r.text.ahead) {
 		return nil, 0
@@ -16,8 +16,8 @@ func (r *Reader) Unread() (*Lines, int) {
 	return &r.text.Lines, r.text.consumed + 1
 }
 
-// Skip passes over the first lines of [Reader.Unread], given their size. A fork must have accepted
-// them.
+// Skip discards the given number of lines, totalling size bytes, from the start of [Reader.Unread].
+// A fork must have accepted these lines.
 func (r *Reader) Skip(lines, size int) {
 	r.text.Discard(size)
 	r.text.consumed += lines
@@ -25,14 +25,14 @@ func (r *Reader) Skip(lines, size int) {
 	r.text.wasted = max(0, r.text.wasted-8*(size-lines))
 }
 
-// Fork parses single lines as its reader would in its present state, or in any later one. Forks can
-// work concurrently, while their reader rests.
+// Fork is a copy of a Reader that parses individual lines. Any line it accepts is parsed as the
+// parent Reader would parse it, now or later. Forks may run concurrently while the parent is idle.
 type Fork struct {
 	Reader
 	parent *Reader
 }
 
-// Fork returns a fork of a reader of text.
+// Fork returns a new fork of r, which must be reading delimited text.
 func (r *Reader) Fork() *Fork {
 	f := &Fork{*r, r}
 	f.Row = nil
@@ -47,8 +47,8 @@ func (r *Reader) Fork() *Fork {
 	return f
 }
 
-// Parse makes a line the current row. It fails unless the line is a whole row of data, with no
-// error and no note.
+// Parse makes line the current row. It returns false unless line is a complete data row that causes
+// no error or warning.
 func (f *Fork) Parse(line string) bool {
 	if f.learned {
 		copy(f.columns, f.parent.columns)
@@ -61,7 +61,7 @@ func (f *Fork) Parse(line string) bool {
 		return false
 	}
 	f.text.ahead[0] = strings.TrimPrefix(line, "\ufeff")
-	if len(f.text.possible) > 1 && f.text.mayHaveEscape(line) { // the reader has to narrow its dialects
+	if len(f.text.possible) > 1 && f.text.mayHaveEscape(line) { // leave dialect detection to the parent
 		return false
 	}
 	record, _ := f.text.record(0)
@@ -69,8 +69,9 @@ func (f *Fork) Parse(line string) bool {
 		f.accept(record) == nil && f.notes == nil
 }
 
-// Neutral reports whether the current row, and the numbers that were taken from it, would have
-// left the reader as it is. If not, the reader has to read the line itself.
+// Neutral reports whether parsing the current row, including any calls to Number, would have left
+// the parent's inferred encoding and number formats unchanged. If not, the parent must read the
+// line itself.
 func (f *Fork) Neutral() bool {
 	return f.text.sawUTF8 == f.parent.text.sawUTF8 && !f.learned
 }

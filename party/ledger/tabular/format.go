@@ -13,8 +13,8 @@ var (
 	json     = regexp.MustCompile(`^(\{\s*["}]|\[\s*[\[\]{"])`)
 )
 
-// CheckFormat returns an error that names the format if the first bytes of a file, 512 or more,
-// show that it is not delimited text.
+// CheckFormat returns an error naming the file's format if it recognizes one other than delimited
+// text. start should hold at least the first 512 bytes of the file.
 func CheckFormat(start []byte) error {
 	const export, save, unpack = "export the table as CSV", "save it as CSV", "unpack it and use the tables inside"
 	raw := string(start[:min(len(start), 4096)])
@@ -48,13 +48,14 @@ func CheckFormat(start []byte) error {
 		{0, "age-encryption.org/", "encrypted with age", "decrypt it"},
 		{0, "version https://git-lfs", "a Git LFS pointer", "fetch the file with git lfs pull"},
 	} {
-		// A short word can also occur in text: PARENT_ID, mustard.
+		// Short magic strings also occur in text (PARENT_ID, mustard), so require a NUL byte as
+		// well.
 		word := len(f.magic) <= 5 && f.magic != "BZh" && Fold(f.magic) == strings.ToLower(f.magic)
 		if strings.HasPrefix(raw[min(f.at, len(raw)):], f.magic) && (!word || strings.Contains(raw, "\x00")) {
 			return fmt.Errorf("this is %s: %s", f.name, f.remedy)
 		}
 	}
-	// also UTF-16
+	// Strip NULs and invalid bytes so that the patterns also match UTF-16 text.
 	text := strings.TrimLeft(strings.ReplaceAll(strings.ToValidUTF8(raw, ""), "\x00", ""), "\ufeff \t\r\n")
 	var name string
 	switch isMarkup, lower := markup.MatchString(text), strings.ToLower(text); {

@@ -24,7 +24,7 @@ func Fold(name string) string {
 	return string(folded)
 }
 
-// words splits a text into folded words.
+// words splits text into words, each normalized as by Fold.
 func words(text string) []string {
 	return strings.Fields(strings.Map(func(c rune) rune {
 		switch {
@@ -37,8 +37,8 @@ func words(text string) []string {
 	}, norm.NFKD.String(text)))
 }
 
-// Columns returns the fields of a header that have a name: those that differ from it at most in
-// case or, if there are none, those that [Fold] alike. More than one means that it is ambiguous.
+// Columns returns the indexes of the header fields that equal name, ignoring case. If none do, it
+// compares them using [Fold]. Multiple results mean that name is ambiguous.
 func Columns(header []string, name string) []int {
 	var exact, similar []int
 	folded := Fold(name)
@@ -57,18 +57,19 @@ func Columns(header []string, name string) []int {
 	return similar
 }
 
-// Column returns the first of [Columns], or -1.
+// Column returns the first index that [Columns] finds, or -1.
 func Column(header []string, name string) int { return append(Columns(header, name), -1)[0] }
 
-// HasColumns returns an [Options.IsHeader] that accepts a row with all these names but empty ones.
+// HasColumns returns an [Options.IsHeader] function that accepts a row containing all of names.
+// Empty names are ignored.
 func HasColumns(names ...string) func(row []string) bool {
 	return func(row []string) bool {
 		return !slices.ContainsFunc(names, func(name string) bool { return name != "" && Column(row, name) < 0 })
 	}
 }
 
-// LooksLikeData reports whether a row has a number, a date or an account number, which headers
-// rarely do.
+// LooksLikeData reports whether row contains a number, date or account number, all of which are
+// rare in headers.
 func LooksLikeData(row []string) bool {
 	return slices.ContainsFunc(row, func(cell string) bool {
 		digits := 0
@@ -81,7 +82,8 @@ func LooksLikeData(row []string) bool {
 	})
 }
 
-// readHeader consumes the records up to the header, given a sample of the first ones.
+// readHeader locates the header in sample, the table's first records, and consumes the input
+// through the header.
 func (r *Reader) readHeader(sample []Record) error {
 	at := findHeader(sample, r.options)
 	if at < 0 {
@@ -120,7 +122,7 @@ func (r *Reader) readHeader(sample []Record) error {
 	return nil
 }
 
-// findHeader returns the first record that the caller accepts as the header, or -1.
+// findHeader returns the index of the first record that o.IsHeader accepts, or -1.
 func findHeader(sample []Record, o Options) int {
 	if o.IsHeader == nil || o.NoHeader {
 		return -1
@@ -128,7 +130,8 @@ func findHeader(sample []Record, o Options) int {
 	return slices.IndexFunc(sample, func(r Record) bool { return r.err == nil && o.IsHeader(r.Cells) })
 }
 
-// dataAbove returns the line of a data row above the header, where sorting can leave it, or 0.
+// dataAbove returns the line number of a data row above the header, or 0. Sorting a file can move
+// rows there.
 func dataAbove(sample []Record, header int) int {
 	below := sample[header+1:]
 	for _, above := range sample[:header] {
@@ -147,22 +150,24 @@ func dataAbove(sample []Record, header int) int {
 	return 0
 }
 
-// guessHeader returns the record with which the table most likely begins. Titles are narrower than
-// the table or mostly empty. Ragged records omit their trailing empty cells.
+// guessHeader returns the index of the table's likely first row, skipping titles, which are
+// narrower than the table or mostly empty. If ragged is set, records may omit trailing empty cells.
 func guessHeader(sample []Record, noHeader, ragged bool) int {
 	width, _ := commonWidth(sample)
 	for i, r := range sample {
 		n := filled(r.Cells)
 		wide := ragged || len(r.Cells) >= width-1
-		if wide && n >= min(2, width) && (2*n > width || (n > 2 && (noHeader || LooksLikeData(r.Cells)))) {
+		mostlyFilled := 2*n > width
+		candidate := wide && n >= min(2, width)
+		if candidate && (mostlyFilled || (n > 2 && (noHeader || LooksLikeData(r.Cells)))) {
 			return i
 		}
 	}
 	return 0
 }
 
-// commonWidth returns the number of fields above 1 that accounts for most cells, and in how many
-// records it occurs.
+// commonWidth returns the record width that accounts for the most cells in sample, and how many
+// records have that width. It ignores single-field records.
 func commonWidth(sample []Record) (width, records int) {
 	counts := make(map[int]int)
 	for _, r := range sample {

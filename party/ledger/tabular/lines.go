@@ -14,23 +14,24 @@ var ErrLong = fmt.Errorf("the row has more than %d bytes: is this the right file
 type Lines struct {
 	in     io.Reader
 	buffer []byte
-	rest   []byte // the unread part of buffer, in which all lines end in LF
+	rest   []byte // unread part of buffer, with line endings normalized to LF
 	cr     bool   // the last byte read was a CR
-	err    error  // what follows rest
+	err    error  // error to return once rest is exhausted
 }
 
-// NewLines returns the lines of a text.
+// NewLines returns a Lines that reads from text.
 func NewLines(text io.Reader) *Lines { return &Lines{in: text} }
 
-// lines can also look ahead.
+// lines extends Lines with lookahead.
 type lines struct {
 	Lines
-	ahead    []string // lines that were peeked at, from the index head on
+	ahead    []string // ahead[head:] holds the lines peeked at but not yet consumed
 	head     int
-	consumed int // number of lines dropped
+	consumed int // number of lines consumed so far
 }
 
-// peek returns the line i lines after the next one. It fails at the end and on errors; see err.
+// peek returns the i'th unconsumed line, counting from 0. At EOF or on error it returns false, and
+// l.err holds the cause.
 func (l *lines) peek(i int) (string, bool) {
 	for l.head+i >= len(l.ahead) {
 		line, err := l.Next(MaxRow)
@@ -42,7 +43,7 @@ func (l *lines) peek(i int) (string, bool) {
 	return l.ahead[l.head+i], true
 }
 
-// drop consumes lines that were peeked at.
+// drop consumes n lines previously returned by peek.
 func (l *lines) drop(n int) {
 	l.consumed += n
 	l.head += n
@@ -51,8 +52,8 @@ func (l *lines) drop(n int) {
 	}
 }
 
-// Next returns the next line without its end, or io.EOF. The line is valid until the next call of
-// any method. One with more bytes than the limit ends the text with [ErrLong].
+// Next returns the next line without its line ending, or io.EOF. The line is valid until the next
+// method call. A line longer than limit bytes causes [ErrLong] and stops further reading.
 func (l *Lines) Next(limit int) ([]byte, error) {
 	for searched := 0; ; l.fill(0) {
 		end := bytes.IndexByte(l.rest[searched:], '\n')
@@ -77,8 +78,9 @@ func (l *Lines) Next(limit int) ([]byte, error) {
 	}
 }
 
-// Peek returns the whole lines among the next size bytes, each with an LF, without consuming them.
-// They are valid until the next call of Peek or Next.
+// Peek returns the complete, LF-terminated lines within the next size bytes, without consuming
+// them. It may return fewer lines than would fit. The result is valid until the next call to Peek
+// or Next.
 func (l *Lines) Peek(size int) []byte {
 	for len(l.rest) < size/2 && l.err == nil {
 		l.fill(size)
@@ -87,10 +89,10 @@ func (l *Lines) Peek(size int) []byte {
 	return block[:bytes.LastIndexByte(block, '\n')+1]
 }
 
-// Discard consumes so many bytes of what Peek has returned.
+// Discard consumes the first size bytes returned by Peek.
 func (l *Lines) Discard(size int) { l.rest = l.rest[size:] }
 
-// fill appends more text to rest, in a buffer of at least this size.
+// fill reads more input into l.rest, first growing the buffer to at least size bytes.
 func (l *Lines) fill(size int) {
 	if len(l.rest) >= len(l.buffer)/8*7 || size > len(l.buffer) {
 		l.buffer = make([]byte, max(1<<15, 2*len(l.buffer), size))

@@ -15,10 +15,10 @@ import (
 
 const digits = "0123456789"
 
-// maxNumber limits the characters of a number, and its exponent. It is enough for any float64.
+// maxNumber limits both the length of a number and its exponent. It is enough for any float64.
 const maxNumber = 400
 
-// Errors about numbers. None quotes the text.
+// Number parsing errors. They do not include the input text.
 var (
 	errMissing   = errors.New("a number is missing")
 	ErrAmbiguous = errors.New("the separator may mark decimals or thousands: " +
@@ -30,11 +30,11 @@ var (
 
 // Number is an exact decimal number.
 type Number struct {
-	Negative bool   // never for zero
+	Negative bool   // always false for zero
 	Whole    string // digits without leading zeros, or "0"
 	Fraction string // digits without trailing zeros, or ""
-	Currency string // the sign or code written with it, such as "€" or "EUR", or ""
-	Mark     rune   // the decimal mark that its spelling implies, or 0
+	Currency string // accompanying currency symbol or code, such as "€" or "EUR", if any
+	Mark     rune   // decimal mark implied by the input, or 0 if unknown
 }
 
 // String returns the number in the form -1234.5.
@@ -52,8 +52,8 @@ func (n Number) String() string {
 // IsZero reports whether the number is 0.
 func (n Number) IsZero() bool { return n.Whole == "0" && n.Fraction == "" }
 
-// In reports whether the number can be an amount in a currency, given by its ISO code or sign: it
-// was written without a currency, or with that one.
+// In reports whether n was written either without a currency or with the currency identified by
+// code, an ISO code or symbol.
 func (n Number) In(code string) bool {
 	if n.Currency == "" || strings.EqualFold(n.Currency, code) {
 		return true
@@ -63,12 +63,13 @@ func (n Number) In(code string) bool {
 		n.Currency == fmt.Sprint(currency.Symbol(unit)) || (unit == currency.CHF && n.Currency == "Fr"))
 }
 
-// SameCurrency reports whether two codes or signs can mean the same currency. An empty one fits any.
+// SameCurrency reports whether the codes or symbols a and b can denote the same currency. An empty
+// string matches any currency.
 func SameCurrency(a, b string) bool { return Number{Currency: a}.In(b) || Number{Currency: b}.In(a) }
 
 // ParseNumber parses an amount such as +9000.00, .50, 9 000, 1'000, 1.234,50, 9e3, 12-, (12), 12 DR
-// or € 12. The decimal mark is '.', ',' or, if it is unknown, 0: then 9.000 and 1,234 give
-// [ErrAmbiguous]. For a cell of a table, use [Reader.Number].
+// or € 12. mark is the decimal mark: '.', ',' or 0 if unknown, in which case 9.000 and 1,234 yield
+// [ErrAmbiguous]. For a table cell, use [Reader.Number].
 func ParseNumber(text string, mark rune) (Number, error) {
 	if whole, fraction, found, ok := cutPlain(text); ok && (found == mark || found == 0 || mark == 0) {
 		return Number{Whole: whole, Fraction: fraction, Mark: found}, nil
@@ -76,7 +77,8 @@ func ParseNumber(text string, mark rune) (Number, error) {
 	return parseNumber(text, mark, 0)
 }
 
-// cutPlain is the fast path for digits with at most one mark, which cannot separate thousands.
+// cutPlain is the fast path of ParseNumber. It handles plain digits with an optional, unambiguous
+// decimal mark.
 func cutPlain(text string) (whole, fraction string, mark rune, ok bool) {
 	end := 0
 	for end < len(text) && isDigit(text[end]) {
@@ -93,8 +95,8 @@ func cutPlain(text string) (whole, fraction string, mark rune, ok bool) {
 	return text[:end], strings.TrimRight(fraction, "0"), rune(text[end]), ok
 }
 
-// ParseScore parses a fraction such as 0.25, 0,25, 2.5E-01 or 25 %. Scores have no thousands, so
-// either mark is a decimal mark. The caller checks the range.
+// ParseScore parses a fraction such as 0.25, 0,25, 2.5E-01 or 25 %. Scores need no thousands
+// separator, so either a point or a comma marks decimals. The caller checks the range.
 func ParseScore(text string) (float64, error) {
 	if text == "" {
 		return 0, errMissing
@@ -122,7 +124,7 @@ func isNumber(text string) bool {
 	return err == nil || err == ErrAmbiguous
 }
 
-// parseNumber parses a number and multiplies it by a power of ten.
+// parseNumber parses text and multiplies the result by 10^exponent.
 func parseNumber(text string, mark rune, exponent int) (n Number, err error) {
 	switch {
 	case text == "":
@@ -176,21 +178,23 @@ func plainRune(c rune) rune {
 	return c
 }
 
-// cutAffixes takes at most one sign and one currency from around the digits.
+// cutAffixes strips at most one sign and one currency from around the digits in text, and records
+// them in n.
 func (n *Number) cutAffixes(text string) (string, error) {
 	from, to := strings.IndexAny(text, digits), strings.LastIndexAny(text, digits)+1
 	if from < 0 {
 		return "", errSyntax
 	}
 	if from > 0 && isMark(text[from-1]) {
-		if c, _ := utf8.DecodeLastRuneInString(text[:from-1]); !unicode.IsLetter(c) { // .50, but Fr.50
+		// The point belongs to the number in ".50", but to the currency in "Fr.50".
+		if c, _ := utf8.DecodeLastRuneInString(text[:from-1]); !unicode.IsLetter(c) {
 			from--
 		}
 	}
 	before := text[:from]
 	body := text[from:to]
 	after := text[to:]
-	if after != "" && isMark(after[0]) { // 12. and 12,- are whole amounts
+	if after != "" && isMark(after[0]) { // "12." and "12,-" both mean 12
 		body, after = text[from:to+1], strings.TrimLeft(after[1:], "-")
 	}
 	if strings.Contains(before, "(") && strings.Contains(after, ")") {
@@ -250,7 +254,7 @@ func (n *Number) setDigits(text string, mark rune, scientific bool) error {
 			thousands = c != mark
 		}
 		if thousands {
-			n.Mark = '.' + ',' - c // the other one
+			n.Mark = '.' + ',' - c // c separates thousands, so the other character marks decimals
 		} else {
 			n.Whole = text[:last]
 			n.Fraction = text[last+1:]

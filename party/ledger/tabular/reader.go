@@ -1,6 +1,6 @@
-// Package tabular reads tables as people export and save them, in bounded memory, and writes CSV
-// that is safe to open in a spreadsheet. It does not use the file system. docs/formats.md lists the
-// accepted forms.
+// Package tabular reads exported and manually edited tables in bounded memory, and writes CSV that
+// is safe to open in a spreadsheet. It does not use the file system. docs/formats.md lists the
+// accepted formats.
 //
 //	r, err := tabular.NewReader(name, text, tabular.Options{IsHeader: tabular.HasColumns("id", "amount")})
 //	id, amount := tabular.Column(r.Header, "id"), tabular.Column(r.Header, "amount") // -1 if missing
@@ -23,16 +23,16 @@ import (
 	"slices"
 )
 
-// Limits of a table.
+// Limits on table input.
 const (
-	MaxRow     = 1 << 20 // bytes in a row
+	MaxRow     = 1 << 20 // maximum bytes per row
 	MaxColumns = 1 << 14
 
-	maxTitles    = 100       // rows searched for the header
-	maxAhead     = 4 << 20   // bytes read ahead for the header or a decimal mark
-	maxBlank     = 32 << 20  // bytes of consecutive empty lines
-	maxSkipped   = 1_100_000 // consecutive rows without data; more than a worksheet holds
-	maxMalformed = 10_000    // malformed rows before reading stops
+	maxTitles    = 100       // maximum rows searched for the header
+	maxAhead     = 4 << 20   // maximum bytes read ahead to find the header or a decimal mark
+	maxBlank     = 32 << 20  // maximum bytes of consecutive empty lines
+	maxSkipped   = 1_100_000 // maximum consecutive rows without data; more than a worksheet holds
+	maxMalformed = 10_000    // reading stops after this many malformed rows
 )
 
 // Errors that callers may want to extend with a remedy of their own.
@@ -41,66 +41,74 @@ var (
 	ErrEncoding = errors.New("not valid UTF-8: save the file as UTF-8")
 )
 
-// Options describe a table. The zero value detects everything.
+// Options configures how a table is read. The zero value detects the format automatically.
 type Options struct {
-	Delimiter rune   // 0: that of a "sep=" line, or else a comma, semicolon, tab, bar, tilde or U+0001
-	Encoding  string // see CheckEncoding; "": UTF-8, UTF-16 or, with a note, Windows-1252
-	Decimal   rune   // '.' or ','; 0: see Reader.Number
+	// Delimiter separates fields. If 0, it is taken from a "sep=" line or detected among comma,
+	// semicolon, tab, bar, tilde and U+0001.
+	Delimiter rune
+	// Encoding names the character encoding; see [CheckEncoding]. If empty, UTF-8, UTF-16 or (with
+	// a warning) Windows-1252 is detected.
+	Encoding string
+	// Decimal is the decimal mark, '.' or ','. If 0, [Reader.Number] infers it.
+	Decimal rune
 
-	// IsHeader recognises the header among the first 100 rows; see [HasColumns]. If it is nil or
-	// accepts none, the header is the first row as wide as the table, so that the caller can say
-	// which columns are missing. That row may be data: see [LooksLikeData].
+	// IsHeader identifies the header among the first 100 rows; see [HasColumns]. If it is nil or
+	// accepts none, the first row about as wide as the table is used, so that the caller can report
+	// missing columns. That row may be data; see [LooksLikeData].
 	IsHeader func(row []string) bool
 	// NoHeader says that the table has no header. Its columns are named "column 1" and so on.
 	NoHeader bool
-	// Headerless, if set, is given the row that would be the header, and can declare it data.
+	// Headerless, if set, reports whether the row chosen as the header is actually data.
 	Headerless func(row []string) bool
 
 	// MixedCurrencies allows different currency signs in one column. The caller must then check
 	// each amount with [Number.In].
 	MixedCurrencies bool
-	// Canonical says that the format prescribes a decimal point in comma-delimited text, so that
-	// reading 12.345 that way needs no note.
+	// Canonical indicates that the format prescribes a decimal point in comma-delimited text. It
+	// suppresses the warning about ambiguous numbers such as 12.345.
 	Canonical bool
 
-	// Reopen, if set, returns a second reader of the text, and makes backslash escapes a dialect of
-	// the whole text. Without it, they apply only to the rows that are malformed otherwise.
+	// Reopen, if set, returns a second reader of the same input, used to decide for the whole file
+	// whether backslashes are escapes. If nil, they are escapes only in rows that would otherwise
+	// be malformed.
 	Reopen func() (io.Reader, error)
 }
 
-// Kind is the type of a cell. Typed formats deliver canonical text, to which a user's settings for
-// decimal marks and date layouts do not apply.
+// Kind is the type of a cell. Typed cells hold text in a canonical form, so the user's decimal mark
+// and date layout settings do not apply to them.
 type Kind uint8
 
 // The kinds of cells. Booleans are the Text "true" or "false", and nulls are empty Text.
 const (
-	Text      Kind = iota // as the user wrote it
-	Numeric               // -1234.5; a float too large to be exact is written as 1.2345E+17
-	Date                  // 2006-01-02
+	Text      Kind = iota // free-form text, as written by the user
+	Numeric               // a decimal such as -1234.5, or 1.2345E+17 for a float too large to be exact
+	Date                  // a date in the layout 2006-01-02
 	LocalTime             // 2006-01-02T15:04:05.999999999, a wall-clock time without a zone
 	Instant               // 2006-01-02T15:04:05.999999999Z, RFC 3339 in UTC
 )
 
-// Record is a row as a source delivers it. Its slices may be reused for the next one.
+// Record is a raw row from a table source. The source may reuse its slices for the next record.
 type Record struct {
 	Cells  []string
-	Kinds  []Kind // of the cells; nil if all are Text
+	Kinds  []Kind // type of each cell; nil if all are Text
 	Line   int
-	Faults []Fault // never reused
+	Faults []Fault // unusable cells; the source must not reuse this slice
 
-	sawEscape bool  // the cells may depend on the dialect
-	stray     []int // cells with a quote that is not CSV syntax
-	foreign   []int // cells that were not UTF-8
+	sawEscape bool  // the record may contain a backslash escape
+	stray     []int // indexes of cells with a quote that violates CSV syntax
+	foreign   []int // indexes of cells that were not valid UTF-8
 	err       error // why the row is malformed
 }
 
-// Fault says why a cell has no usable value. It is an error only if the field is used.
+// Fault describes why a cell has no usable value. It causes an error only if the field is in use;
+// see [Reader.Use].
 type Fault struct {
 	Field int
 	Err   error
 }
 
-// faulty is the text of a cell with a Fault, so that its row is not empty.
+// faulty is the placeholder text for a cell with a Fault. It keeps the row from being skipped as
+// empty.
 const faulty = "\ufffd"
 
 func (r Record) clone() Record {
@@ -108,7 +116,7 @@ func (r Record) clone() Record {
 	return r
 }
 
-// size estimates the memory of a record in bytes.
+// size estimates the record's memory use in bytes.
 func (r Record) size() int {
 	n := 128
 	for _, cell := range r.Cells {
@@ -120,26 +128,27 @@ func (r Record) size() int {
 // Reader reads the data rows of a table. It skips empty rows, and also titles, comments, totals and
 // repeated headers, which it lists in [Reader.Notes].
 type Reader struct {
-	Name       string // of the file, for messages
+	Name       string // file name used in messages
 	Header     []string
 	HeaderLine int
-	Delimiter  rune // 0 unless the table is text
+	Delimiter  rune // field delimiter; 0 unless reading delimited text
 
 	// Row is the current row, as wide as Header, trimmed and unescaped (see [Escape]). Next reuses
 	// the slice. Its strings stay valid, but each keeps the whole row in memory.
 	Row  []string
-	Line int // on which Row begins, from 1
+	Line int // line number at which Row begins, starting at 1
 
-	// IsData, if set, can claim a row that would be skipped as a total.
+	// IsData, if set, reports whether a row that looks like a total is data and must be kept.
 	IsData func(row []string) bool
 	// AtEnd, if set, is called after the last row, and Next returns its error before io.EOF.
 	AtEnd func() error
-	// MinWidth, if set, lets a row end after so many fields. The rest is then empty.
+	// MinWidth, if positive, allows short rows with at least this many fields. Missing fields are
+	// empty.
 	MinWidth int
 
 	options Options
 	source  func() (Record, error)
-	text    *scanner // nil unless the table is text
+	text    *scanner // nil unless reading delimited text
 	kinds   []Kind
 	ahead   []Record // read from source but not yet returned
 	ended   bool     // source has no more records
@@ -147,14 +156,15 @@ type Reader struct {
 	unused           []bool
 	keys             []int
 	named            int // width of the header without trailing empty names
-	width, widthLine int // of the first data row
+	width, widthLine int // field count and line number of the first data row
 	malformed        int
 	columns          []numberColumn
-	learned          bool // a number has changed columns
+	learned          bool // Number has updated a column's inferred format
 	notes            notes
 }
 
-// NewReader reads delimited text up to its header. Errors begin with the name.
+// NewReader returns a Reader for delimited text, positioned after the header. Errors are prefixed
+// with name.
 func NewReader(name string, text io.Reader, o Options) (*Reader, error) {
 	r := &Reader{Name: name, options: o}
 	decoded, err := decode(text, o.Encoding)
@@ -173,8 +183,8 @@ func NewReader(name string, text io.Reader, o Options) (*Reader, error) {
 	return r, nil
 }
 
-// FromRecords is like NewReader for a format that has cells of its own. The function next returns
-// io.EOF after the last record. Records may omit trailing empty cells.
+// FromRecords is like NewReader for input that is already split into cells. next must return io.EOF
+// after the last record. Records may omit trailing empty cells.
 func FromRecords(name string, next func() (Record, error), o Options) (*Reader, error) {
 	r := &Reader{Name: name, options: o}
 	r.source = func() (record Record, err error) {
@@ -202,19 +212,19 @@ func FromRecords(name string, next func() (Record, error), o Options) (*Reader, 
 	return r, nil
 }
 
-// Use declares the fields whose values matter; negative ones are ignored. Stray quotes and unknown
-// encodings are errors only in these. Until Use is called, all fields matter.
+// Use declares which fields the caller reads; negative indexes are ignored. Stray quotes and
+// unknown encodings are tolerated in other fields. By default, all fields are used.
 func (r *Reader) Use(fields ...int) {
 	for i := range r.unused {
 		r.unused[i] = !slices.Contains(fields, i)
 	}
 }
 
-// Uses reports whether a field matters; see [Reader.Use].
+// Uses reports whether field is in use; see [Reader.Use].
 func (r *Reader) Uses(field int) bool { return field < len(r.unused) && !r.unused[field] }
 
-// Keys declares the fields that hold account ids; negative ones are ignored. A row with an id is
-// never taken for a total. Until Keys is called, the first field is the key.
+// Keys declares the fields that hold account ids; negative indexes are ignored. A full-width row
+// with an id is never skipped as a total. By default, the first field is the key.
 func (r *Reader) Keys(fields ...int) {
 	r.keys = slices.DeleteFunc(slices.Clone(fields), func(field int) bool { return field < 0 })
 }
@@ -230,7 +240,8 @@ func (r *Reader) Kind(field int) Kind {
 var errNoData = errors.New("over a million consecutive rows have no data: remove them")
 
 // Next advances to the next data row, and returns io.EOF after the last. Other errors have the form
-// "NAME:LINE: cause: remedy", and the caller may go on: after a fatal one, Next returns io.EOF.
+// "NAME:LINE: cause: remedy". The caller may continue after any error; if it was fatal, Next then
+// returns io.EOF.
 func (r *Reader) Next() error {
 	for range maxSkipped {
 		record, ok := r.take()
@@ -271,7 +282,7 @@ func (r *Reader) stop(err error) error {
 	return fmt.Errorf("%w; the rest of the file was not read", err)
 }
 
-// take returns the next record, whether it was read ahead or not.
+// take returns the next record, draining the read-ahead buffer first.
 func (r *Reader) take() (Record, bool) {
 	if len(r.ahead) == 0 {
 		return r.read()
@@ -281,7 +292,8 @@ func (r *Reader) take() (Record, bool) {
 	return record, true
 }
 
-// read returns the next record of the source. A fatal error becomes a last, malformed record.
+// read returns the next record from r.source. A fatal error is returned as a final record with err
+// set.
 func (r *Reader) read() (Record, bool) {
 	if r.ended {
 		return Record{}, false
@@ -293,7 +305,7 @@ func (r *Reader) read() (Record, bool) {
 	return record, err != io.EOF
 }
 
-// readAhead buffers up to this many records, within maxAhead bytes.
+// readAhead buffers up to the given number of records, stopping after about maxAhead bytes.
 func (r *Reader) readAhead(records int) {
 	r.kinds = slices.Clone(r.kinds)
 	for size := 0; len(r.ahead) < records && size < maxAhead; {
@@ -339,7 +351,7 @@ func (r *Reader) accept(record Record) error {
 	for len(cells) < len(r.Header) {
 		cells = append(cells, "")
 	}
-	// A copy: reading ahead overwrites the cells while callers still hold Row.
+	// Copy the cells, because reading ahead overwrites them while callers still hold Row.
 	r.Row = append(r.Row[:0], cells[:len(r.Header)]...)
 	r.kinds = record.Kinds
 	return nil
@@ -348,8 +360,8 @@ func (r *Reader) accept(record Record) error {
 var errOpenQuote = errors.New(
 	"unterminated quoted field: add a closing quote just before the delimiter or the end of the line")
 
-// checkWidth allows trailing delimiters only if all data rows have the same: a single wider row has
-// an unquoted delimiter in it, which shifts its values.
+// checkWidth validates the field count of record. Trailing delimiters must be consistent across
+// data rows, because a single wider row suggests that an unquoted delimiter has shifted its values.
 func (r *Reader) checkWidth(record Record) error {
 	const remedy = "quote any field that contains the delimiter"
 	n, header := len(record.Cells), len(r.Header)

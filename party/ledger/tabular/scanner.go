@@ -17,25 +17,27 @@ var errWide = fmt.Errorf("the row has more than %d fields: is this the right fil
 	MaxColumns)
 
 // scanner splits delimited text into records. Unlike encoding/csv, it bounds the size of a record,
-// and goes back when a quote turns out not to open a field.
+// and backtracks when a quote turns out not to open a field.
 type scanner struct {
 	lines
 	escapes
 	delimiter string
-	width     int // of the header; 0 until that is known
+	width     int // number of header fields; 0 until the header is read
 	cells     []string
 	sawUTF8   bool // some non-ASCII text was valid UTF-8
-	wasted    int  // bytes searched in vain for closing quotes, less an allowance for each row
-	breaks    int  // line breaks within the records so far
-	lastRow   int  // where a spreadsheet would show the latest record
+	wasted    int  // bytes scanned in failed searches for closing quotes, minus a per-row allowance
+	breaks    int  // number of line breaks seen inside records
+	lastRow   int  // spreadsheet row number of the latest record
 	notes     *notes
 }
 
-// detect chooses the delimiter, and consumes a "sep=" line and a database client's first lines.
+// detect chooses the delimiter. It consumes leading blank lines, database client output and any
+// "sep=" line.
 func (s *scanner) detect(o Options) rune {
 	first, ok := s.peek(0)
 	for size := 0; ok && size < maxBlank; first, ok = s.peek(0) {
-		if strings.Trim(first, " ,;\t|") != "" && !client.MatchString(first) { // an echoed query can pass for a header
+		// Skip database client output, since an echoed query could be mistaken for the header.
+		if strings.Trim(first, " ,;\t|") != "" && !client.MatchString(first) {
 			break
 		}
 		size += len(first) + 1
@@ -58,14 +60,15 @@ func (s *scanner) detect(o Options) rune {
 		sample := s.sample()
 		width, records := commonWidth(sample)
 		score := width * records
-		if c == '~' && records <= mostRecords { // tildes also divide the text of a payment
+		if c == '~' && records <= mostRecords { // tildes also occur inside payment descriptions
 			score = 0
 		}
 		mostRecords = max(mostRecords, records)
 		if at := findHeader(sample, o); at >= 0 && len(sample[at].Cells) > 1 {
 			score += maxTitles * MaxColumns
 		}
-		if score > most || (score == most && score > 0 && best == ',') { // commas also occur in numbers
+		// The comma loses ties because it also occurs in numbers.
+		if score > most || (score == most && score > 0 && best == ',') {
 			best, most = c, score
 		}
 	}
@@ -123,12 +126,13 @@ func (s *scanner) next() (Record, error) {
 			s.lastRow = s.consumed - s.breaks
 			return record, nil
 		}
-		size += 4*n + 2*len(line) // these took longer to recognise
+		size += 4*n + 2*len(line) // count these empty rows extra, since they needed a full parse
 	}
 	return Record{Line: s.consumed}, errBlank
 }
 
-// record parses the record that begins at a peeked line, and returns how many lines it has.
+// record parses and cleans the record starting at s.peek(at). It also returns the number of lines
+// spanned.
 func (s *scanner) record(at int) (Record, int) {
 	r, n := s.parse(at)
 	if r.sawEscape && len(s.possible) > 1 {
@@ -146,7 +150,7 @@ func (s *scanner) record(at int) (Record, int) {
 	return r, n
 }
 
-// parse splits a record in the current dialect.
+// parse splits the record starting at s.peek(at) into cells, using the current dialect.
 func (s *scanner) parse(at int) (Record, int) {
 	s.sawEscape = false
 	line, _ := s.masked(at)
@@ -171,6 +175,7 @@ func (s *scanner) parse(at int) (Record, int) {
 // clean decodes and trims the cells of a record.
 func (s *scanner) clean(r *Record, ascii bool) {
 	for i, cell := range r.Cells {
+		// Skip ASCII cells that need no trimming or unescaping.
 		if cell == "" || (cell[0] > '\'' && cell[len(cell)-1] > '"' && (ascii || isASCII(cell))) {
 			continue
 		}
@@ -184,8 +189,9 @@ func (s *scanner) clean(r *Record, ascii bool) {
 	}
 }
 
-// repair handles a line whose break is escaped or whose quotes do not pair up: a field continues on
-// the next lines, has undoubled quotes inside, or has a stray one. It returns the number of lines.
+// repair reparses a line with an escaped line break or unbalanced quotes. A field may span several
+// lines, contain undoubled quotes or have a stray quote. It returns the number of lines in the
+// record.
 func (s *scanner) repair(r *Record, at int) int {
 	if lines := s.continued(at); len(lines) > 1 {
 		text := strings.Join(lines, "\n")
@@ -196,7 +202,7 @@ func (s *scanner) repair(r *Record, at int) int {
 		if !broken && len(cells) >= s.width {
 			width := cmp.Or(s.width, len(cells))
 			switch wide, alike := spansRows(lines, s.delimiter, width); {
-			case r.stray == nil && len(cells) > width: // an escape has joined rows, which checkWidth reports
+			case r.stray == nil && len(cells) > width: // an escaped line break joined rows; checkWidth reports it
 			case alike:
 				r.err = fmt.Errorf("a quote opens here and closes on line %d, enclosing lines that look like rows: "+
 					"remove the stray quotes or, if it is one value, its line breaks", r.Line+len(lines)-1)
@@ -215,8 +221,8 @@ func (s *scanner) repair(r *Record, at int) int {
 	return 1
 }
 
-// continued returns the lines of a record with quoted or escaped line breaks, or nil if it does not
-// end properly within MaxRow bytes.
+// continuedLines returns the lines of a record with quoted or escaped line breaks, or nil if the
+// record does not end properly within MaxRow bytes.
 func (s *scanner) continued(at int) (lines []string) {
 	const maxEscapedBreaks = 1000
 	open, size := false, 0
@@ -238,8 +244,8 @@ func (s *scanner) continued(at int) (lines []string) {
 	return nil
 }
 
-// endsOpen reports whether a line ends inside a quoted field, given whether it begins in one. It
-// fails if text follows a closing quote.
+// endsOpen reports whether line ends inside a quoted field; open indicates whether it begins in
+// one. ok is false if a field continues after its closing quote.
 func endsOpen(line, delimiter string, open bool) (stillOpen, ok bool) {
 	for more := true; more; open = false {
 		if !open {
@@ -260,14 +266,15 @@ func endsOpen(line, delimiter string, open bool) (stillOpen, ok bool) {
 	return false, true
 }
 
-// split appends the fields of a record to cells, and lists those with stray quotes. A malformed
-// quoted field ends at the next delimiter or, if lazy, at the next quote before a delimiter.
+// split appends the fields of text to cells, and returns the indexes of fields with stray quotes. A
+// malformed quoted field ends at the next delimiter or, if lazy is set, at the next quote followed
+// by a delimiter.
 func split(cells []string, text, delimiter string, lazy bool) (_ []string, stray []int) {
 	if len(delimiter) == 1 && strings.IndexByte(text, '"') < 0 {
 		return splitUnquoted(cells, text, delimiter[0]), nil
 	}
 	for more := true; more && len(cells) <= MaxColumns; {
-		from := 0 // where to look for the delimiter
+		from := 0 // offset at which to start searching for the delimiter
 		if inner, quoted := cutQuote(text, delimiter); quoted {
 			if end := closingQuote(inner); end >= 0 && atBoundary(inner[end+1:], delimiter) {
 				cells = append(cells, strings.ReplaceAll(inner[:end], `""`, `"`))
@@ -309,8 +316,8 @@ func splitUnquoted(cells []string, text string, delimiter byte) []string {
 	return cells
 }
 
-// cutQuote removes the opening quote of a field, also that of ="0012", with which exports keep
-// leading zeros from spreadsheets.
+// cutQuote removes the opening quote of a field. It also accepts the form ="0012", which exports
+// use to stop spreadsheets from dropping leading zeros.
 func cutQuote(text, delimiter string) (inner string, quoted bool) {
 	inner, quoted = strings.CutPrefix(strings.TrimPrefix(skipSpace(text, delimiter), "="), `"`)
 	if quoted {
@@ -345,9 +352,9 @@ func skipSpace(text, delimiter string) string {
 	return text
 }
 
-// spansRows judges whether the lines of one record are really rows between two stray quotes. They
-// are wide if two of them have the fields of a row, and alike if those have digits in the same
-// fields, which prose does not.
+// spansRows checks whether a multi-line record is really separate rows between two stray quotes.
+// wide reports whether two lines have at least width fields. alike reports whether they also have
+// digits in mostly the same fields, which is unlikely in prose.
 func spansRows(lines []string, delimiter string, width int) (wide, alike bool) {
 	var first []string
 	for _, line := range lines {

@@ -21,7 +21,7 @@ const (
 	notePoint     = "a point before three digits was read as a decimal point, not a thousands separator"
 )
 
-// note counts the lines to which a remark applies, and keeps the first few.
+// note is a warning, with a count of the affected lines and the first few line numbers.
 type note struct {
 	text        string
 	first       []string
@@ -45,8 +45,8 @@ func (ns *notes) add(text string, line int) {
 	}
 }
 
-// Notes returns warnings about what was skipped or assumed so far, one for each cause. They name the
-// file and lines, and quote no data.
+// Notes returns warnings about rows skipped and assumptions made so far, one per cause. They give
+// the file name and line numbers, but no cell contents.
 func (r *Reader) Notes() []string {
 	all := slices.Clone(r.notes)
 	if r.text != nil && r.text.shownLine > 0 {
@@ -75,7 +75,8 @@ func (r *Reader) Notes() []string {
 	return list
 }
 
-// FillsWorksheet reports whether the table has ended at the last row of an xlsx or xls worksheet.
+// FillsWorksheet reports whether the table ended exactly at the xlsx or xls row limit, which
+// suggests truncation.
 func (r *Reader) FillsWorksheet() bool {
 	row := r.Line
 	if r.text != nil {
@@ -84,14 +85,15 @@ func (r *Reader) FillsWorksheet() bool {
 	return r.ended && (row == 1<<20 || row == 1<<16)
 }
 
-// footer matches what reports and database clients print around a table. Any other short line may
-// be a damaged row, and is an error.
+// footer matches comments and summaries that reports and database clients print around a table.
+// Unrecognized short lines are errors, since they may be damaged rows.
 var footer = regexp.MustCompile("(?i)^(# |// |-- |```" + `|\(?\d+ (rows?|records?|zeilen|datensätze|rijen|lignes)\b|` +
 	`[*= -]*(end of|ende de[rs]|einde|fin d[eu]|generated|exported|created|printed|erstellt|page|seite|source|notes?|` +
 	`number of|anzahl|rows|records|count)[ :])`)
 
-// client matches a whole line that a database client prints around a result: a prompt, a timing or
-// a report of success. An error message is not among them, since rows may be missing.
+// clientOutput matches a whole line that a database client prints around a result: a prompt, timing
+// or success message. Error messages deliberately do not match, since they may indicate missing
+// rows.
 var client = regexp.MustCompile(`^((SQL|mysql|MariaDB \S+|sqlite|hive|db2 =|\w+=\*?|\d\d?)[>#]( .*)?|\+[-+]+|` +
 	`(Completion time|Total execution time|Elapsed|Time|Time taken):? [\d:.,T+ -]+(ms|seconds)?( \([\d:.,]+\))?|` +
 	`Time taken: .* row\(s\)|SQL Server Execution Times:|CPU time = .* ms\.|` +
@@ -101,13 +103,14 @@ var client = regexp.MustCompile(`^((SQL|mysql|MariaDB \S+|sqlite|hive|db2 =|\w+=
 	`(Commit complete|Session altered|Commands? completed successfully|PL/SQL procedure successfully completed)\.|` +
 	`Disconnected from Oracle .*|Version \d+(\.\d+){4}|(DB2\d{4}I|SQL3104N|SQL3105N) .*)$`)
 
-// skip returns why a non-empty row is not data, or "".
+// skipReason returns the reason for skipping a non-empty row, or "" if it is data.
 func (r *Reader) skip(cells []string) string {
 	first, short := cells[0], r.text != nil && len(cells) < r.named
+	onlyFirst := r.named > 1 && isEmpty(cells[1:])
 	switch {
 	case len(cells) >= r.named && slices.EqualFunc(cells[:r.named], r.Header[:r.named], strings.EqualFold):
 		return noteHeader
-	case r.named > 1 && isEmpty(cells[1:]) && ((short && first[0] == '#') || footer.MatchString(first)),
+	case onlyFirst && ((short && first[0] == '#') || footer.MatchString(first)),
 		short && client.MatchString(strings.Join(cells[:lastFilled(cells)+1], ",")),
 		r.text != nil && len(cells) != max(r.width, r.named) && strings.HasPrefix(first, "# "),
 		strings.HasPrefix(first, "--") && strings.Trim(strings.Join(cells, ""), "-+ ") == "":
@@ -118,8 +121,8 @@ func (r *Reader) skip(cells []string) string {
 	return ""
 }
 
-// isTotal reports whether a row sums up others. It names no account, and either has a caption such
-// as "Total" or, in a table of payments, nothing but numbers.
+// isTotal reports whether cells is a totals row. Such a row has no account id, and either has a
+// caption such as "Total" or, in a table of payments, holds only amounts.
 func (r *Reader) isTotal(cells []string, short bool) bool {
 	inKey := false
 	for _, key := range r.keys {

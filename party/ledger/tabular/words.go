@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// IsPlaceholder reports whether a cell stands for a missing identifier, such as N/A, NOTPROVIDED,
+// IsPlaceholder reports whether cell represents a missing identifier, such as N/A, NOTPROVIDED,
 // NULL, \N, unknown or a dash. The empty string is not a placeholder, nor is anything with a digit.
 func IsPlaceholder(cell string) bool {
 	if cell == "" || len(cell) > 24 || isDigit(cell[len(cell)-1]) || strings.ContainsAny(cell, digits) {
@@ -27,20 +27,21 @@ func IsPlaceholder(cell string) bool {
 	return false
 }
 
-// Label is what a label says about an account.
+// Label is the classification of an account's free-text label.
 type Label uint8
 
-// The meanings of labels.
+// Results of [ClassifyLabel].
 const (
-	Unknown   Label = iota // other text, perhaps a typology; never count it without telling the user
+	Unknown   Label = iota // unrecognized text, perhaps a laundering typology; never use it without telling the user
 	Negative               // empty, 0, no, FALSCH, cleared, false positive, a placeholder, ...
-	Positive               // 1, yes, WAHR, launderer, mule, a role that gen writes, ...
+	Positive               // 1, yes, WAHR, launderer, mule, a laundering role from riskprop gen, ...
 	Undecided              // pending, under review, ...: not known to be a launderer
 )
 
-// Labels as folded words, with hyphens between the words of a phrase.
+// Word lists for classifying labels. Entries are normalized as by Fold, and hyphens join the words
+// of a phrase.
 var (
-	// These count only as the whole label.
+	// Entries in negatives, positives and undecided must match the whole label.
 	negatives = phrases(`f n ok good normal regular genuine fp tn neg off nein nee nej nei ne nem ei nie nao hayır
 		нет ложь onwaar fałsz falskt usann epatosi nepravda hamis yanlıs 否 いいえ low-risk sauber schoon clean clear`)
 	positives = phrases(`t y j x true yes ja oui si sim tak ano igen kylla evet да wahr waar vrai vero verdadero
@@ -48,7 +49,8 @@ var (
 		launderer laundering money-laundering money-launderer mule money-mule fraud illicit suspicious sar str
 		reported sar-filed str-filed`)
 	undecided = phrases(`open new closed review tbd todo maybe offen geschlossen gesloten`)
-	// A negation counts alone, or before a word of suspicion.
+	// A negation makes a label Negative if it stands alone or precedes a word from the suspicion
+	// list.
 	negations = phrases(`no not non never nothing kein keine nicht geen niet pas aucun sans sin nao
 		false falsch faux falso falsk vals`)
 	suspicion = phrases(`launderer laundering ml aml mule fraud fraudulent suspicious suspicion suspect suspected
@@ -56,15 +58,17 @@ var (
 		found relevant guilty flagged alert alarm positive positives positiv positif positivo positief verdacht
 		verdachtig geldwasche geldwascher treffer befund auffallig bestatigt witwassen witwasser fraude blanchiment
 		soupcon sospechoso sospetto suspeito blanqueo riciclaggio`)
-	// These count anywhere in a label, unless it is negated.
+	// A clearing phrase anywhere in a label makes it Negative, unless the label contains a
+	// negation.
 	clearing = phrases(`cleared falsepositive legit legitimate licit innocent benign dismissed exonerated unfounded
 		unsuspicious whitelisted negative negativ negatief negatif negativo nfa fehlalarm unauffallig unverdachtig
 		entlastet unbedenklich onverdacht vrijgegeven legitim legitiem legitime legitimo descartado sans-suite`)
-	// Negative labels with one of these say that somebody has looked.
+	// A verdict phrase in a Negative label shows that the account was investigated.
 	verdicts = phrases(`cleared falsepositive false-positive fp dismissed exonerated unfounded nfa no-further-action
 		no-action no-finding no-findings no-issue false-alarm false-alert not-suspicious fehlalarm entlastet
 		falsch-positiv vrijgegeven vals-positief faux-positif sans-suite descartado falso-positivo`)
-	// These are outcomes if the rest of the label says only that the case is closed.
+	// Entries in filings and dismissals must match the whole label once the words in closings are
+	// removed.
 	filings = phrases(`reported sar str sar-filed str-filed sar-submitted str-submitted filed-sar filed-str
 		reported-to-fiu gemeldet verdachtsmeldung verdachtsmeldung-abgegeben gemeld gemeld-aan-fiu
 		declaration-de-soupcon`)
@@ -85,8 +89,8 @@ func phrases(list string) []string {
 	return folded
 }
 
-// ClassifyLabel returns the meaning of a label or of a yes/no flag, in the common European
-// languages and in any case.
+// ClassifyLabel classifies a label or yes/no flag, ignoring case. It understands the common
+// European languages.
 func ClassifyLabel(cell string) Label {
 	if n, err := ParseNumber(cell, 0); cell == "" || (err == nil && n.IsZero()) || IsPlaceholder(cell) {
 		return Negative
@@ -119,16 +123,16 @@ func ClassifyLabel(cell string) Label {
 	return Unknown
 }
 
-// Clears reports whether a label is the verdict of an investigation that found nothing, such as
-// "cleared", "false positive" or "no further action", unlike 0, "no" or "normal".
+// Clears reports whether label is the verdict of an investigation that found nothing, such as
+// "cleared", "false positive" or "no further action". It returns false for 0, "no" and "normal".
 func Clears(label string) bool {
 	padded := " " + strings.Join(words(label), " ") + " "
 	return closesAs(label, dismissals) || (ClassifyLabel(label) == Negative &&
 		slices.ContainsFunc(verdicts, func(phrase string) bool { return strings.Contains(padded, " "+phrase+" ") }))
 }
 
-// Reports reports whether a label says that a report was filed, such as "Closed - SAR Filed", unlike
-// "SAR pending" or "true positive".
+// Reports reports whether label states that a report was filed, as in "Closed - SAR Filed". It
+// returns false for "SAR pending" and "true positive".
 func Reports(label string) bool { return closesAs(label, filings) && !strings.Contains(label, "?") }
 
 func closesAs(label string, outcomes []string) bool {
@@ -137,8 +141,8 @@ func closesAs(label string, outcomes []string) bool {
 	return slices.ContainsFunc(outcomes, func(phrase string) bool { return Fold(phrase) == folded })
 }
 
-// negates reports whether the words after a negation deny a suspicion, as in "not a mule", unlike
-// "non-resident mule" or "false invoicing".
+// negates reports whether rest, the words after a negation, name a suspicion being denied. This
+// holds for "not a mule", but not "non-resident mule" or "false invoicing".
 func negates(rest []string) bool {
 	for _, word := range rest {
 		if !slices.Contains([]string{"a", "an", "de", "es", "money", "further"}, word) {

@@ -15,13 +15,14 @@ import (
 // Writer is a [csv.Writer] that applies [Escape] to every cell, so callers pass unescaped text.
 type Writer struct {
 	out     *bufio.Writer
-	csv     *csv.Writer // shares that buffer
+	csv     *csv.Writer // writes to out, sharing its buffer
 	numbers []int
 	row     []string
 }
 
-// NewWriter returns a writer of comma-delimited text. The columns listed in numbers hold the
-// program's own numbers, and are not escaped: list those that can be negative.
+// NewWriter returns a writer of comma-delimited text. The columns listed in numbers must hold
+// program-generated numbers and are not escaped. List any that can be negative, or the minus sign
+// would be escaped.
 func NewWriter(to io.Writer, numbers ...int) *Writer {
 	out := bufio.NewWriter(to)
 	return &Writer{out: out, csv: csv.NewWriter(out), numbers: numbers}
@@ -42,7 +43,7 @@ func (w *Writer) Write(row ...string) {
 	_ = w.csv.Write(w.row)
 }
 
-// plainBytes need neither quotes nor escapes within a cell.
+// plainBytes marks the bytes that need no quoting or escaping inside a cell.
 var plainBytes = func() (plain [256]bool) {
 	for c := ' '; c <= '~'; c++ {
 		plain[c] = !strings.ContainsRune(`",;\`, c)
@@ -50,13 +51,16 @@ var plainBytes = func() (plain [256]bool) {
 	return plain
 }()
 
-// appendPlain is the fast path for a row whose cells are written as they are.
+// appendPlain is the fast path of Write. It appends row to line, or returns false if a cell might
+// need quoting or escaping.
 func appendPlain(line []byte, row []string) (_ []byte, ok bool) {
 	for i, cell := range row {
 		if i > 0 {
 			line = append(line, ',')
 		}
-		if cell != "" && ((cell[0] < 'A' && !isDigit(cell[0]) && cell[0] != '(') || cell[len(cell)-1] == ' ') {
+		specialStart := cell != "" && cell[0] < 'A' && !isDigit(cell[0]) && cell[0] != '('
+		trailingSpace := cell != "" && cell[len(cell)-1] == ' '
+		if specialStart || trailingSpace {
 			return nil, false
 		}
 		for _, c := range []byte(cell) {
@@ -69,19 +73,24 @@ func appendPlain(line []byte, row []string) (_ []byte, ok bool) {
 	return append(line, '\n'), true
 }
 
-// Flush writes what is buffered, and returns the first error of any write.
+// Flush writes any buffered data and returns the first write error.
 func (w *Writer) Flush() error {
 	w.csv.Flush()
 	return w.csv.Error()
 }
 
-// formula holds the characters that can start a formula, and the apostrophe that prevents one.
+// formulaStart holds the characters that can start a spreadsheet formula, plus the apostrophe that
+// escapes them.
 const formula = "=+-@\t\r'"
 
 // Escape makes text safe for a CSV cell that is opened in a spreadsheet or printed to a terminal.
-// Ordinary text is unchanged. Other text gets a leading apostrophe, and in it these are spelled as
-// \u{1B}: control and direction characters, spaces that a reader would drop, and the start of a
-// formula after a semicolon, where many spreadsheets split a line whatever its quotes.
+// Ordinary text is unchanged. Other text gets a leading apostrophe, and the following are encoded
+// in the form \u{1B}:
+//
+//   - control characters, including bidirectional controls
+//   - spaces that a Reader would drop
+//   - the start of a formula after a semicolon, because many spreadsheets split lines there even
+//     inside quotes
 func Escape(text string) string {
 	if text == "" {
 		return ""
@@ -94,8 +103,10 @@ func Escape(text string) string {
 	out, cellStart := []byte{'\''}, text[0] == '"'
 	for i, c := range text {
 		outer := i == 0 || i+len(string(c)) == len(text)
-		unsafe := unicode.In(c, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) || c == '\u00a0' ||
-			(outer && isPadding(c)) || (cellStart && strings.ContainsRune("=+-@", c))
+		control := unicode.In(c, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
+		lostOnRead := c == '\u00a0' || (outer && isPadding(c))
+		startsFormula := cellStart && strings.ContainsRune("=+-@", c)
+		unsafe := control || lostOnRead || startsFormula
 		needed = needed || unsafe
 		if unsafe || strings.HasPrefix(text[i:], `\u{`) {
 			out = fmt.Appendf(out, `\u{%X}`, c)
@@ -118,7 +129,7 @@ func Unescape(text string) string {
 		return text
 	}
 	return spelled.ReplaceAllStringFunc(text[1:], func(code string) string {
-		c, _ := strconv.ParseUint(code[3:len(code)-1], 16, 16) // the pattern admits nothing else
+		c, _ := strconv.ParseUint(code[3:len(code)-1], 16, 16) // cannot fail: the pattern matches 1 to 4 hex digits
 		return string(rune(c))
 	})
 }
