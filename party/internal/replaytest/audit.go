@@ -20,8 +20,8 @@ import (
 	"riskprop/schema"
 )
 
-// audit returns the outcome of an auditor's machine. The report of package audit must say the
-// same, unless the test has made up the protocol or the name of the key generation.
+// audit replays the log as an auditor and returns the outcome. It checks that [audit.Verify]
+// agrees, unless the test uses a custom protocol or key generation ID.
 func (s *scenario) audit() (outcome, error) {
 	member := s.runs[0].start
 	log := copyLogs(append(slices.Clone(s.keygen), s.log)...)
@@ -62,7 +62,8 @@ func (s *scenario) audit() (outcome, error) {
 	return public, public.compare(report.Sessions[0])
 }
 
-// auditor returns the machine of an auditor, with the key that the session names.
+// auditor returns an auditor's machine for described, first replaying the key generation if that is
+// a separate session.
 func (s *scenario) auditor(log bus.Log, described *session.Description) (*party.Machine, error) {
 	if described.Proto == schema.Keygen || described.Propagate.OwnKey() {
 		return described.Auditor(nil)
@@ -86,13 +87,13 @@ func (s *scenario) auditor(log bus.Log, described *session.Description) (*party.
 	return described.Auditor(m.Round().(*keygen.Done))
 }
 
-// keySession returns the session on the log of the key generation.
+// keySession returns the session recorded in the key generation log.
 func (s *scenario) keySession(roster *schema.Roster) party.Session {
 	slot, _ := schema.ParseSubject(s.keygen[0].Heads[0]) // Heads has only valid subjects
 	return party.Session{Proto: slot.Proto, ID: slot.Session, Roster: roster}
 }
 
-// compare returns an error if a report differs from the outcome of an auditor's machine.
+// compare returns an error if the audit report s disagrees with o.
 func (o outcome) compare(s *audit.Session) error {
 	var same bool
 	switch o.verdict {
@@ -114,7 +115,7 @@ func (o outcome) compare(s *audit.Session) error {
 	return nil
 }
 
-// export writes sessions to a file, as a reader sees them.
+// export writes sessions to an evidence file, as seen by the named reader.
 func export(path string, log bus.Log, name string, sessions []party.Session) error {
 	consortium, err := consortiumOf(sessions[0].Roster)
 	if err != nil {
@@ -124,7 +125,7 @@ func export(path string, log bus.Log, name string, sessions []party.Session) err
 	return evidence.Write(context.Background(), path, consortium, reader, sessions, func(int64) {})
 }
 
-// consortiumOf returns a consortium with the members of a roster, and made-up logins.
+// consortiumOf builds a consortium from roster, with random login keys.
 func consortiumOf(roster *schema.Roster) (*config.Consortium, error) {
 	operator, err := config.NewIdentity("operator", config.Operator, rand.Reader)
 	if err != nil {

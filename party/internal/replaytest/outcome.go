@@ -9,18 +9,18 @@ import (
 	"riskprop/party/propagate"
 )
 
-// errWaiting is the error of a reader for which the session has not ended.
+// errWaiting means that the log ended before the session did.
 var errWaiting = errors.New("the log ends before the session")
 
-// outcome is what a reader has come to.
+// outcome describes how a session ended for one reader.
 type outcome struct {
 	verdict party.Verdict
 	culprit string
-	history string // of a result: the transcript, and who is absent or blamed
-	result  string // with the reader's secrets
+	history string // on success, the transcript and the excluded members
+	result  string // on success, the reader's output, including secrets
 	err     error
 
-	withheld bool // the reader has stopped before withheld parts
+	withheld bool // the reader stopped while waiting for withheld parts
 }
 
 func outcomeOf(m *party.Machine, err error) outcome {
@@ -54,13 +54,15 @@ func (o outcome) equal(other outcome) bool {
 		o.history == other.history && o.result == other.result
 }
 
-// confirms reports whether an auditor's outcome agrees with a party's, as far as that is public.
+// confirms reports whether the auditor's outcome o agrees with the publicly verifiable part of own,
+// a party's outcome.
 func (o outcome) confirms(own outcome) bool {
 	blame, blames := errors.AsType[*party.Blame](own.err)
 	if (blames && blame.Private) || own.verdict == party.VerdictRefused {
 		return o.culprit == "" || o.culprit == own.culprit
 	}
-	// An abort counts before withheld parts, so the auditor may have only the finder's word.
+	// An abort takes effect without waiting for withheld parts, so the auditor may see the
+	// accusation but not the evidence.
 	told := o.verdict == party.VerdictAborted && o.withheld
 	return (o.verdict == own.verdict || told) && o.culprit == own.culprit && o.history == own.history
 }

@@ -18,19 +18,19 @@ import (
 	"riskprop/schema"
 )
 
-// finite is a log whose reader stops when it would have to wait for others.
+// finiteLog is a log whose Tail returns errWaiting instead of blocking.
 type finite struct {
 	bus.Log
-	appended bool // a head, since the reader last caught up
+	appended bool // a head was appended since the reader last caught up
 }
 
-// copyLogs returns one log with the records of several.
+// copyLogs copies the records of logs into one new log.
 func copyLogs(logs ...*partytest.Log) *finite {
 	copied := mem.NewStore().Open(nil)
 	for _, log := range logs {
 		for _, subject := range log.Order {
 			if data := log.Records[subject]; data != nil {
-				_ = copied.Append(context.Background(), subject, data) // no server stores an invalid subject either
+				_ = copied.Append(context.Background(), subject, data) // drop invalid subjects, as a server would
 			}
 		}
 	}
@@ -55,12 +55,13 @@ func (l *finite) Tail(ctx context.Context, after uint64, filter string,
 	})
 }
 
-// restart runs a party again as its program does, on a copy of the log.
+// restart reruns m with [node.Run] on a copy of the log.
 func (s *scenario) restart(m party.Machine, afterDeadline bool) outcome {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	waits := 0
-	stopWaiting := func(e node.Event) { // for withheld parts, after a look for aborts
+	// Stop waiting for withheld parts once the node has checked for aborts.
+	stopWaiting := func(e node.Event) {
 		if e.Kind == node.CaughtUp && m.HeadsComplete() {
 			waits++
 		}
@@ -80,8 +81,8 @@ func (s *scenario) restart(m party.Machine, afterDeadline bool) outcome {
 	return outcomeOf(&m, err)
 }
 
-// replayInAnyOrder checks that a reader that sends nothing has one outcome, whether parts come as
-// late as possible, as early as possible, or at random.
+// replayInAnyOrder checks that a read-only replay has the same outcome whether parts arrive as late
+// as possible, as early as possible, or at random.
 func (s *scenario) replayInAnyOrder(m party.Machine) error {
 	late := s.replay(m, 0)
 	for _, early := range []float64{1, 0.5} {
@@ -92,7 +93,8 @@ func (s *scenario) replayInAnyOrder(m party.Machine) error {
 	return nil
 }
 
-// replay folds the log. After each head it prefetches a share of the parts, in a random order.
+// replay applies the log to m. After each head, it prefetches parts in random order, each with
+// probability early.
 func (s *scenario) replay(m party.Machine, early float64) outcome {
 	random := rand.New(rand.NewPCG(uint64(len(s.log.Order)), 0))
 	for _, subject := range s.log.Heads {
@@ -109,7 +111,7 @@ func (s *scenario) replay(m party.Machine, early float64) outcome {
 		slots := m.Prefetch()
 		for _, i := range random.Perm(len(slots)) {
 			if random.Float64() < early {
-				_ = s.apply(&m, slots[i].Subject()) // it is due again when the round is complete
+				_ = s.apply(&m, slots[i].Subject()) // a failed part is refetched when the round completes
 			}
 		}
 	}
@@ -140,7 +142,7 @@ func (s *scenario) fetch(m *party.Machine) error {
 	return nil
 }
 
-// apply applies the record under a subject.
+// apply applies the record stored under subject to m.
 func (s *scenario) apply(m *party.Machine, subject string) error {
 	event, err := s.log.Event(subject)
 	if err != nil {
@@ -150,8 +152,8 @@ func (s *scenario) apply(m *party.Machine, subject string) error {
 	return m.Apply(event)
 }
 
-// conclude returns the outcome of a reader that has stopped with err. Like a node, it falls back
-// on the result that it holds if the session has ended.
+// conclude returns the outcome of a reader that stopped with err. If err ended the session, it
+// first tries to salvage a result, as a node does.
 func (s *scenario) conclude(m *party.Machine, err error) outcome {
 	if err != nil && party.VerdictOf(err).Ended() {
 		s.hold(m)
@@ -161,7 +163,7 @@ func (s *scenario) conclude(m *party.Machine, err error) outcome {
 
 func (s *scenario) hold(m *party.Machine) {
 	for _, slot := range m.Prefetch() {
-		_ = s.apply(m, slot.Subject()) // a wrong part stays unread
+		_ = s.apply(m, slot.Subject()) // invalid parts are skipped
 	}
 	m.Hold()
 }

@@ -1,12 +1,13 @@
-// Package replaytest ends a test's scenario by checking that its verdict is a function of the log.
+// Package replaytest checks, at the end of a test, that a session's verdict depends only on the
+// log.
 //
-// A test only takes its log from [NewLog]. When the test is over, every reader that was started on
-// the log is restarted, cheats aside: by package node, and with parts delivered in other orders.
-// Each must come to the verdict, the culprit and the result of its first run. Then the log is
-// exported and audited, and the auditor must agree with the parties on all that is public.
+// A test opts in by calling [NewLog]. Afterwards, the log's honest readers are rerun, both through
+// package node and with parts delivered in different orders. Each must reproduce its original
+// verdict, culprit and result. The log is also exported and audited, and the auditor must agree
+// with the parties on everything public.
 //
-// The replays cost more than the tests. The default run therefore replays one log in eight, and the
-// gate all of them.
+// Replays are slower than the tests themselves, so only one log in eight is replayed unless slow
+// tests or the race detector are enabled.
 package replaytest
 
 import (
@@ -22,21 +23,21 @@ import (
 	"riskprop/schema"
 )
 
-// TB is what tests and property tests have in common.
+// TB is the subset of testing.TB that property tests also implement.
 type TB interface {
 	Cleanup(func())
 	Errorf(format string, args ...any)
 }
 
-// NewLog returns an empty log that is checked when the test is over. A propagation of protocol 4 or
-// 5 also needs the log of its key generation.
+// NewLog returns an empty log that is replayed and audited when the test ends. For propagation
+// protocols 4 and 5, also pass the key generation's log.
 func NewLog(t TB, roster *schema.Roster, keygen ...*partytest.Log) *partytest.Log {
 	log := partytest.NewLog(roster)
 	Watch(t, keygen...)(log)
 	return log
 }
 
-// Watch is [NewLog] for the logs of a [partytest.Session].
+// Watch returns a function that adds the checks of [NewLog] to a [partytest.Session] log.
 func Watch(t TB, keygen ...*partytest.Log) func(*partytest.Log) {
 	return func(log *partytest.Log) {
 		s := &scenario{log: log, keygen: keygen}
@@ -55,8 +56,8 @@ func Watch(t TB, keygen ...*partytest.Log) func(*partytest.Log) {
 	}
 }
 
-// WatchNodes is [NewLog] for nodes that are about to run on a store. Call the result with their
-// errors.
+// WatchNodes sets up the checks of [NewLog] for nodes about to run on store. When they finish, pass
+// their errors to the returned function.
 func WatchNodes(t TB, store *mem.Store, configs []node.Config) func(errs []error) {
 	log := partytest.NewLog(configs[0].Roster)
 	s := &scenario{log: log}
@@ -70,7 +71,7 @@ func WatchNodes(t TB, store *mem.Store, configs []node.Config) func(errs []error
 	}
 	return func(errs []error) {
 		for _, record := range store.Records() {
-			_ = log.Put(record.Subject, record.Data) // a store has each subject once
+			_ = log.Put(record.Subject, record.Data) // subjects in a store are unique
 		}
 		for k, i := range honest {
 			s.runs[k].err = errs[i]
@@ -79,29 +80,29 @@ func WatchNodes(t TB, store *mem.Store, configs []node.Config) func(errs []error
 	}
 }
 
-// scenario is a log with the runs that a test has made on it.
+// scenario holds a test's log and the machines that ran on it.
 type scenario struct {
 	log    *partytest.Log
 	keygen []*partytest.Log
 	runs   []run
 }
 
-// run is a machine as it started, and as it stopped. A copy of a machine that has applied nothing is
-// a restart, since folding the first head clones all that changes.
+// run holds a machine's initial and final state. A shallow copy of the initial state suffices for a
+// restart, because applying the first head clones everything mutable.
 type run struct {
 	start   party.Machine
 	machine *party.Machine
 	err     error
 }
 
-// skipped reports whether the default run leaves this scenario to the gate. The choice goes by the
-// test's name and the log's length, so that a failure can be reproduced.
+// skipped reports whether sampling excludes this scenario. The choice is derived from the test name
+// and log length, so failures are reproducible.
 func (s *scenario) skipped(t TB) bool {
 	test, named := t.(interface{ Name() string })
 	return long.Sampled() && named && crc32.ChecksumIEEE(fmt.Append(nil, test.Name(), len(s.log.Order)))%8 != 0
 }
 
-// check restarts every run that has ended and the last one of each member, and audits the log.
+// check audits the log, then replays every finished run and each member's last run.
 func (s *scenario) check(t TB) {
 	if len(s.runs) == 0 || s.skipped(t) {
 		return
@@ -131,7 +132,7 @@ func (s *scenario) checkRun(r run, first, public outcome) error {
 		return fmt.Errorf("the first run gave %v, and the auditor has %v", first, public)
 	}
 	if r.start.Self() == "" {
-		return nil // the audit was its restart
+		return nil // an auditor, which audit has already replayed
 	}
 	if first.verdict.Ended() {
 		if restarted := s.restart(r.start, errors.Is(first.err, party.ErrDeadline)); !restarted.equal(first) {

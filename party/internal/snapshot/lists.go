@@ -8,11 +8,11 @@ import (
 	"riskprop/party/parallel"
 )
 
-// blockItems is the number of a list's items in one block.
+// blockItems is the maximum number of list items per block.
 const blockItems = 1 << 13
 
-// blocks codes a list, given the functions that append some of its items to a block and fill them
-// from one. A list can be coded several times, for different fields.
+// blocks writes or reads list in parallel blocks. encode appends items to a block, and decode fills
+// items from one. Repeated calls may handle different fields of the same list.
 func blocks[T any](c *Codec, list *[]T, encode func([]byte, []T) []byte, decode func([]byte, []T)) {
 	n := len(*list)
 	c.Values(&n)
@@ -51,7 +51,7 @@ func blocks[T any](c *Codec, list *[]T, encode func([]byte, []T) []byte, decode 
 	c.err = cmp.Or(errs...)
 }
 
-// Records codes a list whose items all take the same number of bytes.
+// Records writes or reads a list of items with a fixed encoded size.
 func Records[T any](c *Codec, list *[]T, encode func([]byte, *T) []byte, decode func([]byte, *T)) {
 	blocks(c, list, func(b []byte, items []T) []byte {
 		for i := range items {
@@ -66,17 +66,17 @@ func Records[T any](c *Codec, list *[]T, encode func([]byte, *T) []byte, decode 
 	})
 }
 
-// Numbers codes a list of numbers.
+// Numbers writes or reads a list of numbers or booleans.
 func Numbers[T bool | uint8 | uint16 | uint64 | float32](c *Codec, list *[]T) {
 	blocks(c, list, func(b []byte, items []T) []byte {
-		b, _ = binary.Append(b, binary.LittleEndian, items) // T has a fixed size
+		b, _ = binary.Append(b, binary.LittleEndian, items) // cannot fail: T has a fixed size
 		return b
 	}, func(b []byte, items []T) {
-		_, _ = binary.Decode(b, binary.LittleEndian, items) // the checksum has vouched for the size
+		_, _ = binary.Decode(b, binary.LittleEndian, items) // the checksum matched, so the size is correct
 	})
 }
 
-// Strings codes one field of each item of a list.
+// Strings writes or reads one string field of each item in list.
 func Strings[T any](c *Codec, list *[]T, field func(*T) *string) {
 	blocks(c, list, func(b []byte, items []T) []byte {
 		for i := range items {
@@ -94,7 +94,7 @@ func Strings[T any](c *Codec, list *[]T, field func(*T) *string) {
 	})
 }
 
-// Text codes a long string.
+// Text writes or reads a long string.
 func (c *Codec) Text(text *string) {
 	data := []byte(*text)
 	Numbers(c, &data)

@@ -1,5 +1,5 @@
-// Package snapshot is the binary encoding of cached values. One function describes a value for both
-// writing and reading, and long lists are coded on all processors.
+// Package snapshot implements the binary encoding of cached values. A single function describes a
+// value for both writing and reading. Long lists are processed in parallel.
 //
 // A snapshot is a sequence of blocks, each with its length and a CRC-32C of the snapshot's key, the
 // block's offset and its content. The first block is the key. The checksums detect damage, not
@@ -17,7 +17,7 @@ import (
 	"slices"
 )
 
-// Key identifies all that the content of a snapshot depends on.
+// Key identifies the inputs from which a snapshot was computed.
 type Key [32]byte
 
 // Codec writes or reads a snapshot. After an error it does nothing.
@@ -31,7 +31,7 @@ type Codec struct {
 
 const (
 	headerSize = 12
-	largeBlock = 4 << 20 // bytes: a larger block is verified before it gets memory
+	largeBlock = 4 << 20 // blocks over this many bytes are verified before allocating
 )
 
 var errInvalid = errors.New("the snapshot is damaged or has a different key")
@@ -44,7 +44,8 @@ func Write(to io.Writer, key Key, describe func(*Codec)) error {
 	return c.err
 }
 
-// Read reads a snapshot, or its beginning. After an error, the value must be discarded.
+// Read decodes a snapshot into the values that describe passes to the codec; describe may stop
+// early. On error, discard the values.
 func Read(from *io.SectionReader, key Key, describe func(*Codec)) error {
 	c := &Codec{key: key, from: from}
 	if stored, _ := c.read(c.next(), nil); !bytes.Equal(stored, key[:]) {
@@ -57,7 +58,7 @@ func Read(from *io.SectionReader, key Key, describe func(*Codec)) error {
 // Reading reports whether the codec is reading, and has had no error.
 func (c *Codec) Reading() bool { return c.from != nil && c.err == nil }
 
-// Values codes values that [gob] can encode, given by pointers.
+// Values writes or reads the pointed-to values using [gob].
 func (c *Codec) Values(pointers ...any) {
 	if c.Reading() {
 		var data []byte
@@ -77,7 +78,7 @@ func (c *Codec) Values(pointers ...any) {
 }
 
 func (c *Codec) checksum(offset int64, data []byte) uint32 {
-	castagnoli := crc32.MakeTable(crc32.Castagnoli) // which is computed only once
+	castagnoli := crc32.MakeTable(crc32.Castagnoli) // package crc32 caches this table
 	prefix := binary.LittleEndian.AppendUint64(c.key[:], uint64(offset))
 	return crc32.Update(crc32.Checksum(prefix, castagnoli), castagnoli, data)
 }
@@ -93,13 +94,13 @@ func (c *Codec) write(data []byte) {
 	}
 }
 
-// block locates a block. The zero value is one that is not there.
+// block holds a block's location and checksum. The zero value represents a missing block.
 type block struct {
 	content, size int64
 	checksum      uint32
 }
 
-// next passes over the next block.
+// next advances past the next block and returns its location.
 func (c *Codec) next() block {
 	var header [headerSize]byte
 	_, err := c.from.ReadAt(header[:], c.offset)
@@ -111,7 +112,8 @@ func (c *Codec) next() block {
 	return block{content, int64(size), binary.LittleEndian.Uint32(header[8:])}
 }
 
-// read returns the content of a block, in the buffer if it fits. It may be called concurrently.
+// read returns the verified content of b, reusing buffer if possible. It may be called
+// concurrently.
 func (c *Codec) read(b block, buffer []byte) ([]byte, error) {
 	if b.size > largeBlock && !c.intact(b) {
 		return nil, errInvalid

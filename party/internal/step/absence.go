@@ -5,10 +5,10 @@ import (
 	"riskprop/schema"
 )
 
-// spared returns the banks without which this one would run the month: all that it has not heard
-// from for a grace, or none if the terms do not allow that. A bank that has sent scores in an
-// earlier run spares none, since the difference of the two runs would show the absent banks' part.
-// Nor does one with a wrong clock, which cannot tell whether start_by has passed.
+// omittable returns the banks that have been silent for a full grace period, if the terms allow
+// running without them. It returns none if this bank sent scores in an earlier run, because
+// comparing the runs would reveal the absent banks' contribution, or if its clock is wrong, because
+// it cannot tell whether start_by has passed.
 func (s Snapshot) spared() schema.Members {
 	if unheard := s.Fold.Unheard(s.Self); s.Terms.Allows(unheard, s.Now) && len(s.Sent) == 0 && !s.WrongClock {
 		return unheard
@@ -16,8 +16,8 @@ func (s Snapshot) spared() schema.Members {
 	return 0
 }
 
-// deserted returns the members of the current attempt that have fallen silent, provided that another
-// attempt can do without them. Otherwise it is better to wait, since a restarted bank resumes.
+// dropouts returns the members of the current attempt that have gone silent, provided that a new
+// attempt could run without them. Otherwise it is better to wait for them to restart and resume.
 func (s Snapshot) deserted(view month.View) schema.Members {
 	over := view.Phase == month.PhaseSpent || s.Fold.Attempt(view.Session).Closed()
 	if over || view.Names(month.Sent, month.Done) != nil || s.Sending || s.Late {
@@ -27,7 +27,8 @@ func (s Snapshot) deserted(view month.View) schema.Members {
 	return s.spared() &^ absent
 }
 
-// offer returns the event of a bank that waits for the current attempt.
+// readyEvent returns the "ready" or "starting" event to publish while waiting for the current
+// attempt.
 func (s Snapshot) offer(view month.View) schema.MonthEvent {
 	event := s.Terms.Event(schema.MonthReady, view.Session, s.Now)
 	absent, fixed := s.Fold.Absent(view.Session)
@@ -43,8 +44,9 @@ func (s Snapshot) offer(view month.View) schema.MonthEvent {
 	return event
 }
 
-// Pulse returns the schedule of a bank's heartbeats. With a wrong clock it does not begin them: the
-// others would follow before start_by, and by then have slowed down, which lengthens the grace.
+// Pulse returns bank's heartbeat schedule. A bank with a wrong clock never sends the first
+// heartbeat: the others would follow too early and back off before start_by, lengthening the grace
+// period.
 func (c Call) Pulse(fold *month.Fold, bank string, view month.View) month.Pulse {
 	pulse := fold.Pulse(bank, view)
 	if c.WrongClock && pulse.From != 0 {

@@ -9,16 +9,18 @@ import (
 
 const hour = 60 * 60
 
-// After a failure with unchanged exports and terms, the pause doubles from failurePause. Beyond
-// [month.FreeAttempts], any attempt is followed by a pause that doubles from attemptPause. So
-// neither a lasting fault nor a member that keeps aborting fills the log with key generations.
+// Backoff between attempts, in seconds. After a failure with unchanged exports and terms, the pause
+// doubles from failurePause. Beyond [month.FreeAttempts], every attempt is followed by a pause that
+// doubles from attemptPause. This stops a persistent fault or a repeatedly aborting member from
+// filling the log with key generations.
 const (
 	failurePause = 12 * hour
 	attemptPause = hour / 4
 	maxPause     = 96 * hour
 )
 
-// agree waits with checked data until the current attempt may begin.
+// agree returns the next step for a bank that has validated its data and must agree with the others
+// on starting an attempt.
 func (s Snapshot) agree() Step {
 	view := s.Fold.View(s.Now)
 	session := view.Session
@@ -34,24 +36,25 @@ func (s Snapshot) agree() Step {
 	case absent && s.Fold.Scored(view) && view.Phase != month.PhaseSpent:
 		return s.conclude(schema.MonthAbsent, Step{Kind: LeftOut, Session: session})
 	case seat.Heads > 0 && !left && !(closed && seat.Differs) && s.Mode == Run && !s.is(view, month.Ahead) && !absent:
-		return s.bind(session) // a twin or the command party has begun it
+		return s.bind(session) // already begun by a concurrent invocation or "riskprop party"
 	case s.Late:
 		return Step{Kind: Late}
 	case s.spent(view) && s.Terms.Spare > 0 && !s.Fold.Scored(view):
-		// A liar could take back its claim, and have the month go on while this call has ended.
+		// Announce "paused": a malicious party could retract its claim after this invocation exits,
+		// letting the month continue without this bank.
 		return s.conclude(schema.MonthPaused, Step{Kind: Spent, Session: session})
 	case s.spent(view):
 		return s.conclude(schema.MonthStopped, Step{Kind: Spent, Session: session})
 	case s.WrongClock:
 		return s.conclude(schema.MonthFailed, Step{Kind: Clock})
 	case s.Mode == DryRun && (active || absent):
-		return Step{Kind: Checked, Session: session} // another call speaks for the bank
+		return Step{Kind: Checked, Session: session} // keep the state that another invocation announced
 	case s.Mode == DryRun:
 		return s.announce(schema.MonthChecked, session, Step{Kind: Checked, Session: session})
 	}
 	wait := Step{Kind: Wait, Session: session}
 	switch {
-	case absent: // a further attempt would include it
+	case absent: // stay ready in case there is another attempt
 		return s.announce(schema.MonthReady, session, wait)
 	case s.awaitsRemedy(view) && s.Ended == s.Record.Attempt.Session:
 		return s.announce(schema.MonthPaused, session, Step{Kind: Fail, Session: s.Ended})
@@ -67,13 +70,13 @@ func (s Snapshot) agree() Step {
 	return s.publish(s.offer(view), wait)
 }
 
-// is reports whether this bank has one of some standings.
+// hasStanding reports whether this bank's standing is in standings.
 func (s Snapshot) is(view month.View, standings ...month.Standing) bool {
 	return slices.Contains(standings, view.StandingOf(s.Self))
 }
 
-// spent reports whether no attempt is left. The bank's own claim does not count: its files know
-// better, and its next event replaces the claim.
+// outOfAttempts reports whether no attempt is left. It ignores the bank's own announced state,
+// because its local files are authoritative and its next event replaces that state.
 func (s Snapshot) spent(view month.View) bool {
 	claims := func(standings ...month.Standing) int {
 		return len(slices.DeleteFunc(view.Names(standings...), func(name string) bool { return name == s.Self }))
@@ -85,8 +88,8 @@ func (s Snapshot) spent(view month.View) bool {
 	return claims(month.Sent, month.Done, month.Spent) > 0 || !s.Terms.Owns(s.Terms.SessionOf(view.Attempt+1))
 }
 
-// awaitsRemedy reports whether the bank's last attempt has failed, and nothing suggests that the
-// cause is gone. A bank that is ready for the next attempt has seen a reason to try.
+// awaitsRemedy reports whether the bank should pause because its last attempt failed. A changed
+// export, changed terms or any bank being ready again suggests a fix, and ends the pause.
 func (s Snapshot) awaitsRemedy(view month.View) bool {
 	last := s.Record.Attempt
 	unchanged := last.Terms == s.termsDigest() && last.Export == s.Record.Export
@@ -102,7 +105,7 @@ func (s Snapshot) awaitsRemedy(view month.View) bool {
 	return s.Ended == last.Session || s.pauses(failurePause, failures)
 }
 
-// begun counts the closed attempts in which the bank has written.
+// attemptsBegun counts the aborted attempts in which the bank wrote a head.
 func (s Snapshot) begun(view month.View) (n int) {
 	for _, attempt := range view.Closed {
 		n += min(1, s.Fold.Seat(attempt.Session, s.Self).Heads)
@@ -110,7 +113,8 @@ func (s Snapshot) begun(view month.View) (n int) {
 	return n
 }
 
-// pauses reports whether the nth of some doubling pauses lasts, from the start of the last attempt.
+// inBackoff reports whether the nth pause, measured from the start of the last attempt, is still
+// running. Pauses double from first up to maxPause.
 func (s Snapshot) pauses(first int64, n int) bool {
 	if n < 1 {
 		return false

@@ -10,9 +10,9 @@ import (
 
 const renewal = month.Lease * 2 / 3 // age at which a waiting bank repeats its event
 
-// announce makes sure that the log has the bank's state before nextStep is performed. It returns an
-// Announce step while the event is due, a Save step while the record lacks the announcement, and
-// otherwise nextStep.
+// announce ensures that state is on the log before nextStep is performed. It returns an Announce
+// step if an event is needed, a Save step if the record is missing the announcement, and otherwise
+// nextStep.
 func (s Snapshot) announce(state schema.MonthState, session string, nextStep Step) Step {
 	return s.publish(s.Terms.Event(state, session, s.Now), nextStep)
 }
@@ -31,9 +31,9 @@ func (s Snapshot) publish(event schema.MonthEvent, nextStep Step) Step {
 	return nextStep
 }
 
-// due reports whether an event should be written, because it tells the other banks something new or
-// renews an old event. The events of a waiting bank are throttled, unless final says that the call
-// ends with this one.
+// shouldPublish reports whether event tells the other banks something new or renews an expiring
+// event. A waiting bank's events are throttled, unless final marks this one as the invocation's
+// last.
 func (s Snapshot) due(event schema.MonthEvent, final bool) bool {
 	repeats := func(other schema.MonthEvent) bool {
 		valid := !s.renews(other.State) || s.fresh(other)
@@ -47,30 +47,30 @@ func (s Snapshot) due(event schema.MonthEvent, final bool) bool {
 	case final, !month.Waits(event.State):
 		return !repeats(s.Announced)
 	case repeats(s.Announced) && month.Waits(last.State):
-		return false // another process of the bank wrote since, and the two would alternate for ever
+		return false // avoid alternating forever with another of this bank's processes
 	case s.Terms.Spare > 0 && !month.Waits(last.State):
-		return true // or the bank would have no heartbeats, and be left out
+		return true // heartbeats require a waiting state; without them the bank would be omitted
 	}
 	return !s.Fold.Throttled(s.Self, s.Now)
 }
 
-// renews reports whether the bank must repeat the event for a state before its lease ends. A paused
-// bank does so only if the month could otherwise go on without it.
+// needsRenewal reports whether an event with state must be republished before its lease expires. A
+// paused bank renews only if the month could otherwise continue without it.
 func (s Snapshot) renews(state schema.MonthState) bool {
 	return month.Waits(state) && (state != schema.MonthPaused || s.Terms.Spare > 0)
 }
 
-// fresh reports whether an event is too recent to need renewal. An event far in the future is not
-// fresh, since the clock was then set back. A bank whose clock is slow renews sooner, since its
-// events lapse sooner for the others.
+// fresh reports whether event is too recent to need renewal. An event far in the future means that
+// the clock was set back, and is not fresh. A bank with a slow clock renews earlier, because the
+// others see its events expire earlier.
 func (s Snapshot) fresh(event schema.MonthEvent) bool {
 	lag := min(max(0, -s.Skew), month.ClockTolerance)
 	return max(s.Now+lag-event.Time, event.Time-s.Now) < renewal
 }
 
-// conclude ends the call with lastStep, and first announces the bank's final state if there is a
-// connection. It tries to connect only to correct a different state that the bank announced
-// earlier. So a bank that has announced nothing needs neither the servers nor its identity.
+// conclude ends the invocation with lastStep, first announcing state if connected. It tries to
+// connect only to correct an earlier announcement, so a bank that has announced nothing needs
+// neither the servers nor its identity.
 func (s Snapshot) conclude(state schema.MonthState, lastStep Step) Step {
 	session := cmp.Or(lastStep.Session, s.Terms.Session)
 	announced := s.Record.Announced
@@ -85,8 +85,8 @@ func (s Snapshot) conclude(state schema.MonthState, lastStep Step) Step {
 	return Step{Kind: TryConnect}
 }
 
-// stop takes back the bank's readiness, but only once in a lease: a supervisor may restart the
-// call again and again.
+// stop ends a cancelled invocation. It announces "stopped" at most once per lease, because a
+// supervisor may restart the process repeatedly.
 func (s Snapshot) stop() Step {
 	if slices.Contains(s.Fold.Recent(s.Self, s.Now), schema.MonthStopped) {
 		return Step{Kind: Stop}

@@ -32,7 +32,7 @@ func Next(s Snapshot) Step {
 	sent := slices.IndexFunc(s.Sent, s.Terms.Owns)
 	switch {
 	case sent >= 0 && s.Record.Training != "" && bound == "" && s.Mode == Run:
-		return s.bind(s.Sent[sent]) // the command party has run it, or the folder was made anew
+		return s.bind(s.Sent[sent]) // "riskprop party" ran the session, or the folder was recreated
 	case sent < 0 && s.MaxRuns > 0 && len(s.Sent) >= s.MaxRuns:
 		return s.conclude(schema.MonthSpent, Step{Kind: OverLimit})
 	}
@@ -42,22 +42,23 @@ func Next(s Snapshot) Step {
 	return s.agree()
 }
 
-// committed reports whether the bank may have sent scores in the session to which its data are
-// bound. For a session that release 0.3.0 has begun, only the log knows.
+// committed reports whether the bank may have sent scores in the session bound. It assumes so for
+// sessions begun by release 0.3.0, which are tracked only on the log.
 func (s Snapshot) committed(bound string) bool {
 	return slices.Contains(s.Sent, bound) || s.Record.Finished() || s.Record.Attempt.Session != bound
 }
 
-// reusable reports whether the data can stand in for an export that was removed: a run has used
-// them, and the bank codes are the same, as far as the record knows them. An export that is removed
-// before any run may have been wrong.
+// reusable reports whether the prepared data can replace a deleted export: a run must have used
+// them, and the bank codes, if recorded, must be unchanged. An export deleted before any run may
+// have been wrong.
 func (s Snapshot) reusable() bool {
 	r := s.Record
 	used := r.Scored == r.Export || (r.Session != "" && s.committed(r.Session))
 	return used && (r.Codes == "" || r.Codes == s.Inputs.Codes)
 }
 
-// inputs returns the inputs, with the export of the data if they can stand in for a missing one.
+// inputs returns s.Inputs, substituting the recorded export digest if the export is missing and the
+// data are reusable.
 func (s Snapshot) inputs() Inputs {
 	in := s.Inputs
 	if in.Export == "" && s.reusable() {
@@ -66,7 +67,7 @@ func (s Snapshot) inputs() Inputs {
 	return in
 }
 
-// stale reports whether the data do not follow from the inputs.
+// stale reports whether the inputs are broken or have changed since the data were prepared.
 func (s Snapshot) stale() bool {
 	r := s.Record
 	return s.Broken || s.inputs() != Inputs{r.Export, r.Codes, r.Training, r.Visible}
@@ -89,7 +90,8 @@ func (s Snapshot) history() Step {
 	return Step{Kind: Usable}
 }
 
-// makeData returns the step that is due until the data are fit for a new attempt.
+// dataStep returns the next step in preparing the data for a new attempt. needed is false once they
+// are ready.
 func (s Snapshot) makeData() (next Step, due bool) {
 	in := s.inputs()
 	awaited := in.Export == "" || s.Uploading
@@ -102,7 +104,8 @@ func (s Snapshot) makeData() (next Step, due bool) {
 	case awaited:
 		return s.conclude(schema.MonthExport, Step{Kind: NoExport}), true
 	case s.Mode == Run && s.Record.Finished() && s.Record.Announced.State == schema.MonthDone:
-		// The repeat's events replace "done". If these data come back, it must be published again.
+		// The repeat's events will supersede "done". Record "sent" so that "done" is republished if
+		// these data are restored.
 		kept := s.Record
 		kept.Announced.State = schema.MonthSent
 		return Step{Kind: Save, Record: kept}, true
@@ -115,12 +118,12 @@ func (s Snapshot) makeData() (next Step, due bool) {
 	case s.Record.AwaitsPerson() && !s.resumes():
 		return s.conclude(schema.MonthAlarm, Step{Kind: Alarm}), true
 	case s.Fold == nil && s.Mode == Run && s.Terms.Spare > 0 && month.Waits(s.Record.Announced.State):
-		return Step{Kind: Connect}, true // for its heartbeats, since loading can outlast a grace
+		return Step{Kind: Connect}, true // start heartbeats first: loading can outlast the grace period
 	}
 	return Step{Kind: Load}, !s.Loaded
 }
 
-// bind records that the data belong to a session, before anything is written in it.
+// bind assigns the data to session in the record. This must precede any write to the session.
 func (s Snapshot) bind(session string) Step {
 	var absent schema.Members
 	if s.Fold != nil {
@@ -136,8 +139,8 @@ func (s Snapshot) bind(session string) Step {
 
 func (s Snapshot) termsDigest() string { return hex.EncodeToString(s.Terms.Digest[:]) }
 
-// outdatedInputs reports whether the inputs forbid sending the scores of the bound data. Where
-// there is only one attempt, its data are frozen, and only a decision to hide reports counts.
+// outdatedInputs reports whether changed inputs forbid sending scores from the session's data.
+// Without retries the data are frozen, so only a decision to hide reported accounts forbids it.
 func (s Snapshot) outdatedInputs() bool {
 	if s.Terms.Retries {
 		return s.stale()
@@ -145,10 +148,11 @@ func (s Snapshot) outdatedInputs() bool {
 	return s.disclosesReports()
 }
 
-// disclosesReports reports whether the data show reported accounts, although the settings do not.
+// disclosesReports reports whether the data reveal reported accounts that the current settings
+// would hide.
 func (s Snapshot) disclosesReports() bool { return s.Record.Visible && !s.Inputs.Visible }
 
-// attempt goes on with a session in which the bank has sent no score, or leaves it.
+// attempt decides whether to continue or leave a session in which the bank has not sent scores.
 func (s Snapshot) attempt(session string) Step {
 	if s.Fold == nil {
 		return Step{Kind: Connect}
@@ -158,11 +162,13 @@ func (s Snapshot) attempt(session string) Step {
 	otherTerms := begun.Terms != s.termsDigest() || begun.Absent != absent || s.Fold.Seat(session, s.Self).Differs
 	view := s.Fold.View(s.Now)
 	current := view.Session == session
-	// If the bank has lost its record of the run, only the session can tell whether its scores are out.
+	// The bank may have sent scores and lost its record of that. Only resuming the session can
+	// tell.
 	mayBeOut := s.is(view, month.Sent, month.Done) && !s.Sending
-	// A bank that comes back must not carry on an attempt that the others have given up.
+	// A returning bank must not resume an attempt that the others have abandoned.
 	givenUp := s.Terms.Spare > 0 && !current && !s.Fold.Attempt(session).Failed()
-	outdated := otherTerms || (s.outdatedInputs() && !mayBeOut) || s.Unusable == session || givenUp
+	inputsChanged := s.outdatedInputs() && !mayBeOut
+	outdated := otherTerms || inputsChanged || s.Unusable == session || givenUp
 	goesOn := !outdated && s.Ended != session
 	closed := s.Fold.Attempt(session).Closed()
 	scoresSent := current && s.Fold.Scored(view)
@@ -187,15 +193,16 @@ func (s Snapshot) attempt(session string) Step {
 	return Step{Kind: Withdraw, Session: session}
 }
 
-// owesAbort reports whether a closed attempt still needs this bank's abort. One that is signed with
-// a new identity does not count under the session's own roster, and so not for an audit.
+// owesAbort reports whether this bank must also abort an already closed attempt. That is needed if
+// the first abort was signed with a new identity, which an audit rejects because it is not on the
+// session's roster.
 func (s Snapshot) owesAbort(session string) bool {
 	own := s.Fold.Seat(session, s.Self)
 	return s.Fold.Seat(session, s.Fold.Attempt(session).EndedBy).Former && own.Heads > 0 && !own.Aborted
 }
 
-// finish goes on with a session in which the bank may have sent scores, on the terms with which the
-// bank began it.
+// finish continues a session in which the bank may have sent scores, under the session's original
+// terms.
 func (s Snapshot) finish(session string) Step {
 	next := Step{Kind: TakePart, Session: session}
 	known := s.Record.Attempt.Session == session

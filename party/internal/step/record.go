@@ -9,48 +9,49 @@ import (
 	"riskprop/schema"
 )
 
-// Inputs identify everything of the bank's own that a month's data depend on.
+// Inputs identifies the bank's local inputs to a month's prepared data.
 type Inputs struct {
-	Export   string // digest of the export, the mapping and the bank codes; empty: there is no export
+	Export   string // digest of the export, mapping and bank codes; empty without an export
 	Codes    string // digest of the bank codes alone
 	Training string // digest of the labels, the settings for learning, and the earlier months
 	Visible  bool   // the settings let reported accounts send a score of 1
 }
 
-// Record is monthly.json, which says what has been done in a month's folder. The folder appears
-// complete, with its record. The zero value stands for no folder.
+// Record is the content of monthly.json, which tracks progress in a month's data folder. The folder
+// and its record are created atomically. The zero value means that there is no folder.
 type Record struct {
 	Version int `json:"version"`
 
-	// The [Inputs] of the data. Training is empty if they were prepared only for later months, and
-	// Codes also if release 0.3.0 has made them.
+	// The [Inputs] from which the data were prepared. Training and Codes are empty for data
+	// prepared only as history. Release 0.3.0 did not record Codes.
 	Export   string `json:"export"`
 	Codes    string `json:"codes,omitempty"`
 	Training string `json:"lessons,omitempty"`
 	Visible  bool   `json:"visible,omitempty"`
 
-	Files   string `json:"files,omitempty"`   // digest of the export alone; release 0.3.0 has stored none
-	Refused string `json:"refused,omitempty"` // an Export of the same files that cannot be prepared
+	Files   string `json:"files,omitempty"`   // digest of the export files alone; empty in release 0.3.0
+	Refused string `json:"refused,omitempty"` // Export digest for which a changed mapping rejected the same files
 
-	Alarms   alarm.List        `json:"alarms,omitempty"`   // about the export and the labels
-	Accepted string            `json:"accepted,omitempty"` // when a person accepted them
-	Trained  map[string]int    `json:"trained,omitempty"`  // reports, by month
-	Undated  map[string]string `json:"undated,omitempty"`  // by account: the month of a report without a date
+	Alarms   alarm.List        `json:"alarms,omitempty"`   // alarms raised by the export or labels
+	Accepted string            `json:"accepted,omitempty"` // when a person accepted the alarms
+	Trained  map[string]int    `json:"trained,omitempty"`  // number of reports used for training, by month
+	Undated  map[string]string `json:"undated,omitempty"`  // month assigned to each undated report, by account
 
 	Session    string   `json:"session,omitempty"`     // the session to which the data are bound
-	Labels     string   `json:"labels,omitempty"`      // digest of the labels and other inputs of its report
-	LabelsFile string   `json:"labels_file,omitempty"` // see config.LabelSource
-	TrainOn    []string `json:"train_on,omitempty"`    // likewise
-	Alerts     int      `json:"alerts,omitempty"`      // the capacity, for analysis.Read
+	Labels     string   `json:"labels,omitempty"`      // digest of the report's inputs, including the labels
+	LabelsFile string   `json:"labels_file,omitempty"` // path of the labels file; see config.LabelSource
+	TrainOn    []string `json:"train_on,omitempty"`    // additional labels that mean "reported"
+	Alerts     int      `json:"alerts,omitempty"`      // configured number of alerts, for analysis.Read
 
-	Failed string `json:"failed,omitempty"` // the last attempt that has failed on these data
-	Scored string `json:"scored,omitempty"` // the Export of an earlier run of the month
+	Failed string `json:"failed,omitempty"` // last session that failed with these data
+	Scored string `json:"scored,omitempty"` // Export digest used by an earlier run of the month
 
-	Attempt   Attempt      `json:"attempt,omitzero"`   // the latest that the bank has begun
+	Attempt   Attempt      `json:"attempt,omitzero"`   // the bank's latest attempt
 	Announced Announcement `json:"announced,omitzero"` // the bank's latest event
 }
 
-// Attempt says with what a bank has begun a session. It is zero if release 0.3.0 has begun it.
+// Attempt records the terms and export with which a bank began a session. Release 0.3.0 did not
+// record it.
 type Attempt struct {
 	Session string `json:"session"`
 	Edition uint32 `json:"edition"`
@@ -58,16 +59,16 @@ type Attempt struct {
 	Export  string `json:"export"`
 	Time    int64  `json:"time"`
 
-	Absent schema.Members `json:"absent,omitempty"` // of the members in Terms
+	Absent schema.Members `json:"absent,omitempty"` // omitted members, indexed by the member list of Terms
 }
 
-// Announcement lets a call know without a connection whether the log has the bank's state.
+// Announcement caches the bank's last published state, so that it can be checked offline.
 type Announcement struct {
 	State   schema.MonthState `json:"state"`
 	Session string            `json:"session"`
 }
 
-// Exists reports whether the month has a folder that monthly has made.
+// Exists reports whether "riskprop monthly" has created the month's folder.
 func (r Record) Exists() bool { return r.Export != "" }
 
 // Finished reports whether the results of the session were written.
@@ -76,7 +77,7 @@ func (r Record) Finished() bool { return r.Labels != "" }
 // AwaitsPerson reports whether there are alarms that nobody has accepted.
 func (r Record) AwaitsPerson() bool { return r.Alarms != nil && r.Accepted == "" }
 
-// AlarmCode identifies the alarms and their export. It is empty without alarms.
+// AlarmCode returns a short digest of the alarms and the export, or "" if there are no alarms.
 func (r Record) AlarmCode() string {
 	if r.Alarms == nil {
 		return ""
@@ -85,8 +86,8 @@ func (r Record) AlarmCode() string {
 	return hex.EncodeToString(digest[:4])
 }
 
-// Rebuilt returns the record of the data that replace r's. An acceptance lasts until the export
-// changes, or there is a new alarm.
+// Rebuilt returns the record that replaces r when the data are prepared again. Alarms stay accepted
+// unless the export changed or a new alarm appeared.
 func (r Record) Rebuilt(in Inputs, alarms alarm.List) Record {
 	next := Record{
 		Export: in.Export, Codes: in.Codes, Training: in.Training, Visible: in.Visible, Alarms: alarms,

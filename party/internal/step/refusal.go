@@ -5,8 +5,9 @@ import (
 	"riskprop/schema"
 )
 
-// unbind frees the data from a session that has refused them, as after a restore with other inputs.
-// They then follow the inputs again, so that putting these back is enough.
+// unbind detaches the data from a session that rejected them, as can happen after restoring a
+// backup with different inputs. The data can then be rebuilt, so restoring the original inputs is
+// enough to recover.
 func (s Snapshot) unbind() Step {
 	r := s.Record
 	r.Session = ""
@@ -14,13 +15,13 @@ func (s Snapshot) unbind() Step {
 	return Step{Kind: Save, Record: r}
 }
 
-// over reports whether a session has been aborted, or goes on without the bank.
+// isOver reports whether session was aborted or continues without this bank.
 func (s Snapshot) over(session string) bool {
 	return s.Fold.Attempt(session).Closed() || s.Fold.LeavesOut(session, s.Self)
 }
 
-// afterRefusal makes the data anew if the inputs have changed, for the same session. Otherwise the
-// call fails, and does not take back what the bank has announced about its scores.
+// afterRefusal rebuilds the data for the session that rejected them, if the inputs have changed.
+// Otherwise the invocation fails, without retracting a "sent" or "done" announcement.
 func (s Snapshot) afterRefusal() Step {
 	next, _ := s.makeData()
 	fail := Step{Kind: Fail}
@@ -37,16 +38,15 @@ func (s Snapshot) afterRefusal() Step {
 	return s.conclude(schema.MonthFailed, fail)
 }
 
-// mayResume reports whether the bank has begun an attempt that it might still resume, in which case
-// its alarms need no person. Only the log can settle that (see resumes), so the call should
-// connect. If the bank has announced the alarm, an earlier call already read the log and found
-// nothing to resume.
+// mayResume reports whether the bank has begun an attempt that it might resume without a review of
+// its alarms. Confirming that requires the log; see isResuming. If the alarm was announced, an
+// earlier invocation already found nothing to resume.
 func (s Snapshot) mayResume() bool {
 	return s.Mode == Run && s.Terms.Owns(s.Record.Attempt.Session) && s.Record.Announced.State != schema.MonthAlarm
 }
 
-// resumes reports whether new data are for an attempt in which the bank has written already. That
-// attempt accepts only the data with which it began, so their alarms need no person again.
+// isResuming reports whether the bank has already written to the current attempt and can continue
+// it. The attempt accepts only its original data, so alarms need no second review.
 func (s Snapshot) resumes() bool {
 	begun := s.Record.Attempt.Session
 	return s.Fold != nil && s.Fold.View(s.Now).Session == begun && s.Fold.Seat(begun, s.Self).Heads > 0 &&

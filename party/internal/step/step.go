@@ -2,7 +2,8 @@
 // [Snapshot] of all inputs to a [Step]. Its caller performs the step, takes a new snapshot, and asks
 // again: at the start, at each poll, and before each round that leads to the scores.
 //
-// All times are Unix times in seconds.
+// Data are bound to a session once the [Record] assigns them to it. All times are Unix times in
+// seconds.
 package step
 
 import (
@@ -17,53 +18,53 @@ type Snapshot struct {
 	Self    string
 	Mode    Mode
 	Now     int64
-	Late    bool // the deadline has passed, also by the log's clock if there is a connection
+	Late    bool // the deadline has passed by the local clock and, if connected, the log's
 	Terms   month.Terms
-	MaxRuns int // 0: no limit
+	MaxRuns int // maximum runs per month, or 0 for no limit
 
 	Inputs  Inputs
 	Record  Record
 	Sent    []string // the month's sessions in which the bank has sent scores, or is about to
-	Results bool     // the scores of Record.Session are on the disk
-	Kept    string   // an attempt under Terms whose data were set aside for a repeat
+	Results bool     // the scores of Record.Session exist on disk
+	Kept    string   // session under the current Terms whose data were set aside for a repeated run
 
-	Uploading bool // files are arriving, which Inputs lack: no new attempt begins
+	Uploading bool // export files are still arriving; Inputs excludes them and no attempt begins
 
 	Fold *month.Fold // nil without a connection
 	Call
 }
 
-// Mode is the purpose of a call.
+// Mode is the purpose of an invocation.
 type Mode int
 
-// The modes.
+// The modes of an invocation.
 const (
 	Run     Mode = iota
-	DryRun       // up to the session, on a copy of the data
-	History      // only the data, for a later month to compare with and to train on
+	DryRun       // work on a copy of the data and stop before the session
+	History      // only prepare data, for comparison and training in later months
 )
 
-// Call is what the running call remembers. A kill loses it.
+// Call is the in-memory state of the current invocation.
 type Call struct {
-	Loaded      bool              // [Load] has passed on the present data
+	Loaded      bool              // [Load] has succeeded for the current data
 	Broken      bool              // an input cannot be read, or [Prepare], [Reuse] or [Load] has failed
 	Unreachable bool              // [TryConnect] has failed
-	Skew        int64             // how far the clock is ahead of the log's
-	WrongClock  bool              // see [month.Fold.WrongClock]
-	Stopping    bool              // the call was cancelled during [Wait]
-	Sending     bool              // the first score is about to leave
+	Skew        int64             // seconds by which the local clock is ahead of the log's
+	WrongClock  bool              // the local clock is wrong; see [month.Fold.WrongClock]
+	Stopping    bool              // the invocation was cancelled during [Wait]
+	Sending     bool              // the first score is about to be sent
 	Ended       string            // a session that has ended without a result during [TakePart]
 	Unusable    string            // a session that the bank has begun with other data, or on another log
-	Refused     string            // Unusable, if the cause is that the data differ
-	Announced   schema.MonthEvent // the last event of this call
+	Refused     string            // same as Unusable if different data were the cause
+	Announced   schema.MonthEvent // last event published by this invocation
 }
 
-// Step is what to do next. Its kind says which fields are set.
+// Step describes the next action. Kind determines which fields are set.
 type Step struct {
 	Kind    Kind
 	Session string
-	Edition uint32         // of the invitation with the session's terms; 0: the latest
-	Absent  schema.Members // of those terms
+	Edition uint32         // invitation edition that defines the session's terms; 0 for the latest
+	Absent  schema.Members // members to run without, indexed by the session's terms
 	Inputs  Inputs
 	Record  Record
 	Event   schema.MonthEvent
@@ -72,41 +73,41 @@ type Step struct {
 // Kind is the kind of a step.
 type Kind string
 
-// The steps after which the call goes on.
+// Steps after which the invocation continues.
 const (
-	Prepare    Kind = "prepare"     // make the data anew for Inputs; Session has refused the old ones
-	Reuse      Kind = "reuse"       // the same, from the present data in place of the export
-	Restore    Kind = "restore"     // bring back the data of Session
-	Save       Kind = "save"        // write Record
-	Load       Kind = "load"        // check the data for a session, and connect
+	Prepare    Kind = "prepare"     // build data from Inputs; Session, if set, rejected the old data
+	Reuse      Kind = "reuse"       // like Prepare, but from the existing data instead of the export
+	Restore    Kind = "restore"     // restore the data set aside for Session
+	Save       Kind = "save"        // write Record to monthly.json
+	Load       Kind = "load"        // validate the data for a session and connect to the log
 	Connect    Kind = "connect"     // connect, however long it takes
 	TryConnect Kind = "try-connect" // connect, if the servers answer at once
-	Note       Kind = "note"        // write the note that release 0.3.0 waits for
-	Announce   Kind = "announce"    // write Event
-	Wait       Kind = "wait"        // for the log or the inputs to change
-	TakePart   Kind = "take-part"   // in Session, on Edition's terms, without Absent, until another step
-	Withdraw   Kind = "withdraw"    // abort Session, without blame; Absent have fallen silent in it
+	Note       Kind = "note"        // publish the readiness note that release 0.3.0 waits for
+	Announce   Kind = "announce"    // publish Event on the log
+	Wait       Kind = "wait"        // wait for the log or the inputs to change
+	TakePart   Kind = "take-part"   // run Session under Edition, omitting Absent, until the step changes
+	Withdraw   Kind = "withdraw"    // abort Session without blame; Absent lists any silent members
 )
 
-// The steps that end the call.
+// Steps that end the invocation.
 const (
-	Idle      Kind = "idle"       // the bank is no member
-	NoExport  Kind = "no-export"  // the export is awaited
+	Idle      Kind = "idle"       // the bank is not a member
+	NoExport  Kind = "no-export"  // the export is missing or incomplete
 	Alarm     Kind = "alarm"      // a person must look at the export
 	Usable    Kind = "usable"     // the data of an earlier month are up to date
 	Checked   Kind = "checked"    // a dry run has passed
-	Done      Kind = "done"       // Session has its results; the report may need today's labels
-	Stop      Kind = "stop"       // see Call.Stopping
-	Fail      Kind = "fail"       // with the error behind Call.Broken, Ended or Unusable
-	Hold      Kind = "hold"       // Session is outdated, and withdrawing from it would spend the month
+	Done      Kind = "done"       // Session has results; the report may need updating with new labels
+	Stop      Kind = "stop"       // the invocation was cancelled while waiting
+	Fail      Kind = "fail"       // report the error that set Call.Broken, Ended or Unusable
+	Hold      Kind = "hold"       // Session is outdated, but aborting it would leave no further attempt
 	Late      Kind = "late"       // the deadline has passed
-	Clock     Kind = "clock"      // see Call.WrongClock
-	OverLimit Kind = "over-limit" // the terms name a new run, and max_runs allows none
-	Spent     Kind = "spent"      // only a repeat can give the month a result
+	Clock     Kind = "clock"      // the local clock is wrong
+	OverLimit Kind = "over-limit" // the terms call for a new run, which would exceed max_runs
+	Spent     Kind = "spent"      // no attempt is left; the operator must repeat the month
 	LeftOut   Kind = "left-out"   // the others have sent their scores in Session without the bank
 )
 
-// Ends reports whether a step of this kind ends the call.
+// Ends reports whether a step of this kind ends the invocation.
 func (k Kind) Ends() bool {
 	final := []Kind{
 		Idle, NoExport, Alarm, Usable, Checked, Done, Stop, Fail, Hold, Late, Clock, OverLimit, Spent, LeftOut,

@@ -7,8 +7,8 @@
 //	state/BANK-*, state/BANK.*  watermarks, records of sent scores and of exports, and holds
 //	state/.BANK-*.lock          locks
 //
-// People keep their own files in these folders too. So whatever deletes or replaces files first asks
-// which of them riskprop wrote: see [Bank.Inventory].
+// Users may keep their own files, called foreign files, in these folders. Code that deletes or
+// replaces files therefore first checks which ones riskprop wrote; see [Bank.Inventory].
 package store
 
 import (
@@ -25,19 +25,19 @@ import (
 	"riskprop/schema"
 )
 
-// Bank is where a party keeps its files, as its configuration says.
+// Bank holds a party's name and configured storage paths.
 type Bank struct {
 	Name   string
-	Data   string // may have the placeholder MONTH
+	Data   string // data folder; may contain the placeholder MONTH
 	Scores string
 	State  string
 
-	LiteralMonths int // so many of the first MONTH in Data are no placeholders
+	LiteralMonths int // number of leading occurrences of MONTH in Data to treat literally
 }
 
 const placeholder = "MONTH"
 
-// dataParts splits Data at each placeholder. A path that exists has none.
+// dataParts splits b.Data at each placeholder. A path that exists on disk is taken literally.
 func (b Bank) dataParts() []string {
 	parts := strings.Split(b.Data, placeholder)
 	n := b.LiteralMonths + 1
@@ -47,18 +47,18 @@ func (b Bank) dataParts() []string {
 	return slices.Replace(parts, 0, n, strings.Join(parts[:n], placeholder))
 }
 
-// ByMonth reports whether each month has a folder of data of its own.
+// ByMonth reports whether each month has its own data folder.
 func (b Bank) ByMonth() bool { return len(b.dataParts()) > 1 }
 
 // DataDir returns the folder of a month's data.
 func (b Bank) DataDir(m Month) string { return filepath.Clean(strings.Join(b.dataParts(), string(m))) }
 
-// KeptDir returns the folder to which a month's data move when those of a session are set aside.
+// KeptDir returns the folder for month m's data once they are set aside for session.
 func (b Bank) KeptDir(m Month, session string) string { return keptDir(b.DataDir(m), session) }
 
 func keptDir(dir, session string) string { return dir + "." + session }
 
-// SessionData returns the folder with the data that a session of a month has read, or will read.
+// SessionData returns the data folder for a session of month m.
 func (b Bank) SessionData(m Month, session string) (string, error) {
 	switch {
 	case !b.ByMonth():
@@ -70,7 +70,7 @@ func (b Bank) SessionData(m Month, session string) (string, error) {
 	return KeptFor(b.DataDir(m), session), nil
 }
 
-// KeptFor returns the folder in which a month's data were set aside for a session, or else dir.
+// KeptFor returns the version of dir that was set aside for session, or dir if there is none.
 func KeptFor(dir, session string) string {
 	if kept := keptDir(dir, session); schema.ValidateSession(session) == nil && Exists(kept) {
 		return kept
@@ -78,7 +78,7 @@ func KeptFor(dir, session string) string {
 	return dir
 }
 
-// Months returns the months after which something is named in the folder of all data, oldest first.
+// Months returns the months found in the names of the data root's entries, oldest first.
 func (b Bank) Months() (months []Month, err error) {
 	if !b.ByMonth() {
 		return nil, nil
@@ -95,11 +95,11 @@ func (b Bank) Months() (months []Month, err error) {
 	return slices.Compact(months), err
 }
 
-// dataRoot returns the folder that has the data of all months.
+// dataRoot returns the folder that contains every month's data.
 func (b Bank) dataRoot() string { return filepath.Dir(b.dataParts()[0]) }
 
-// DataFolders returns the folder of a month's data and all that are named after it: those that were
-// set aside, people's copies, and the hidden ones of killed calls.
+// DataFolders returns month m's data folder and its related siblings: data set aside, users'
+// copies, and hidden folders left by killed invocations.
 func (b Bank) DataFolders(m Month) ([]string, error) {
 	parent, base := filepath.Split(b.DataDir(m))
 	paths, err := list(filepath.Clean(parent))
@@ -117,8 +117,8 @@ func (b Bank) HasScores(session string) bool {
 	return Exists(filepath.Join(b.RunDir(session), scoresFile))
 }
 
-// LocalDir returns the folder of a month's local report. It is one level below those of the
-// sessions, where no reader of their results looks.
+// LocalDir returns the folder of a month's local report. It is nested one level deeper than session
+// results, so that it is not mistaken for one.
 func (b Bank) LocalDir(m Month) string { return filepath.Join(b.Scores, localFolder, string(m)) }
 
 // LocalPage returns the path of a month's local report, or "" if there is none.
@@ -129,13 +129,13 @@ func (b Bank) LocalPage(m Month) string {
 	return ""
 }
 
-// OutcomesFile returns the path of the copy of the last readable outcomes.
+// OutcomesFile returns the path of the last good copy of the bank's alert outcomes.
 func (b Bank) OutcomesFile() string { return filepath.Join(b.State, b.Name+".outcomes.json") }
 
-// ForgottenFile returns the path of the record of the forgotten months.
+// ForgottenFile returns the path of the file listing the months erased by "riskprop forget".
 func (b Bank) ForgottenFile() string { return filepath.Join(b.State, b.Name+".forgotten.json") }
 
-// HeadsFile returns the path of the saved heads of a log.
+// HeadsFile returns the path of the file that archives the named log's signed heads.
 func (b Bank) HeadsFile(log string) string {
 	return filepath.Join(b.State, b.Name+".retired", log+".rpheads")
 }
@@ -146,7 +146,7 @@ func Exists(path string) bool {
 	return err == nil
 }
 
-// list returns the paths in a folder, which may be missing.
+// list returns the paths of dir's entries, or nil if dir does not exist.
 func list(dir string) (paths []string, err error) {
 	entries, err := readDir(dir)
 	for _, entry := range entries {
@@ -155,7 +155,8 @@ func list(dir string) (paths []string, err error) {
 	return paths, err
 }
 
-// readDir is [os.ReadDir] for a folder that may be missing. A dangling link is an error.
+// readDir is like [os.ReadDir], but treats a missing folder as empty. A dangling symlink is an
+// error.
 func readDir(dir string) ([]fs.DirEntry, error) {
 	entries, err := os.ReadDir(dir)
 	if _, missing := os.Lstat(dir); errors.Is(missing, fs.ErrNotExist) {
@@ -164,7 +165,7 @@ func readDir(dir string) ([]fs.DirEntry, error) {
 	return entries, err
 }
 
-// readSmall reads a record, unless it is too large to be one, or would block.
+// readSmall reads a file of at most limit bytes. It rejects non-regular files, which could block.
 func readSmall(path string, limit int64) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() || info.Size() > limit {

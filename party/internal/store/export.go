@@ -2,13 +2,14 @@ package store
 
 import "encoding/json"
 
-// ExportFile is what a bank has seen of one file of an export.
+// ExportFile records the observed versions of one export file.
 type ExportFile struct {
-	Size int64  `json:"size"` // these three as last seen
-	Time int64  `json:"time"` // in Unix nanoseconds
-	Hash string `json:"hash"`
+	Size int64  `json:"size"` // last observed size in bytes
+	Time int64  `json:"time"` // last observed modification time, in Unix nanoseconds
+	Hash string `json:"hash"` // last observed content hash
 
-	// Times has the modification time with which each content was first seen, by hash.
+	// Times maps each content hash to the file's modification time when that content was first
+	// seen.
 	Times map[string]int64 `json:"times"`
 }
 
@@ -20,8 +21,8 @@ type exportRecord struct {
 
 func (b Bank) exportFile(m Month) string { return b.stateFile(string(m), ".export.json") }
 
-// ReadExport returns what the bank has seen of a month's export, by file name. A damaged record
-// counts as none.
+// ReadExport returns the recorded state of month m's export files, by name, or nil if the record is
+// missing or damaged.
 func (b Bank) ReadExport(m Month) map[string]ExportFile {
 	var r exportRecord
 	text, _ := readSmall(b.exportFile(m), 64<<20)
@@ -33,6 +34,6 @@ func (b Bank) ReadExport(m Month) map[string]ExportFile {
 
 // WriteExport replaces the record of a month's export.
 func (b Bank) WriteExport(m Month, files map[string]ExportFile) error {
-	text, _ := json.Marshal(exportRecord{1, files}) // texts and numbers can be encoded
+	text, _ := json.Marshal(exportRecord{1, files}) // cannot fail for strings and integers
 	return Write(b.exportFile(m), text)
 }

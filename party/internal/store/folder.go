@@ -12,12 +12,12 @@ import (
 	"riskprop/bus/disk"
 )
 
-// ErrLocked says that another process has a lock.
+// ErrLocked is returned when another process holds the lock.
 var ErrLocked = errors.New("locked by another riskprop process: try again in a moment")
 
 func (b Bank) lockFile(key string) string { return filepath.Join(b.State, "."+b.Name+"-"+key+".lock") }
 
-// Lock keeps other calls from changing a month's folders, until unlock is called.
+// Lock prevents other invocations from changing month m's folders until unlock is called.
 func (b Bank) Lock(m Month) (unlock func(), err error) { return b.lock(string(m)) }
 
 func (b Bank) lock(key string) (unlock func(), err error) {
@@ -29,13 +29,14 @@ func (b Bank) lock(key string) (unlock func(), err error) {
 		return nil, fmt.Errorf("%w: set state in the configuration to a writable folder", err)
 	}
 	if alone, err := disk.Lock(file); !alone {
-		_ = file.Close() // nothing was written
+		_ = file.Close() // nothing was written, so no data can be lost
 		return nil, cmp.Or(err, ErrLocked)
 	}
 	return func() { _ = disk.UnlockAndClose(file) }, nil
 }
 
-// The hidden folders beside a month's data. Release 0.3.0 left unfinished data in the second.
+// Suffixes of the hidden folders next to a month's data. Release 0.3.0 left unfinished data in
+// discardedFolder.
 const (
 	replacedFolder  = "replaced"
 	discardedFolder = "preparing"
@@ -46,8 +47,8 @@ func (b Bank) hiddenDir(m Month, purpose string) string {
 	return filepath.Join(filepath.Dir(b.DataDir(m)), "."+b.Name+"."+purpose)
 }
 
-// Replace moves a folder to the place of a month's data. The caller has the month's lock, and calls
-// [Bank.Settle] afterwards.
+// Replace installs the given folder as month m's data, moving the old one aside. The caller must
+// hold the month's lock and call [Bank.Settle] afterwards.
 func (b Bank) Replace(m Month, with string) error {
 	dir := b.DataDir(m)
 	if err := os.Rename(dir, b.hiddenDir(m, replacedFolder)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -59,14 +60,15 @@ func (b Bank) Replace(m Month, with string) error {
 	return disk.SyncFolder(filepath.Dir(dir))
 }
 
-// Unsettled reports whether a killed call has left work for [Bank.Settle].
+// Unsettled reports whether an interrupted invocation left folders for [Bank.Settle] to clean up.
 func (b Bank) Unsettled(m Month) bool {
 	return Exists(b.hiddenDir(m, replacedFolder)) || Exists(b.hiddenDir(m, discardedFolder))
 }
 
-// Settle disposes of the folder that [Bank.Replace] has moved away, also after a kill. It comes back
-// if no other has taken its place. It is set aside for the audit of a run or of a failed attempt,
-// whose session is then returned. Otherwise it is deleted, and people's files move to the new one.
+// Settle cleans up the old folder that [Bank.Replace] moved aside, even after a crash. If no
+// replacement was installed, it restores the folder. If the folder is needed to audit a run or
+// failed attempt, it keeps it and returns that session. Otherwise it moves users' files to the new
+// folder and deletes the rest.
 func (b Bank) Settle(m Month, moved Moved) (kept string, err error) {
 	dir := b.DataDir(m)
 	old, discarded := b.hiddenDir(m, replacedFolder), b.hiddenDir(m, discardedFolder)
@@ -80,11 +82,12 @@ func (b Bank) Settle(m Month, moved Moved) (kept string, err error) {
 	switch session := cmp.Or(record.Session, record.Failed); {
 	case !Exists(dir):
 		return "", os.Rename(old, dir)
-	case record.Finished(), session != "" && !Exists(b.KeptDir(m, session)): // the session began with the first
+	// For an unfinished session, prefer data already set aside: the session began with those.
+	case record.Finished(), session != "" && !Exists(b.KeptDir(m, session)):
 		if err := moveAside(b.KeptDir(m, session), moved); err != nil {
 			return "", err
 		}
-		_ = RemoveCache(old) // no audit reads it, and it is in nobody's way
+		_ = RemoveCache(old) // audits do not need the cache, but leaving it is harmless
 		return session, os.Rename(old, b.KeptDir(m, session))
 	}
 	if err := moveForeign(old, dir); err != nil {
@@ -96,10 +99,10 @@ func (b Bank) Settle(m Month, moved Moved) (kept string, err error) {
 	return "", os.RemoveAll(discarded)
 }
 
-// keptSuffix is appended to the name of a person's file or folder that is in riskprop's way.
+// keptSuffix is appended to a user's file or folder name to resolve a name conflict.
 const keptSuffix = ".kept"
 
-// freePath appends keptSuffix to a path for as long as it is taken.
+// freePath appends keptSuffix to path until the name is unused.
 func freePath(path string) string {
 	for disk.CheckNew(path) != nil {
 		path += keptSuffix
@@ -107,10 +110,10 @@ func freePath(path string) string {
 	return path
 }
 
-// Moved is called when a person's folder was renamed, because riskprop needs its name.
+// Moved is called after a user's folder is renamed because riskprop needs its name.
 type Moved func(from, to string)
 
-// moveAside frees a path. Refusing to go on would hold up the other banks.
+// moveAside renames any existing entry at path. Failing instead would hold up the other banks.
 func moveAside(path string, moved Moved) error {
 	free := freePath(path)
 	if free == path {
@@ -123,7 +126,7 @@ func moveAside(path string, moved Moved) error {
 	return nil
 }
 
-// CheckRunOwner returns an error if the folder for a session's results has those of another bank.
+// CheckRunOwner returns an error if session's folder contains another bank's results.
 func (b Bank) CheckRunOwner(session string) error {
 	run := readRun(b.RunDir(session), (*Run).decodeHeader)
 	if run.Err == nil && run.Session == session && run.Bank != b.Name {
@@ -141,8 +144,8 @@ func (b Bank) ClaimRunDir(session string, moved Moved) error {
 	return moveAside(run.Dir, moved)
 }
 
-// moveForeign moves people's files from one folder of data to another. A name that is taken, or that
-// riskprop would read, gets a suffix.
+// moveForeign moves users' files between data folders, appending keptSuffix to names that are taken
+// or reserved by riskprop.
 func moveForeign(from, to string) error {
 	content, err := dataLayout.split(from)
 	if err != nil {
@@ -162,7 +165,7 @@ func moveForeign(from, to string) error {
 
 // KeptSessions returns the runs of a month whose data [Bank.Settle] has set aside.
 func (b Bank) KeptSessions(m Month) (sessions []string) {
-	dirs, _ := b.DataFolders(m) // preparing the month reports the error
+	dirs, _ := b.DataFolders(m) // the error is reported when the month is prepared
 	for _, dir := range dirs {
 		if record, _ := ReadRecord(dir); record.Session != "" && dir == b.KeptDir(m, record.Session) {
 			sessions = append(sessions, record.Session)
@@ -171,7 +174,7 @@ func (b Bank) KeptSessions(m Month) (sessions []string) {
 	return sessions
 }
 
-// RemoveCache deletes the cache in a folder of data.
+// RemoveCache deletes the cache in the data folder dir.
 func RemoveCache(dir string) error {
 	content, err := cacheLayout.split(CacheDir(dir))
 	if err != nil || content.Own == nil {
@@ -180,8 +183,8 @@ func RemoveCache(dir string) error {
 	return content.Remove()
 }
 
-// ReplaceLocal replaces a month's local report, or without files removes it. A kill may leave some
-// files of one report, but never a mix of two, and a page only beside all other files.
+// ReplaceLocal replaces month m's local report, or removes it if files is nil. A crash may leave a
+// partial report, but never a mix of two, or the HTML page without the other files.
 func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
 	dir := b.LocalDir(m)
 	if run := ReadRun(dir); run.Err == nil && (run.Local == nil || run.Bank != b.Name) {
@@ -196,7 +199,7 @@ func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
 		return old.Remove()
 	}
 	stage, remove, err := disk.Stage(dir)
-	if errors.Is(err, fs.ErrNotExist) { // another month has just removed the parent
+	if errors.Is(err, fs.ErrNotExist) { // another month's invocation just removed the parent folder
 		stage, remove, err = disk.Stage(dir)
 	}
 	if err != nil {

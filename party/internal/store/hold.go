@@ -10,7 +10,8 @@ import (
 	"riskprop/bus/disk"
 )
 
-// A hold is a file NAME-MONTH.hold. Its content is only for people, so that no damage can end it.
+// A hold is a file NAME-MONTH.hold that protects a month from deletion. Its content is not parsed,
+// so corruption cannot lift the hold.
 const holdSuffix = ".hold"
 
 // Holds returns the months that must not be deleted, oldest first.
@@ -23,7 +24,7 @@ func (b Bank) Holds() ([]string, error) {
 	return slices.Sorted(maps.Keys(files)), nil
 }
 
-// Hold keeps a month from being deleted. It leaves an earlier hold as it is.
+// Hold protects month from deletion. An existing hold is left unchanged.
 func (b Bank) Hold(month string) error {
 	path := b.stateFile(month, holdSuffix)
 	if Exists(path) {
@@ -32,7 +33,7 @@ func (b Bank) Hold(month string) error {
 	return Write(path, fmt.Appendf(nil, "held since %s\n", time.Now().UTC().Format(time.RFC3339)))
 }
 
-// Lift ends the hold of a month.
+// Lift removes the hold on month.
 func (b Bank) Lift(month string) error {
 	if err := os.Remove(b.stateFile(month, holdSuffix)); err != nil {
 		return err
@@ -40,5 +41,6 @@ func (b Bank) Lift(month string) error {
 	return disk.SyncFolder(b.State)
 }
 
-// LockHolds keeps other calls from deleting months or changing holds, until unlock is called.
+// LockHolds prevents other invocations from deleting months or changing holds until unlock is
+// called.
 func (b Bank) LockHolds() (unlock func(), err error) { return b.lock("holds") }

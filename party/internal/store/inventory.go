@@ -12,12 +12,13 @@ import (
 	"riskprop/schema"
 )
 
-// Inventory lists what a bank has of some months, and its results without a month. It counts a
-// folder as riskprop's only if the record in it, or a watermark, names that very folder.
+// Inventory lists the bank's files for the months selected by include, plus results that have no
+// month. It relies on a folder's record or a watermark naming that exact folder to tell riskprop's
+// folders from users' copies.
 //
-// The items are in the order of deletion, in which no folder outlasts the watermark that names it.
-// The records of sent scores are left out: they name no account, and show a session that the log
-// has lost.
+// Items are in deletion order: each folder precedes the watermark that identifies it. Records of
+// sent scores are omitted, because they name no account and can reveal that the log has lost a
+// session.
 func (b Bank) Inventory(concerns func(Month) bool) ([]Item, error) {
 	v := inventory{Bank: b, concerns: concerns, months: make(map[string]Month)}
 	months, err := b.Months()
@@ -38,7 +39,7 @@ func (b Bank) Inventory(concerns func(Month) bool) ([]Item, error) {
 type inventory struct {
 	Bank
 	concerns func(Month) bool
-	months   map[string]Month // of the stored runs, by session
+	months   map[string]Month // month of each stored run, by session
 	items    []Item
 	errs     []error
 }
@@ -59,8 +60,8 @@ func (v *inventory) addForeign(m Month, path string) {
 	v.items = append(v.items, foreignItem(m, path))
 }
 
-// spareRenamed gives up each folder whose link leads into one that is listed as foreign. A person has
-// renamed it, and what is listed as staying must stay.
+// protectRenamed marks an item as foreign if it resolves, through a symlink, into a foreign folder.
+// A user renamed that folder, and anything listed as foreign must not be deleted.
 func (v *inventory) spareRenamed() {
 	foreign := make(map[string]string) // the resolved path of each foreign folder
 	for _, item := range v.items {
@@ -81,8 +82,8 @@ func (v *inventory) spareRenamed() {
 	}
 }
 
-// dropOverlaps removes the foreign items that are riskprop's after all, or listed twice. They arise
-// if the data, the results and the state share a folder, since each search sees the others' files.
+// dropOverlaps removes foreign items that are duplicates or contain riskprop's own files. These
+// arise when data, results and state share a folder, because each scan sees the others' files.
 func (v *inventory) dropOverlaps() {
 	known, _ := v.SentFiles() // addState has reported the error
 	for _, item := range v.items {
@@ -99,19 +100,19 @@ func (v *inventory) dropOverlaps() {
 	})
 }
 
-// hasBegun reports whether the bank has a watermark of a propagation.
+// hasBegun reports whether the bank has a valid propagation watermark for session.
 func (v *inventory) hasBegun(session string) bool {
 	_, err := v.Watermark(schema.Propagate, session).Read()
 	return err == nil && schema.ValidateSession(session) == nil
 }
 
-// isEmpty reports whether a folder has nothing but staging folders, as after a kill.
+// isEmpty reports whether dir is empty apart from staging folders, which a crash can leave behind.
 func isEmpty(dir string) bool {
 	item, err := layout{}.split(dir)
 	return err == nil && item.Foreign == nil
 }
 
-// addData adds the folders of a month's data, and all that lies beside them or their parents.
+// addData adds month m's data folders, along with their siblings and those of their parents.
 func (v *inventory) addData(m Month) {
 	main := v.DataDir(m)
 	for dir := main; dir != v.dataRoot() && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
@@ -137,7 +138,7 @@ func (v *inventory) addData(m Month) {
 }
 
 func (v *inventory) isData(m Month, dir string) bool {
-	record, _ := ReadRecord(dir) // a damaged one shows nothing
+	record, _ := ReadRecord(dir) // a damaged record is treated as missing
 	session, kept := strings.CutPrefix(dir, v.KeptDir(m, ""))
 	if kept && session != "" {
 		return record.Session == session || record.Failed == session || (isEmpty(dir) && v.hasBegun(session))
@@ -154,12 +155,15 @@ func (v *inventory) addRuns() {
 		named := MonthOf(name, "")
 		m := cmp.Or(r.Month(), named)
 		own := r.Bank == v.Name
-		joint := r.Dir == v.RunDir(name) && isFolder(r.Dir) && ((own && r.inPlace()) || (r.Err != nil && v.hasBegun(name)))
+		atRunDir := r.Dir == v.RunDir(name) && isFolder(r.Dir)
+		ownInPlace := own && r.inPlace()
+		joint := atRunDir && (ownInPlace || (r.Err != nil && v.hasBegun(name)))
 		if joint {
 			v.months[name] = m
 		}
+		unidentified := r.Err != nil && !shared && !strings.HasPrefix(name, ".")
 		switch {
-		case m == "" && (own || (r.Err != nil && !shared && !strings.HasPrefix(name, "."))):
+		case m == "" && (own || unidentified):
 			v.addForeign(m, r.Dir)
 		case !v.concerns(m) && v.concerns(named) && !joint:
 			v.addForeign(named, r.Dir)
@@ -183,7 +187,7 @@ func (v *inventory) addState() {
 			v.addWhole(m, w.Path)
 		}
 	}
-	paths, _ := list(filepath.Clean(v.State)) // Watermarks has failed too
+	paths, _ := list(filepath.Clean(v.State)) // Watermarks already reported any error
 	for _, path := range paths {
 		m := MonthOf(strings.TrimPrefix(strings.TrimPrefix(filepath.Base(path), "."), v.Name), "")
 		info, err := os.Lstat(path)
@@ -196,13 +200,13 @@ func (v *inventory) addState() {
 	}
 }
 
-// Sweep removes the temporary files that killed calls have left in riskprop's folders.
+// Sweep removes temporary files left in riskprop's folders by killed invocations.
 func (b Bank) Sweep() error {
 	dirs := []string{b.State, b.Scores}
 	if b.Scores != "" {
 		dirs = append(dirs, b.LocalDir(""))
 	}
-	months, _ := b.Months() // what cannot be listed cannot be swept
+	months, _ := b.Months() // best effort: skip months that cannot be listed
 	for _, m := range months {
 		dirs = append(dirs, filepath.Dir(b.DataDir(m)))
 	}
@@ -221,8 +225,8 @@ func (b Bank) Sweep() error {
 	return errors.Join(errs...)
 }
 
-// Erase deletes riskprop's files of some months, and returns their inventory. A failure stops only
-// its own month, and leaves what a later call needs to go on.
+// Erase deletes riskprop's files for the months selected by include and returns their inventory. If
+// a deletion fails, the rest of that month is kept so that a later invocation can resume.
 func (b Bank) Erase(concerns func(Month) bool) ([]Item, error) {
 	errs := []error{b.Sweep()}
 	items, err := b.Inventory(concerns)

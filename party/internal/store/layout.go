@@ -10,21 +10,22 @@ import (
 	"riskprop/bus/disk"
 )
 
-// UnscaledFile keeps the mapping's scores beside the scaled ones, for a repeat without the export.
+// UnscaledFile stores the mapping's scores before scaling, so that a month can be repeated without
+// its export.
 const UnscaledFile = "unscaled.csv"
 
-// layout lists the files that riskprop writes into one kind of folder. They are deleted from the
-// last to the first, so that the record still identifies the folder after a kill.
+// layout lists the files that riskprop writes to one kind of folder. They are deleted in reverse
+// order, so that the record, listed first, still identifies the folder after a crash.
 type layout []string
 
 const (
 	cacheFolder = ".riskprop-cache"
 	localPage   = "local-report.html"
-	labelsLink  = "labels.csv" // release 0.3.0 linked to the labels from each folder of data
+	labelsLink  = "labels.csv" // symlink that release 0.3.0 created in each data folder
 )
 
 var (
-	// PreparedFiles are those that prepare writes, as far as the export has their content.
+	// PreparedFiles lists the files that "riskprop prepare" may write, depending on the export.
 	PreparedFiles = []string{"accounts.csv", "transactions.csv", "margin.csv", "adjacent.csv", "totals.json"}
 
 	dataLayout  = slices.Concat(layout{recordFile}, PreparedFiles, layout{"reasons.csv", UnscaledFile, cacheFolder})
@@ -34,21 +35,22 @@ var (
 	localLayout = layout{runFile, "local-scores.csv", "local-alerts.json", "local-earned.json", "local-cases.csv",
 		"local-cases.graphml", localPage}
 
-	// temporary captures the final name from a temporary one of package disk, of any release.
+	// temporary matches the temporary file names used by any release of package disk. Group 1 is
+	// the final name.
 	temporary = regexp.MustCompile(`^\.(.+?)(\.riskprop-[A-Z2-7]{10}\.(tmp|lock)|(\.\d+)?\.tmp)$`)
 	staging   = regexp.MustCompile(`^\.stage\.riskprop-[A-Z2-7]{10}\.(tmp|lock)$`)
 )
 
-// CacheDir returns the folder of the cache in a folder of data.
+// CacheDir returns the cache folder inside the data folder dir.
 func CacheDir(dir string) string { return filepath.Join(dir, cacheFolder) }
 
-// Item is a file or folder, divided by who wrote it.
+// Item is a file or folder, with its contents classified as riskprop's own or foreign.
 type Item struct {
 	Month   Month
 	Path    string
-	Own     []string // what riskprop wrote, in the order of deletion
-	Bytes   int64    // of Own
-	Foreign []string // all else: entries of the folder, or Path itself
+	Own     []string // paths that riskprop wrote, in deletion order
+	Bytes   int64    // total size of the files in Own
+	Foreign []string // paths that riskprop did not write; may be Path itself
 }
 
 func foreignItem(m Month, path string) Item {
@@ -57,8 +59,8 @@ func foreignItem(m Month, path string) Item {
 
 func (i Item) isForeign() bool { return slices.Contains(i.Foreign, i.Path) }
 
-// split divides the entries of a folder that riskprop made. It leaves out staging folders, which
-// only a sweep can tell from those in use.
+// classify separates dir's entries into riskprop's own and foreign ones. It omits staging folders,
+// because only [disk.Sweep] can tell whether they are in use.
 func (l layout) split(dir string) (Item, error) {
 	item := Item{Path: dir}
 	entries, err := readDir(dir)
@@ -88,7 +90,8 @@ func (l layout) split(dir string) (Item, error) {
 	return item, err
 }
 
-// place returns the index of a file, or for a temporary one the index after the last.
+// index returns the position of path's base name in l, or len(l) for unlisted names such as
+// temporary files.
 func (l layout) place(path string) int {
 	if at := slices.Index(l, filepath.Base(path)); at >= 0 {
 		return at
@@ -96,10 +99,11 @@ func (l layout) place(path string) int {
 	return len(l)
 }
 
-// size returns the size of the files in and below some paths.
+// size returns the total size of the regular files at or below paths.
 func size(paths []string) (bytes int64) {
 	for _, path := range paths {
-		_ = filepath.Walk(path, func(_ string, info fs.FileInfo, err error) error { // the size is only shown
+		// The size is only for display, so errors are ignored.
+		_ = filepath.Walk(path, func(_ string, info fs.FileInfo, err error) error {
 			if err == nil && info.Mode().IsRegular() {
 				bytes += info.Size()
 			}
@@ -123,7 +127,7 @@ func (i Item) Remove() error {
 	return disk.SyncFolder(filepath.Dir(i.Path))
 }
 
-// removeIfEmpty removes an empty folder. A link to one, and a mount point, stay.
+// removeIfEmpty removes dir if it is empty and is not a symlink or mount point.
 func removeIfEmpty(dir string) {
 	if info, err := os.Lstat(dir); err == nil && info.IsDir() {
 		_ = os.Remove(dir)
@@ -135,7 +139,7 @@ func isFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// resolve returns an absolute path without links, or "" if it leads nowhere.
+// resolve returns the absolute path with symlinks resolved, or "" on failure.
 func resolve(path string) string {
 	path, _ = filepath.Abs(path)
 	path, _ = filepath.EvalSymlinks(path)

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	maxMark     = 4096 // bytes of a watermark, or of a record of sent scores
+	maxMark     = 4096 // maximum size in bytes of a watermark or Sent file
 	sentVersion = 1
 )
 
@@ -41,18 +41,18 @@ type Watermark struct {
 	Path, Kind, Session string
 
 	Log        string
-	Round      int      // the last in which the member has written
-	Transcript [32]byte // before that round
+	Round      int      // last round in which the member wrote
+	Transcript [32]byte // transcript hash before Round
 }
 
 const watermarkSuffix = ".watermark"
 
-// Watermark returns the watermark of a session, not yet read.
+// Watermark locates the watermark of a session. Call [Watermark.Read] to load it.
 func (b Bank) Watermark(kind, session string) Watermark {
 	return Watermark{Path: b.stateFile(kind+"-"+session, watermarkSuffix), Kind: kind, Session: session}
 }
 
-// Watermarks returns all watermarks, sorted by path and not yet read.
+// Watermarks lists all watermarks, sorted by path, without reading their files.
 func (b Bank) Watermarks() (all []Watermark, err error) {
 	files, err := b.stateFiles(watermarkSuffix)
 	for _, key := range slices.Sorted(maps.Keys(files)) {
@@ -63,7 +63,7 @@ func (b Bank) Watermarks() (all []Watermark, err error) {
 	return all, err
 }
 
-// Read returns the watermark with the content of its file.
+// Read returns a copy of w filled in from its file.
 func (w Watermark) Read() (Watermark, error) {
 	text, err := readSmall(w.Path, maxMark)
 	if err != nil {
@@ -78,7 +78,7 @@ func (w Watermark) Read() (Watermark, error) {
 	return w, nil
 }
 
-// Write replaces the file.
+// Write atomically saves w to w.Path.
 func (w Watermark) Write() error {
 	return Write(w.Path, fmt.Appendf(nil, "%s %d %x\n", w.Log, w.Round, w.Transcript))
 }
@@ -88,22 +88,22 @@ type Sent struct {
 	Version    int    `json:"version"`
 	Covers     string `json:"covers"`
 	Session    string `json:"session"`
-	Log        string `json:"log,omitempty"`        // a stored result does not tell it
-	Transcript string `json:"transcript,omitempty"` // before the scores; only the run itself tells it
-	MaxRuns    int    `json:"max_runs"`             // the limit that applied; 0: none
+	Log        string `json:"log,omitempty"`        // log name; empty if reconstructed from stored results
+	Transcript string `json:"transcript,omitempty"` // transcript hash before scores were sent; empty if reconstructed
+	MaxRuns    int    `json:"max_runs"`             // run limit in force, or 0 for no limit
 }
 
 const sentSuffix = ".sent"
 
-// SentFile returns the path of a record. The numbers begin with 1.
+// SentFile returns the path of a [Sent] record. Numbering starts at 1.
 func (b Bank) SentFile(covers string, number int) string {
-	if !Month(covers).Valid() { // any text
+	if !Month(covers).Valid() { // hash arbitrary text to get a safe file name
 		covers = fmt.Sprintf("%.8x", sha256.Sum256([]byte(covers)))
 	}
 	return b.stateFile(covers+"-"+strconv.Itoa(number), sentSuffix)
 }
 
-// SentFiles returns the paths of all records, sorted.
+// SentFiles returns the sorted paths of all [Sent] records.
 func (b Bank) SentFiles() ([]string, error) {
 	files, err := b.stateFiles(sentSuffix)
 	return slices.Sorted(maps.Values(files)), err
@@ -142,7 +142,7 @@ func (b Bank) SentRecords(covers string) (records []Sent, next string, err error
 	return records, b.SentFile(covers, free), nil
 }
 
-// ReadSent reads one record.
+// ReadSent reads and validates the [Sent] record at path.
 func ReadSent(path string) (s Sent, err error) {
 	text, err := readSmall(path, maxMark)
 	if err != nil {
@@ -162,9 +162,9 @@ func errDamagedSent(path string) error {
 	return fmt.Errorf("%s is damaged: restore it from a backup, or see docs/configuration.md", path)
 }
 
-// Create writes the record. If the path is taken, the error wraps fs.ErrExist.
+// Create writes s to a new file. If path exists, the error wraps [fs.ErrExist].
 func (s Sent) Create(path string) error {
 	s.Version = sentVersion
-	text, _ := json.Marshal(s) // strings and numbers
+	text, _ := json.Marshal(s) // cannot fail for strings and integers
 	return disk.Create(path, append(text, '\n'), disk.Secret)
 }

@@ -6,7 +6,7 @@ import (
 	"riskprop/party/dates"
 )
 
-// Month is a calendar month such as 2026-11, or "" for none. Months sort as their texts do.
+// Month is a calendar month such as 2026-11, or "" for none. String order is chronological.
 type Month string
 
 // Valid reports whether m names a month.
@@ -26,14 +26,14 @@ func (m Month) Earlier(n int) (months []Month) {
 	return months
 }
 
-// HistoryMonths is how many earlier months serve a month for comparison and training.
+// HistoryMonths is the number of earlier months used for comparison and training.
 const HistoryMonths = 12
 
 // History returns the [HistoryMonths] months before m, the latest first.
 func (m Month) History() []Month { return m.Earlier(HistoryMonths) }
 
-// MonthOf returns the month of a session: covers if that is one, or else the one in its id. It
-// returns "" if the id has none, or several.
+// MonthOf returns a session's month: covers if it is a valid month, otherwise the month embedded in
+// id. It returns "" if id contains no month or conflicting ones.
 func MonthOf(id, covers string) (month Month) {
 	if Month(covers).Valid() {
 		return Month(covers)

@@ -15,10 +15,10 @@ import (
 
 const recordFile = "monthly.json"
 
-// RecordFile returns the path of the record in a folder of data.
+// RecordFile returns the path of monthly.json in dir.
 func RecordFile(dir string) string { return filepath.Join(dir, recordFile) }
 
-// ReadRecord returns the record of a folder of data, or the zero value if it has none.
+// ReadRecord reads and validates monthly.json in dir. A missing file yields the zero Record.
 func ReadRecord(dir string) (step.Record, error) {
 	r, err := PeekRecord(dir)
 	invalid := func(session string) bool { return session != "" && schema.ValidateSession(session) != nil }
@@ -34,7 +34,7 @@ func ReadRecord(dir string) (step.Record, error) {
 	return r, nil
 }
 
-// PeekRecord is [ReadRecord] without the checks, for readers of results that need only a setting.
+// PeekRecord is like [ReadRecord] but skips validation, for callers that need only a setting.
 func PeekRecord(dir string) (r step.Record, err error) {
 	data, err := disk.ReadText(RecordFile(dir))
 	if err == nil {
@@ -43,18 +43,18 @@ func PeekRecord(dir string) (r step.Record, err error) {
 	return r, err
 }
 
-// WriteRecord replaces the record of a folder of data.
+// WriteRecord replaces monthly.json in dir.
 func WriteRecord(dir string, r step.Record) error {
 	r.Version = 1
-	data, _ := json.MarshalIndent(r, "", "  ") // texts and numbers can be encoded
+	data, _ := json.MarshalIndent(r, "", "  ") // cannot fail for these field types
 	return Write(RecordFile(dir), data)
 }
 
-// Write replaces a record at once. Several calls may write it at the same time.
+// Write atomically replaces the file at path. Concurrent writers are allowed.
 func Write(path string, data []byte) error {
 	out := disk.Output{Dir: filepath.Dir(path), Private: true, Shared: true}
 	return out.Write(disk.File{Path: filepath.Base(path), Data: data})
 }
 
-// Digest returns the SHA-256 of some data, in the form in which records store it.
+// Digest returns the hex-encoded SHA-256 of data, as stored in records.
 func Digest(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }

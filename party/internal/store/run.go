@@ -21,14 +21,14 @@ const (
 	localFolder = "local"
 )
 
-// Run is an entry among a bank's results, with the keys of its run.json that tell runs apart.
+// Run describes an entry in a bank's results folder, using the identifying fields of its run.json.
 type Run struct {
 	Dir string `json:"-"`
 	Err error  `json:"-"` // wraps fs.ErrNotExist if there is no run.json
 
-	// The header.
+	// Header fields, which [RunHeaders] decodes.
 	Bank       string
-	Session    string // empty if the bank has computed alone
+	Session    string // empty if computed without the other banks
 	Consortium string
 	Parameters map[string]string
 
@@ -43,14 +43,14 @@ type Run struct {
 	Data struct{ Digest string }
 }
 
-// Runs reads every entry of a folder, which may be missing.
+// Runs returns a Run for each entry of dir. A missing dir is treated as empty.
 func Runs(dir string) ([]Run, error) { return readRuns(dir, (*Run).decode) }
 
-// RunHeaders is [Runs] for the headers alone, since the rest of a run.json grows with the data. It
-// does not notice damage after the header.
+// RunHeaders is like [Runs] but decodes only the header fields, because the rest of run.json grows
+// with the data. It does not detect damage after the header.
 func RunHeaders(dir string) ([]Run, error) { return readRuns(dir, (*Run).decodeHeader) }
 
-// AllRuns is [Runs] for a bank's folder of results, including the local reports.
+// AllRuns is like [Runs] but includes local reports.
 func AllRuns(dir string) ([]Run, error) {
 	local := filepath.Join(dir, localFolder)
 	runs, err := Runs(dir)
@@ -59,11 +59,11 @@ func AllRuns(dir string) ([]Run, error) {
 	return append(runs, reports...), cmp.Or(err, localErr)
 }
 
-// Results is [AllRuns] for the bank's own folder.
+// Results returns all runs and local reports in b.Scores.
 func (b Bank) Results() ([]Run, error) { return AllRuns(b.Scores) }
 
-// ScoresOf returns the folder of results to which a path belongs: its parent, or for a local report
-// the folder above that.
+// ScoresOf returns the results folder containing the path run: its parent, or its grandparent for a
+// local report.
 func ScoresOf(run string) string {
 	parent := filepath.Dir(run)
 	if filepath.Base(parent) == localFolder && Month(filepath.Base(run)).Valid() {
@@ -107,7 +107,7 @@ func (r *Run) decodeHeader(d *json.Decoder) error {
 	}
 	_, err := d.Token() // the opening brace
 	for err == nil && len(wanted) > 0 && d.More() {
-		key, _ := d.Token() // Decode fails too
+		key, _ := d.Token() // Decode below reports any error
 		err = d.Decode(cmp.Or[any](wanted[key], new(json.RawMessage)))
 		delete(wanted, key)
 	}
@@ -117,7 +117,7 @@ func (r *Run) decodeHeader(d *json.Decoder) error {
 // File returns the path of run.json.
 func (r Run) File() string { return filepath.Join(r.Dir, runFile) }
 
-// Path returns the path of another file of the run, by its name in a joint one.
+// Path returns the path of the named result file, adding the prefix "local-" for a local report.
 func (r Run) Path(name string) string {
 	if r.Local != nil {
 		name = "local-" + name
@@ -128,7 +128,7 @@ func (r Run) Path(name string) string {
 // Missing reports whether the entry has no run.json.
 func (r Run) Missing() bool { return errors.Is(r.Err, fs.ErrNotExist) }
 
-// Covers returns the parameter covers, which may be any text.
+// Covers returns the run's "covers" parameter, which need not be a month.
 func (r Run) Covers() string { return r.Parameters["covers"] }
 
 // MaxRuns returns the parameter max_runs, or 0 without a limit.
@@ -137,7 +137,7 @@ func (r Run) MaxRuns() int {
 	return max(limit, 0)
 }
 
-// Month returns the month of a run. Without a readable run.json, the folder's name stands in.
+// Month returns the run's month, taken from the folder name if run.json is unreadable.
 func (r Run) Month() Month {
 	if r.Err != nil {
 		return MonthOf(filepath.Base(r.Dir), "")
@@ -154,24 +154,24 @@ func (r Run) Written() time.Time {
 	return info.ModTime()
 }
 
-// inPlace reports whether the folder is named after its session, which a person's copy is not.
+// inPlace reports whether the folder is named after its session, unlike a user's copy.
 func (r Run) inPlace() bool { return r.Session == filepath.Base(r.Dir) }
 
-// Compare orders the runs of one month. The greatest is the month's current run: that with the
-// highest [Run.Rank], and then with the highest max_runs, which each repeat raises. The times of files
-// count only after that, since a restore may not keep them.
+// Compare orders a month's runs so that the current run is the greatest. It compares [Run.Rank],
+// then max_runs, which each repeat raises. Modification times only break ties, because restoring a
+// backup may change them.
 func Compare(a, b Run) int {
 	return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(a.MaxRuns(), b.MaxRuns()),
 		a.Written().Compare(b.Written()), cmp.Compare(a.Dir, b.Dir))
 }
 
-// Rank puts a joint run with scores above any other, one in its own folder above a person's copy, and
-// then one that is not superseded above one that is.
+// Rank returns the run's precedence; higher is preferred. The criteria, in order, are being a joint
+// run with scores, not being a user's copy, and not being superseded.
 func (r Run) Rank() int {
 	switch {
 	case r.Written().IsZero(), r.Err == nil && r.Session == "":
 		return 0
-	case r.Err != nil: // it may be the latest, and an earlier run must not pass for that
+	case r.Err != nil: // an unreadable run may be the latest, so it must outrank the others
 		return 5
 	}
 	rank := 1
@@ -184,7 +184,8 @@ func (r Run) Rank() int {
 	return rank
 }
 
-// CurrentRun returns the current one of a month's finished runs. Its Dir is empty if there is none.
+// CurrentRun returns the greatest of month m's finished runs according to [Compare]. Its Dir is
+// empty if there is none.
 func (b Bank) CurrentRun(m Month) (Run, error) {
 	runs, err := Runs(b.Scores)
 	runs = slices.DeleteFunc(runs, func(r Run) bool {
