@@ -11,38 +11,38 @@ import (
 	"riskprop/party/parallel"
 )
 
-// list keeps the payments one by one, with all banks.
+// paymentList collects individual payments, including those with non-member banks.
 type list struct {
 	*reader
 	*Payments
 	kinds map[string]uint16
 
-	// report is set if the payments go with a ledger. They then include withdrawals and all that its
-	// accounts have received, and nothing that the ledger accepts is an error.
+	// forReport is set if the payments accompany a ledger. They then include withdrawals and all
+	// income of its accounts, and no row that the ledger accepts causes an error.
 	report bool
-	// differs is set by a row that a list without report would refuse or take in another way.
+	// needsReread is set if any row would be rejected or handled differently without forReport.
 	differs bool
 }
 
-// item is what a list needs of a row, beyond what the ledger does.
+// paymentFields holds the values of a row that only a paymentList needs.
 type item struct {
 	amount  fixed.Amount
 	day     float64
 	count   uint32
 	date    Date
-	flaw    string // the warning about a value that cannot be read
+	flaw    string // warning about an unparsable value, if any
 	badDate bool
 	listed  bool
 }
 
-// addList adds a list to the sinks.
+// addList adds a sink that collects individual payments.
 func (r *reader) addList(report bool) {
 	r.list = &list{reader: r, Payments: &Payments{Ledger: r.ledger, Kinds: []string{""}},
 		kinds: map[string]uint16{"": 0}, report: report}
 	r.sinks = append(r.sinks, r.list.add)
 }
 
-// opener returns an opener that also finds the further columns of single payments.
+// opener wraps open so that it also locates the day, count and date columns.
 func (p *list) opener(open opener) opener {
 	return func(f Input, columns []string, required int) (*Table, error) {
 		t, err := open(f, append(columns, paymentColumns()...), required)
@@ -52,7 +52,7 @@ func (p *list) opener(open opener) opener {
 				err))
 			return open(f, columns, required)
 		case err != nil, t.plain():
-		case p.report: // a stray quote in a column that is passed over must not cost the row
+		case p.report: // a stray quote in day, count or date must not invalidate the row
 			t.reader.Use(t.Field[:day]...)
 		default:
 			t.reader.Use(t.Field[:date]...)
@@ -61,7 +61,7 @@ func (p *list) opener(open opener) opener {
 	}
 }
 
-// parse parses a row of the transactions, with all that a list needs of it.
+// parse parses a transaction row, including its paymentFields.
 func (p *list) parse(t *Table, w *row) error {
 	if err := p.parseTransaction(t, w); err != nil {
 		return err
@@ -78,8 +78,8 @@ func (p *list) parse(t *Table, w *row) error {
 	return err
 }
 
-// parsePayment parses the source and the amount that the ledger has passed over, and decides
-// whether the row is listed.
+// parsePayment parses the source and amount, even where parseTransaction skipped them, and decides
+// whether the row belongs in the list.
 func (p *list) parsePayment(t *Table, w *row) (err error) {
 	if (w.form == withdrawal && !p.report) || (w.destination.placeholder && t.isBlank(sourceID, sourceBank)) {
 		return nil
@@ -93,10 +93,11 @@ func (p *list) parsePayment(t *Table, w *row) (err error) {
 	if w.form == withdrawal && !source.scored {
 		return nil
 	}
-	if source.scored || !p.report { // a new account would get a number, which can respell its twin
+	if source.scored || !p.report { // numbering a new account could change the case of a known id; see mergeTwin
 		w.source = source
 	}
-	// The amount is parsed aside: those that the ledger passes over must not settle its decimal mark.
+	// For a report, parse the amount with separate state: amounts that the ledger skips must not
+	// determine its decimal mark.
 	if w.item.amount, err = t.money(amount, w.currency, p.report); err != nil {
 		return err
 	}
@@ -104,10 +105,10 @@ func (p *list) parsePayment(t *Table, w *row) (err error) {
 	return nil
 }
 
-// parseTime parses the day, the count and the date. An error leaves the default.
+// parseTime parses the day, count and date. Invalid values keep their defaults.
 func (w *row) parseTime(t *Table) error {
 	toItself := w.source.scored && w.source.number == w.destination.number
-	given := func(column int) bool { // own funds need none of them
+	given := func(column int) bool { // own funds may leave these columns empty
 		return column < len(t.Columns) && t.Has(column) && (!toItself || t.Text(column) != "")
 	}
 	it := &w.item
@@ -130,7 +131,7 @@ func (w *row) parseTime(t *Table) error {
 	return err
 }
 
-// add is the sink that keeps the rows that are listed.
+// add is the sink that appends w to the list if w.item.listed is set.
 func (p *list) add(t *Table, w *row) {
 	it := &w.item
 	if it.flaw != "" {
@@ -140,7 +141,9 @@ func (p *list) add(t *Table, w *row) {
 		t.warnOnce(&p.Warnings, "a date in an unsupported format is not shown in the report: use YYYY-MM-DD")
 	}
 	likeWithdrawal := w.form != withdrawal && w.destination.number == 0 && strings.EqualFold(w.kind, Withdrawal)
-	if !it.listed || (w.source.own && !w.source.scored) || w.source.badID || w.destination.badID || likeWithdrawal {
+	unscoredPayer := w.source.own && !w.source.scored
+	hasBadID := w.source.badID || w.destination.badID
+	if !it.listed || unscoredPayer || hasBadID || likeWithdrawal {
 		p.differs = true
 	}
 	if it.listed {
@@ -152,7 +155,8 @@ func (p *list) add(t *Table, w *row) {
 	}
 }
 
-// kind returns the index of a kind, and adds it if it is new.
+// kind returns the index of name in p.Kinds, adding it if necessary. Kinds beyond maxKinds get
+// index 0.
 func (p *list) kind(name string) uint16 {
 	if name == "" {
 		return 0
@@ -165,12 +169,13 @@ func (p *list) kind(name string) uint16 {
 	return p.kinds[name]
 }
 
-// finish returns the payments, given the reader's numbers in the order of [Ledger.Numbers].
+// finish renumbers the accounts and returns the payments. final lists the reader's account numbers
+// in the order of [Ledger.Numbers].
 func (p *list) finish(final []uint32) *Payments {
 	p.addUp()
 	numbers := inverse(final)
 	for i, e := range p.endpoints {
-		if e.Bank != p.ledger.Bank && tabular.IsPlaceholder(e.ID) { // protocol 4 takes it for an account
+		if e.Bank != p.ledger.Bank && tabular.IsPlaceholder(e.ID) { // protocol 4 reads a placeholder as an account id
 			numbers[final[i]] = p.Nobody()
 		}
 	}

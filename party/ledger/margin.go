@@ -6,7 +6,7 @@ import (
 	"riskprop/crypto/fixed"
 )
 
-// margin keeps the rows of the margin file. The transactions have been read.
+// readMargin reads the margin file into r.marginRows. The transactions must be read first.
 func (r *reader) margin(f Input) error {
 	t, err := openTransactions(f, open)
 	if err != nil {
@@ -28,8 +28,9 @@ func (r *reader) margin(f Input) error {
 	return nil
 }
 
-// addMargin returns the edges and the margin of a ledger, given the rows of the margin. Their
-// amounts are zero where they are left out. Numbers are in the order of the endpoints.
+// addMargin combines edges with the margin file's rows and returns the ledger's final edges and
+// margin. Excluded rows must have a zero amount, and accounts must be numbered in sorted endpoint
+// order.
 func (r Rules) addMargin(edges, rows []link) (_, margin []link) {
 	if len(rows) == 0 {
 		return edges, nil
@@ -42,7 +43,7 @@ func (r Rules) addMargin(edges, rows []link) (_, margin []link) {
 		}
 		counts := !pair.amount.IsZero() && pair.amount.Compare(r.MinAmount) >= 0
 		listed := len(edges) > 0 && edges[0].compare(pair) == 0
-		if listed && edges[0].leftOut && counts { // a pair with a row that counts in the margin is not left out wholly
+		if listed && edges[0].leftOut && counts { // an included margin row overrides an excluded edge
 			edges, listed = edges[1:], false
 		}
 		if !listed {
@@ -52,7 +53,8 @@ func (r Rules) addMargin(edges, rows []link) (_, margin []link) {
 	return append(kept, edges...), margin
 }
 
-// parseMargin parses a row of the margin. It is void unless it can confirm another member's edge.
+// parseMargin parses a margin row. It marks the row void unless it can confirm another member's
+// edge.
 func (r *reader) parseMargin(t *Table, w *row) (err error) {
 	w.form = void
 	if w.period, err = periodOf(t); err != nil || t.isBlank(sourceID, sourceBank) { // own funds
@@ -72,11 +74,11 @@ func (r *reader) parseMargin(t *Table, w *row) (err error) {
 		return t.errorf(sourceBank, "neither account is at %s: use the margin file of this bank", r.ledger.Bank)
 	case w.source.own && (w.destination.own || !w.source.scored):
 		return nil
-	case w.destination.own && !w.destination.scored && rules.Neighbourhood: // it would have to send a score
+	case w.destination.own && !w.destination.scored && rules.Neighbourhood: // the account has no score to send
 		return nil
 	}
-	// The size of an amount matters only for a minimum amount: otherwise a cent paid just outside the
-	// period would get a score sent.
+	// The actual amount is needed only to enforce MinAmount. Without that check, a cent paid just
+	// outside the period would cause a score to be sent.
 	w.form = transfer
 	switch {
 	case slices.Contains(rules.LeaveOut, t.Text(kind)):

@@ -11,32 +11,32 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Status says how the other bank lists the pair of accounts of an edge.
+// Status describes how an edge's pair of accounts appears in the peer's ledger.
 type Status uint8
 
-// The statuses. Edges that involve no other member are Agreed.
+// Status values. Edges that involve no other member are Agreed.
 const (
-	Agreed        Status = iota // in the period, with the same amount
-	AmountDiffers               // in the period, with another amount
-	InMargin                    // only in its margin
-	Excluded                    // only with kinds that the rules leave out
-	Unlisted                    // not at all
+	Agreed        Status = iota // listed in the period with the same amount
+	AmountDiffers               // listed in the period with a different amount
+	InMargin                    // listed only in the peer's margin
+	Excluded                    // listed, but excluded by the rules
+	Unlisted                    // not listed by the peer
 )
 
 func (s Status) inPeriod() bool { return s == Agreed || s == AmountDiffers }
 
 // Matching is the result of comparing a ledger with those of the other members.
 type Matching struct {
-	Status []Status    // by entry; see [Ledger.Entry]
+	Status []Status    // indexed like [Ledger.Entry]
 	Peers  []PeerMatch // one for each other member
 
-	// Spelled has, by entry, the foreign account's id at its own bank where this ledger spells it
-	// differently. Only [Match] sets it: in a session no bank learns another's spelling.
+	// Spelled maps an entry's index to the peer's spelling of the foreign account id, if it differs
+	// from this ledger's. Only [Match] sets it: in a session, no bank learns another's spelling.
 	Spelled map[int]string
 }
 
-// PeerMatch summarizes the edges between a bank and one peer, in both directions. Each edge is in
-// one count. Money is by this bank's own amounts: it never learns the peer's.
+// PeerMatch summarizes the edges between a bank and one peer, in both directions. Each edge is
+// counted once. The totals use this bank's amounts, since it never learns the peer's.
 type PeerMatch struct {
 	Peer          string
 	Agreed        int
@@ -44,19 +44,20 @@ type PeerMatch struct {
 	InMargin      int // one bank lists the edge in the period, the other in its margin
 	OnlyHere      int
 	OnlyThere     int
-	LeftOut       int // by either bank
+	LeftOut       int // edges excluded by either bank
 
-	Money         fixed.Amount // of all edges that are not left out
-	MoneyDiffers  fixed.Amount // of those counted in AmountsDiffer
+	Money         fixed.Amount // total of all edges that are not excluded
+	MoneyDiffers  fixed.Amount // total of the edges counted in AmountsDiffer
 	MoneyOnlyHere fixed.Amount
 }
 
-// Edges returns the number of edges that either bank lists in the period, and neither leaves out.
+// Edges returns the number of edges that either bank lists in the period and neither excludes.
 func (p PeerMatch) Edges() int {
 	return p.Agreed + p.AmountsDiffer + p.InMargin + p.OnlyHere + p.OnlyThere
 }
 
-// Unmatched returns the shares of edges and of money that only one bank lists, from 0 to 1.
+// Unmatched returns the fraction of edges that only one bank lists, and the fraction of Money that
+// only this bank lists.
 func (p PeerMatch) Unmatched() (edges, money float64) {
 	if !p.Money.IsZero() {
 		money = p.MoneyOnlyHere.Float() / p.Money.Float()
@@ -64,10 +65,11 @@ func (p PeerMatch) Unmatched() (edges, money float64) {
 	return float64(p.OnlyHere+p.OnlyThere) / float64(max(1, p.Edges())), money
 }
 
-// Shared yields the entries that a session with this many periods compares with other members.
+// Shared yields the entries that involve another member and whose period is less than periods. A
+// session compares these entries.
 func (l *Ledger) Shared(periods int) iter.Seq2[int, Edge] { return l.SharedOf(periods, 0, l.Entries()) }
 
-// SharedOf yields those among the entries from ≤ i < to.
+// SharedOf is like [Ledger.Shared], but is limited to indices in [from, to).
 func (l *Ledger) SharedOf(periods, from, to int) iter.Seq2[int, Edge] {
 	return func(yield func(int, Edge) bool) {
 		for i := from; i < to; i++ {
@@ -78,8 +80,8 @@ func (l *Ledger) SharedOf(periods, from, to int) iter.Seq2[int, Edge] {
 	}
 }
 
-// Summarize returns the matching for the statuses of all entries. On input, peers count what only
-// the other banks list, in OnlyThere and LeftOut.
+// Summarize builds a Matching from the status of each entry, adding to the counts in peers. The
+// caller must already have counted the edges that only the peer lists, in OnlyThere and LeftOut.
 func (l *Ledger) Summarize(status []Status, peers []PeerMatch, periods int) Matching {
 	places := make(map[string]int)
 	for i, p := range peers {
@@ -101,7 +103,7 @@ func (l *Ledger) Summarize(status []Status, peers []PeerMatch, periods int) Matc
 	return Matching{Status: status, Peers: peers}
 }
 
-// join adds what add has counted in another summary.
+// merge adds the counts and totals of o to p, except OnlyThere.
 func (p *PeerMatch) join(o PeerMatch) {
 	p.Agreed += o.Agreed
 	p.AmountsDiffer += o.AmountsDiffer
@@ -133,8 +135,8 @@ func (p *PeerMatch) add(e Edge, status Status, margin bool) {
 	p.Money = p.Money.Add(e.Amount)
 }
 
-// Match compares the ledgers of different banks in the clear, with the result that a session
-// reaches by exchanging tags. Banks without a ledger list nothing.
+// Match compares several banks' ledgers in the clear, giving the same result as a session's
+// exchange of tags. A bank without a ledger is treated as listing no edges.
 func Match(ledgers []*Ledger) []Matching {
 	type entry struct{ ledger, index int }
 	periods, position := 1, make(map[string]int)
@@ -149,8 +151,8 @@ func Match(ledgers []*Ledger) []Matching {
 			peers[b] = append(peers[b], PeerMatch{Peer: peer.Bank})
 		}
 	}
-	var firsts []entry        // of each pair
-	var numbers idtable.Table // by key: 1 + an index in firsts
+	var firsts []entry        // first entry seen for each edge key
+	var numbers idtable.Table // maps an edge key to its index in firsts, plus 1
 	for b, l := range ledgers {
 		for i, e := range l.Shared(periods) {
 			key := l.Rules.Canonical(e).key()
@@ -195,26 +197,28 @@ func Match(ledgers []*Ledger) []Matching {
 	return all
 }
 
-// lists returns the status that entry i gives to another bank's entry for the same pair.
+// statusFor returns the status of a peer's edge, theirs, given that entry i of l has the same pair
+// of accounts.
 func (l *Ledger) lists(i int, theirs Edge) Status {
 	switch e := l.Entry(i); {
 	case e.LeftOut:
 		return Excluded
 	case i >= l.Len():
 		return InMargin
-	case e.Amount != theirs.Amount || theirs.LeftOut: // the amount of a left-out edge has no tag
+	case e.Amount != theirs.Amount || theirs.LeftOut: // sessions exchange no tag for an excluded edge's amount
 		return AmountDiffers
 	}
 	return Agreed
 }
 
-// key identifies the period and the accounts of an edge. Names and ids have no control characters.
+// key returns a unique key for e's period and accounts. NUL is a safe separator because names and
+// ids contain no control characters.
 func (e Edge) key() string {
 	from, to := e.Source, e.Destination
 	return strings.Join([]string{strconv.Itoa(e.Period), from.Bank, from.ID, to.Bank, to.ID}, "\x00")
 }
 
-// at returns the account at a bank of an edge between two banks.
+// at returns the endpoint of the interbank edge e that belongs to bank.
 func (e Edge) at(bank string) Endpoint {
 	if e.Source.Bank == bank {
 		return e.Source

@@ -11,11 +11,11 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// An opener reads the header of a file. The first `required` of the wanted columns must be there,
-// and no wanted column may occur twice.
+// An opener reads the header of f and returns a table for its rows. All of columns[:required] must
+// be present, and none of columns may occur twice.
 type opener func(f Input, columns []string, required int) (*Table, error)
 
-// open is the opener for all the forms in docs/formats.md.
+// open is the opener that accepts every file format in docs/formats.md.
 func open(f Input, columns []string, required int) (*Table, error) {
 	return openEncoded(f, columns, required, "")
 }
@@ -25,7 +25,9 @@ func openEncoded(f Input, columns []string, required int, encoding string) (*Tab
 	name, source := f.Open()
 	start := startOf(f, 1<<16)
 	r, err := tabular.NewReader(name, source, tabular.Options{IsHeader: isHeader, Canonical: true, Encoding: encoding})
-	other := tabular.CheckFormat(start) // a title can look like markup, and an archive can show a header
+	// Neither the format check nor the header is conclusive alone: a title line can look like
+	// markup, and an archive can contain a readable header.
+	other := tabular.CheckFormat(start)
 	if other != nil && (err != nil || !isHeader(r.Header) || bytes.IndexByte(start, 0) >= 0) {
 		return nil, fmt.Errorf("%s: %w", name, other)
 	}
@@ -51,7 +53,7 @@ func openEncoded(f Input, columns []string, required int, encoding string) (*Tab
 	return t, nil
 }
 
-// locate finds the wanted columns in the header.
+// locate finds t.Columns in header and records their positions in t.Field.
 func (t *Table) locate(header []string, required int, find func(header []string, name string) []int) error {
 	for i, column := range t.Columns {
 		fields := find(header, column)
@@ -76,7 +78,7 @@ func (t *Table) locate(header []string, required int, find func(header []string,
 	return nil
 }
 
-// each calls do for every row below the header. It returns what is wrong with all of them.
+// each calls do for every row after the header and returns the accumulated errors.
 func (t *Table) each(do func() error) error {
 	return t.eachOf(func() error {
 		if err := t.text.next(t); err != nil {
@@ -86,7 +88,8 @@ func (t *Table) each(do func() error) error {
 	})
 }
 
-// eachOf calls next until it returns io.EOF, and returns its other errors.
+// collectErrors calls next until it returns io.EOF or too many rows have failed, and returns the
+// accumulated errors.
 func (t *Table) eachOf(next func() error) error {
 	found := new(Problems)
 	for err := next(); err != io.EOF; err = next() {
@@ -98,7 +101,7 @@ func (t *Table) eachOf(next func() error) error {
 	return found.err()
 }
 
-// rowWarning is a warning that applies to some rows.
+// rowWarning is a warning with the line of its first occurrence and a count of occurrences.
 type rowWarning struct {
 	text        string
 	line, count int
@@ -113,7 +116,8 @@ func (t *Table) warn(text string) {
 	}
 }
 
-// warnOnce adds a warning about the current row to a list, unless an earlier row had the same.
+// warnOnce appends a warning about the current row to list, unless list already has that text for
+// this file.
 func (t *Table) warnOnce(list *[]string, text string) {
 	same := func(w string) bool { return strings.HasPrefix(w, t.Name) && strings.HasSuffix(w, text) }
 	if !slices.ContainsFunc(*list, same) {
@@ -121,7 +125,7 @@ func (t *Table) warnOnce(list *[]string, text string) {
 	}
 }
 
-// warnings returns what was ignored, skipped or doubtful in the rows so far.
+// warnings returns the warnings so far about ignored columns and skipped or suspect rows.
 func (t *Table) warnings() (list []string) {
 	if len(t.ignored) > 0 {
 		list = append(list, fmt.Sprintf("%s: columns ignored: %s", t.Name, QuoteAll(t.ignored)))

@@ -1,7 +1,7 @@
 package ledger
 
-// This file turns the current row of a table into a value. Nothing in it changes the reader, so
-// rows can be parsed concurrently; see batch.go.
+// This file parses a table's current row. Nothing here modifies the reader, so rows can be parsed
+// concurrently; see batch.go.
 
 import (
 	"cmp"
@@ -22,51 +22,51 @@ const (
 	period
 	kind
 	currency
-	day // this and the rest only for single payments
+	day // day, count and date are requested only for Payments
 	count
 	date
 )
 
-// Withdrawal is the kind of a row without a destination: cash that an account has paid out.
+// Withdrawal is the transaction kind of a cash withdrawal, a row with no destination.
 const Withdrawal = "withdrawal"
 
-// form is what a row stands for.
+// rowForm classifies a transaction row.
 type form uint8
 
 const (
-	transfer   form = iota // from one account to another
-	funds                  // own funds, whose source is their destination
-	withdrawal             // cash, whose source and amount the ledger does not look at
-	void                   // counts nowhere, such as one from a placeholder at the bank itself to another bank
+	transfer   form = iota // payment from one account to another
+	funds                  // own funds; source and destination are the same account
+	withdrawal             // cash withdrawal; the ledger ignores its source and amount
+	void                   // ignored row, such as a payment from a placeholder at this bank to another bank
 )
 
-// row is a row of the transactions or of the margin, or the own funds in a row of the accounts.
+// row is a parsed transaction or margin row, or the own funds from a row of the accounts file.
 type row struct {
 	source, destination side
 	amount              fixed.Amount
 	kind, currency      string
-	month               month // of its date
+	month               month // month of the row's date, if dated is set
 	dated               bool
 	period              uint16
 	form                form
-	leftOut             bool // by its kind
-	ambiguous           bool // see ambiguousAmount
-	item                item // only for single payments
+	leftOut             bool // the row's kind is in Rules.LeaveOut
+	ambiguous           bool // the amount's point may be a thousands separator
+	item                item // used only by paymentList
 	err                 error
 }
 
-// side is one side of a row.
+// side is the source or destination of a row.
 type side struct {
 	bank        *bank  // nil for a placeholder, and for a side that was not parsed
-	id          string // empty if it does not matter or is of no use
-	number      uint32 // index in reader.endpoints; 0 for a new account, until it is admitted
-	own, scored bool   // an account of the bank itself, and one with a score
-	member      bool   // its bank takes part
+	id          string // account id; empty if unneeded or invalid
+	number      uint32 // index in reader.endpoints; 0 for a new account until reader.admit runs
+	own, scored bool   // own: the account is at this bank; scored: it also has a score
+	member      bool   // the account's bank is a member
 	placeholder bool
-	badID       bool // at an outside bank, which a report passes over
+	badID       bool // invalid id at a non-member bank; tolerated for reports
 }
 
-// openTransactions opens a file of transactions, or the margin.
+// openTransactions opens a transactions file or margin file.
 func openTransactions(f Input, open opener) (*Table, error) {
 	columns := []string{
 		sourceID: "id_source", sourceBank: "bank_source",
@@ -83,7 +83,7 @@ func openTransactions(f Input, open opener) (*Table, error) {
 	return t, nil
 }
 
-// parseTransaction parses what the ledger needs of a row of the transactions.
+// parseTransaction parses the fields of the current transaction that the ledger needs into w.
 func (r *reader) parseTransaction(t *Table, w *row) (err error) {
 	own := r.ledger.Bank
 	w.kind, w.currency = t.Text(kind), t.Text(currency)
@@ -105,7 +105,7 @@ func (r *reader) parseTransaction(t *Table, w *row) (err error) {
 	if w.destination, err = r.parseSide(t, destinationID, destinationBank); err != nil {
 		return err
 	}
-	if w.destination.placeholder { // the ledger does not look at the source and the amount
+	if w.destination.placeholder { // the ledger ignores payments to a placeholder
 		return nil
 	}
 	if t.isBlank(sourceID, sourceBank) && w.destination.own {
@@ -144,7 +144,7 @@ func (w *row) parseAmount(t *Table, column int, currency string) (err error) {
 	return err
 }
 
-// checkScored returns an error if an account of the bank that receives money has no score.
+// checkScored returns an error if the receiving account is at this bank but has no score.
 func checkScored(t *Table, account side) error {
 	if !account.own || account.scored {
 		return nil
@@ -153,7 +153,7 @@ func checkScored(t *Table, account side) error {
 		Quote(account.id), cmp.Or(asNumber(account.id), "add it to the accounts file"))
 }
 
-// parseSide parses one side of the current row.
+// parseSide parses the source or destination of the current row.
 func (r *reader) parseSide(t *Table, idColumn, bankColumn int) (side, error) {
 	id, reconcile := t.Text(idColumn), r.ledger.Rules.Reconcile
 	if reconcile && tabular.IsPlaceholder(id) {
@@ -164,7 +164,7 @@ func (r *reader) parseSide(t *Table, idColumn, bankColumn int) (side, error) {
 		return side{}, err
 	}
 	s := side{bank: b, own: b.name == r.ledger.Bank, member: b.member}
-	if !s.member && (r.list == nil || id == "") { // only a list has the accounts at other banks
+	if !s.member && (r.list == nil || id == "") { // only a paymentList tracks accounts at non-member banks
 		return s, nil
 	}
 	s.number = b.accounts.Get(id)

@@ -8,49 +8,49 @@ import (
 	"riskprop/crypto/fixed"
 )
 
-// paymentColumns are the columns that only [Payments] have. Other readers accept whatever
-// they hold.
+// paymentColumns returns the columns specific to [Payments]. Other readers accept any values in
+// them.
 func paymentColumns() []string { return []string{"day", "count", "date"} }
 
-// Limits of the columns day, count and kind.
+// Upper limits on the day and count columns, and on the number of distinct kinds.
 const (
 	maxDay   = 1_000_000
 	maxCount = 1_000_000_000
 	maxKinds = 1000
 )
 
-// Payment is a row of the transactions, or the own funds of an account, which it pays to itself.
+// Payment is a row of the transactions file. Own funds appear as a payment from an account to
+// itself.
 type Payment struct {
-	From, To uint32 // see [Payments]
-	Count    uint32 // payments that are added up in the row; 1 without the column
+	From, To uint32 // account numbers; see [Payments]
+	Count    uint32 // number of payments summed in this row; 1 by default
 	Date     Date
 	Period   uint16
 	Kind     uint16  // an index in Payments.Kinds
-	Day      float64 // NaN without the column, and for own funds that have no day
+	Day      float64 // value of the day column, or NaN if there is none
 	Amount   float64
 }
 
-// Payments are a bank's payments one by one, with all other banks, whether they take part or not,
-// and of all kinds.
+// Payments lists a bank's individual payments of all kinds, with both member and non-member banks.
 //
-// Accounts are numbers. Those of the bank are indices in Ledger.Accounts. The next one,
-// [Payments.Nobody], is for a side whose id is missing or a placeholder. All other accounts
-// follow, by bank and id.
+// Accounts are identified by number. The bank's own accounts use their index in Ledger.Accounts.
+// The next number, [Payments.Nobody], represents a missing or placeholder id. All other accounts
+// follow, sorted by bank and id.
 type Payments struct {
-	Ledger    *Ledger        // with accounts and warnings, and without edges
-	List      []Payment      // in the order of the files
-	Endpoints []Endpoint     // by number
-	Kinds     []string       // the first is empty, and also stands for all beyond the limit
-	Currency  string         // empty without that column
-	In, Out   []fixed.Amount // by account of the bank: all that it received, own funds included, and paid
-	Warnings  []string       // about days, counts and dates that were passed over
+	Ledger    *Ledger        // holds accounts and warnings, but no edges
+	List      []Payment      // payments in file order
+	Endpoints []Endpoint     // indexed by account number
+	Kinds     []string       // kind names; index 0 is "", also used for kinds beyond maxKinds
+	Currency  string         // empty if there is no currency column
+	In, Out   []fixed.Amount // totals received (including own funds) and paid, indexed like Ledger.Accounts
+	Warnings  []string       // warnings about skipped payments, days, counts and dates
 }
 
-// Nobody returns the number that stands for all unnamed accounts.
+// Nobody returns the account number that represents all unidentified accounts.
 func (p *Payments) Nobody() uint32 { return uint32(len(p.Ledger.Accounts)) }
 
-// Payments reads the accounts and transactions as [Files.Read] does with [Rules.Reconcile], and
-// also the optional columns day, count and date. It keeps each row, in 40 bytes.
+// Payments reads the accounts and transactions as [Files.Read] does with [Rules.Reconcile], plus
+// the optional day, count and date columns. Each row takes 40 bytes of memory.
 func (f Files) Payments(bank string) (*Payments, error) {
 	r := newReader(Rules{Reconcile: true}, bank, []string{bank}, firstBatch)
 	r.addList(false)
@@ -64,9 +64,10 @@ func (f Files) Payments(bank string) (*Payments, error) {
 	return r.list.finish(final), nil
 }
 
-// TakePayments removes the payments from an itemized ledger, whose files are as prepare writes them.
-// It returns the rows that [Files.Payments] gives, between accounts in the same order, or nil if the
-// files must be read for that. It is exported for riskprop's own commands.
+// TakePayments detaches and returns the payments of an itemized ledger whose files are in the
+// format that riskprop prepare writes. The rows and account order match those of [Files.Payments].
+// If they might not, it returns nil and the caller must reread the files. It is exported for
+// riskprop's own commands.
 func (l *Ledger) TakePayments() *Payments {
 	p := l.Payments
 	l.Payments = nil
@@ -76,11 +77,11 @@ func (l *Ledger) TakePayments() *Payments {
 	p.List = slices.DeleteFunc(p.List, func(row Payment) bool {
 		return row.To == p.Nobody() && strings.EqualFold(p.Kinds[row.Kind], Withdrawal)
 	})
-	p.In, p.Out = nil, nil // the sums include the withdrawals
+	p.In, p.Out = nil, nil // the totals still include the deleted withdrawals
 	return p
 }
 
-// ReadAccounts returns a ledger with only the accounts. It is exported for riskprop's own commands.
+// ReadAccounts reads an accounts file and returns a ledger without edges.
 func ReadAccounts(accounts Input, bank string) (*Ledger, error) {
 	r := newReader(Rules{Reconcile: true}, bank, []string{bank}, firstBatch)
 	r.addList(false)
@@ -91,8 +92,8 @@ func ReadAccounts(accounts Input, bank string) (*Ledger, error) {
 	return r.list.finish(final).Ledger, nil
 }
 
-// Itemized returns the payments of the ledger. If it was read without [Rules.Itemize], its edges
-// stand in for them, which lack the dates and the accounts at banks that do not take part.
+// Itemized returns the ledger's payments. If the ledger was read without [Rules.Itemize], they are
+// derived from its edges, so they have no dates and no accounts at non-member banks.
 func (l *Ledger) Itemized() *Payments {
 	if l.Payments != nil {
 		return l.Payments
@@ -112,17 +113,19 @@ func (l *Ledger) Itemized() *Payments {
 	return p
 }
 
-// grow makes room in In and Out for the accounts read so far, which a reader numbers from 1.
+// grow extends In and Out to cover the accounts read so far, which a reader numbers from 1.
 func (p *Payments) grow() {
 	missing := len(p.Ledger.Accounts) + 1 - len(p.In)
 	p.In = append(p.In, make([]fixed.Amount, missing)...)
 	p.Out = append(p.Out, make([]fixed.Amount, missing)...)
 }
 
-// Below exactAmount, an amount has at most 50 bits, so its float64 gives back its ten-thousandths.
+// Amounts below exactAmount fit in 50 bits as ten-thousandths, so they can be recovered exactly
+// from a float64.
 const exactAmount = 1e11
 
-// append adds a row. Unless it is huge, its amount reaches In and Out only with [Payments.addUp].
+// append adds row to List. An amount of at least exactAmount is added to In and Out immediately;
+// [Payments.addUp] adds the others later.
 func (p *Payments) append(row Payment, amount fixed.Amount) {
 	row.Amount = amount.Float()
 	p.List = append(p.List, row)
@@ -132,7 +135,8 @@ func (p *Payments) append(row Payment, amount fixed.Amount) {
 	}
 }
 
-// addUp completes In and Out. In a loop of their own, the cache misses of these sums overlap.
+// addUp adds the amounts below exactAmount to In and Out. Using a separate loop lets the processor
+// overlap the cache misses.
 func (p *Payments) addUp() {
 	p.grow()
 	for _, row := range p.List {

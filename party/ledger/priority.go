@@ -2,24 +2,24 @@ package ledger
 
 import "math"
 
-// The floors keep an account in the ranking if only its own score, or only its neighbourhood, is
-// risky.
+// These floors keep the priority positive, so an account is still ranked if its own score or its
+// neighbourhood risk is zero.
 const (
 	scoreFloor         = 0.0001
 	neighbourhoodFloor = 0.05
 )
 
-// Priority returns what the neighbourhood method ranks by, for an account's initial score q and the
-// risk g of its neighbourhood. It has the same bits on every processor.
+// Priority returns the value by which the neighbourhood method ranks an account with initial score
+// q and neighbourhood risk g. The result is bit-identical on every processor.
 func Priority(q, g float64) float64 {
 	around := neighbourhoodFloor + max(g, 0)
 	return float64((q + scoreFloor) * around * around) // the conversion prevents a fused multiply-add
 }
 
-// AlertScale says how an account's alert value, by which alert_share compares accounts, follows from
-// the value that a propagation computes: it is base + slope·value. That is the score itself or, with
-// Neighbourhood, the root of the priority. Both are 0 for an account that the bank has reported.
-// The value of a hub is that of [Hubs.Damp], here and in [Rules.Score].
+// AlertScale returns the coefficients that convert a's propagated value to its alert value, base +
+// slope·value, by which alert_share compares accounts. The alert value is the score itself or, with
+// Neighbourhood, the square root of the priority. Both coefficients are 0 for an account that the
+// bank has reported. For a hub, value is the result of [Hubs.Damp], both here and in [Rules.Score].
 func (r Rules) AlertScale(a Account) (base, slope float64) {
 	switch {
 	case a.Score == 1:
@@ -31,7 +31,8 @@ func (r Rules) AlertScale(a Account) (base, slope float64) {
 	return 0, 1
 }
 
-// AlertBits returns the number of integer bits that hold every alert value; PROTOCOL.md, section 4.
+// AlertBits returns the number of integer bits needed to hold any alert value; see PROTOCOL.md,
+// section 4.
 func (r Rules) AlertBits() int {
 	if r.Neighbourhood {
 		return 22
@@ -39,9 +40,9 @@ func (r Rules) AlertBits() int {
 	return 2
 }
 
-// Score returns the result of an account, given the value that a propagation has computed for it.
-// The final score is from 0 to 1. With Neighbourhood the value is g, and the final score grows with
-// the priority: it is about the initial one if that is small and g is 0.
+// Score converts a's propagated value to its result, with a final score between 0 and 1. With
+// Neighbourhood, value is the neighbourhood risk g and the final score increases with [Priority];
+// if g is 0, a small initial score stays roughly unchanged.
 func (r Rules) Score(a Account, value float64) Score {
 	s := Score{ID: a.ID, Initial: a.Score, Final: min(max(value, 0), 1)}
 	if r.Neighbourhood {

@@ -22,10 +22,10 @@ const (
 
 func accountColumns() []string { return []string{"id", "risk_score", "private_score", "own_funds"} }
 
-// Read reads the files of a bank, which takes part with the others in the list banks. See the
-// package documentation for the files. Read takes O(n log n) time, on all processors. Its memory
-// grows with the accounts and edges, and by 32 bytes for each row while it works. It takes one pass
-// over each file, unless protocol 4 finds that one is not strict CSV.
+// Read reads the ledger of bank, which must be one of the members listed in banks. The package
+// documentation describes the files. Read takes O(n log n) time and uses all processors. It needs
+// memory proportional to the accounts and edges, plus a temporary 32 bytes per row. Each file is
+// read once, unless protocol 4 finds that one is not strict CSV.
 func Read(rules Rules, bank string, banks []string, accounts, transactions File) (*Ledger, error) {
 	return Files{Accounts: accounts, Transactions: transactions}.Read(rules, bank, banks)
 }
@@ -35,7 +35,8 @@ func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 	return f.read(rules, bank, banks, firstBatch)
 }
 
-// read takes the size of the first batch; with 0 there are none.
+// read implements Read. batch is the size in bytes of the first concurrently parsed batch; 0
+// disables batching.
 func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledger, error) {
 	if !slices.Contains(banks, bank) {
 		return nil, fmt.Errorf("bank %s is not among the participants: %s", Quote(bank), strings.Join(banks, ", "))
@@ -76,30 +77,30 @@ func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledge
 	return r.finish().inForm(rules.Compact), nil
 }
 
-// reader reads the files of a bank. A row of the transactions takes three steps: it is parsed into a
-// value (parse.go), its accounts get numbers (admit), and the sinks keep what they need of it
-// (edges.go, list.go). Only the first step runs on all processors (batch.go).
+// reader reads a bank's files. Each transaction row is parsed (parse.go), has its accounts numbered
+// (admit), and is passed to the sinks (edges.go, list.go). Only parsing runs concurrently
+// (batch.go).
 type reader struct {
 	ledger    *Ledger
-	names     []string            // of the banks that take part
-	members   map[string][]string // the same by their folded form
-	banks     map[string]*bank    // by the names seen so far
-	endpoints []Endpoint          // the zero one, the accounts with a score, and then all others
-	inMargin  bool                // the edges are final, and so are the spellings in them
-	batch     int                 // the size of the first one in a file
+	names     []string            // names of the member banks
+	members   map[string][]string // member names, keyed by tabular.Fold(name)
+	banks     map[string]*bank    // banks seen so far, by name
+	endpoints []Endpoint          // the zero Endpoint, then scored accounts, then all others
+	inMargin  bool                // reading the margin; edges and their id spellings are final
+	batch     int                 // size in bytes of each file's first batch
 
 	sinks      []sink
-	rows       []link // what the sink addEdge has kept
+	rows       []link // rows collected by addEdge
 	marginRows []link
-	list       *list // the sink for single payments, if there is one
+	list       *list // collects individual payments; may be nil
 
-	currency       string          // of all amounts
-	unscored       map[string]bool // own source accounts without a score
-	omitted        int             // number of their transactions
-	unscoredSample string          // the first of these accounts and its line
+	currency       string          // currency shared by all amounts
+	unscored       map[string]bool // ids of this bank's payers that have no score
+	omitted        int             // number of transactions skipped for unscored payers
+	unscoredSample string          // first unscored payer and its line, for the warning
 }
 
-// A sink keeps what it needs of a row that has no error, and whose accounts have numbers.
+// A sink consumes a valid row after its accounts have been numbered.
 type sink func(t *Table, w *row)
 
 func newReader(rules Rules, own string, banks []string, batch int) *reader {
@@ -118,12 +119,13 @@ func newReader(rules Rules, own string, banks []string, batch int) *reader {
 	return r
 }
 
-// isScored reports whether a number is that of an account of the bank with a score.
+// isScored reports whether number identifies one of this bank's scored accounts.
 func (r *reader) isScored(number uint32) bool {
 	return 0 < number && int(number) <= len(r.ledger.Accounts)
 }
 
-// admit gives a side its number. It adds a bank and an account that are new, and warns of them.
+// admit assigns s its account number, registering the bank and account if they are new. It warns
+// about placeholders and suspect names.
 func (r *reader) admit(t *Table, s *side) {
 	if s.placeholder {
 		t.warn("a placeholder such as N/A is not an account: money from it counts as outside income, " +
@@ -148,7 +150,7 @@ func (r *reader) number(t *Table, bank *bank, id string) uint32 {
 		if r.inMargin {
 			id = canonical(id)
 		}
-		// or the whole row would stay in memory
+		// Copy id so that it does not keep the whole row in memory.
 		id = strings.Clone(id)
 		number = uint32(len(r.endpoints))
 		bank.accounts.Add(id, number)
@@ -160,7 +162,7 @@ func (r *reader) number(t *Table, bank *bank, id string) uint32 {
 	return number
 }
 
-// accounts adds the accounts and their own funds.
+// readAccounts reads the accounts file and passes any own funds to the sinks.
 func (r *reader) accounts(f Input, open opener) error {
 	l := r.ledger
 	t, err := open(f, accountColumns(), accountScore+1)
@@ -197,21 +199,21 @@ func (r *reader) accounts(f Input, open opener) error {
 		return nil
 	})
 	l.Warnings = append(l.Warnings, t.warnings()...)
-	l.Accounts = slices.Clone(l.Accounts) // without the spare room
+	l.Accounts = slices.Clone(l.Accounts) // release spare capacity
 	parallel.Sort(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) })
 	return err
 }
 
-// accountRow is a row of the accounts.
+// accountRow is a parsed row of the accounts file.
 type accountRow struct {
-	id          string // empty if it is wrong, or a placeholder
+	id          string // empty if the id is invalid or a placeholder
 	placeholder bool
 	scores      Account
-	err         error // of the id or the scores
-	funds       row   // zero without own funds
+	err         error // error from parsing the id or scores
+	funds       row   // the account's own funds; zero if none
 }
 
-// parseAccount parses the current row, and reports whether it has no error.
+// parseAccount parses the current row into a and reports whether it is valid.
 func (r *reader) parseAccount(t *Table, a *accountRow) bool {
 	*a = accountRow{placeholder: r.ledger.Rules.Reconcile && tabular.IsPlaceholder(t.Text(accountID))}
 	if a.placeholder {
@@ -232,7 +234,7 @@ func (r *reader) parseAccount(t *Table, a *accountRow) bool {
 	return a.err == nil && a.funds.err == nil
 }
 
-// initialScores returns the account of the current row, without its id.
+// initialScores parses the current row's scores into an Account with no ID.
 func (t *Table) initialScores() (Account, error) {
 	sent, err := t.score(accountScore)
 	if err != nil || t.isMissing(accountPrivate) {
@@ -247,7 +249,7 @@ func (t *Table) initialScores() (Account, error) {
 	return Account{Score: sent}.Raised(whole), err
 }
 
-// transactions hands the transactions to the sinks.
+// readTransactions reads the transactions file and passes each row to the sinks.
 func (r *reader) transactions(f Input, open opener) error {
 	parse := r.parseTransaction
 	if r.list != nil {
@@ -296,7 +298,8 @@ func (r *reader) transactions(f Input, open opener) error {
 	return nil
 }
 
-// checkCurrency returns an error unless all amounts are in one currency, since they are added up.
+// checkCurrency returns an error if w's currency differs from that of earlier rows, since their
+// amounts could not be summed.
 func (r *reader) checkCurrency(t *Table, w *row) error {
 	if r.currency == "" {
 		r.currency = strings.Clone(w.currency)
@@ -308,7 +311,7 @@ func (r *reader) checkCurrency(t *Table, w *row) error {
 	return nil
 }
 
-// add hands a row to the sinks.
+// add passes w to every sink.
 func (r *reader) add(t *Table, w *row) {
 	if w.ambiguous {
 		t.warn("a point before three digits is read as a decimal point: if it separates thousands, remove it")
@@ -321,7 +324,7 @@ func (r *reader) add(t *Table, w *row) {
 	}
 }
 
-// omit counts a row that a sink leaves out because its source has no score.
+// countUnscored records that a sink skipped w because its payer has no score.
 func (r *reader) omit(t *Table, w *row) {
 	id := r.endpoints[w.source.number].ID
 	if r.omitted == 0 {

@@ -9,15 +9,15 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Rescore returns the ledger's accounts file with other values in the column risk_score, given in
-// the order of Accounts. The result is plain CSV with the same rows, columns and ids; titles and
-// totals are left out, and private_score is emptied.
+// Rescore returns a copy of the ledger's accounts file with the risk_score column replaced by
+// scores, which is indexed like Accounts. The result is plain CSV with the same columns and ids.
+// Title, total and placeholder rows are omitted, and private_score is cleared.
 func (l *Ledger) Rescore(accounts Input, scores []float64) ([]byte, error) {
 	return l.RescoreSent(accounts, scores, scores)
 }
 
-// RescoreSent is like [Ledger.Rescore], but risk_score gets the scores that are sent. Where the whole
-// score is higher, it goes into the column private_score, which is added if necessary.
+// RescoreSent is like [Ledger.Rescore], but writes sent to risk_score. Where scores[i] exceeds
+// sent[i], it is written to the private_score column, which is added if necessary.
 func (l *Ledger) RescoreSent(accounts Input, scores, sent []float64) ([]byte, error) {
 	if len(scores) != len(l.Accounts) || len(sent) != len(scores) {
 		return nil, fmt.Errorf("%d scores for %d accounts", min(len(scores), len(sent)), len(l.Accounts))

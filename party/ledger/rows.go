@@ -14,20 +14,20 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Rows reads the rows of a CSV file as people save it. Lines end in LF, CRLF or CR. Spaces around a
-// value do not count, nor do rows without any value, nor the apostrophe of [Escape]. A no-break
-// space is a space.
+// Rows is a lenient CSV reader. Lines may end in LF, CRLF or CR. It trims spaces around values,
+// skips empty rows, removes the apostrophe added by [Escape], and converts no-break spaces to
+// ordinary spaces.
 type Rows struct {
 	*csv.Reader
-	begun bool // a row was read
+	begun bool // a non-empty row has been read
 
-	apostropheOnly bool // unescape as protocol 4 does
+	apostropheOnly bool // use protocol 4's unescaping; see cutApostrophe
 	multiline      bool // the last row has a line break in a field
 }
 
-// NewRows returns a reader for text with this character between the values. If comma is 0, it is the
-// comma, semicolon, tab or bar that the header has most often. A row is valid until the next one is
-// read.
+// NewRows returns a reader for text with the delimiter comma. If comma is 0, it uses whichever of
+// comma, semicolon, tab and vertical bar is most frequent in the header. A row is valid until the
+// next one is read.
 func NewRows(text io.Reader, comma rune) *Rows {
 	all := tabular.NewLines(text)
 	return newRows(&lines{next: func() ([]byte, error) { return all.Next(math.MaxInt) }}, comma)
@@ -37,7 +37,7 @@ func NewRows(text io.Reader, comma rune) *Rows {
 func newRows(text io.Reader, comma rune) *Rows {
 	buffered := bufio.NewReader(text)
 	if comma == 0 {
-		start, _ := buffered.Peek(buffered.Size()) // an error comes again
+		start, _ := buffered.Peek(buffered.Size()) // a later read reports any error again
 		header, _, _ := strings.Cut(strings.TrimSpace(string(start)), "\n")
 		comma = ','
 		for _, other := range ";\t|" {
@@ -58,13 +58,13 @@ func (f File) Rows() *Rows {
 	return NewRows(textOf(f), 0)
 }
 
-// Header returns the first row, which stays valid. See [Column].
+// Header reads the first row and returns a copy that remains valid after later reads. See [Column].
 func (r *Rows) Header() ([]string, error) {
 	row, err := r.Read()
 	return slices.Clone(row), err
 }
 
-// Column returns the position of a name in a header, in upper or lower case, or -1.
+// Column returns the index of name in header, ignoring case, or -1 if it is absent.
 func Column(header []string, name string) int {
 	return slices.IndexFunc(header, func(other string) bool { return strings.EqualFold(name, other) })
 }
@@ -89,12 +89,12 @@ func (r *Rows) Read() ([]string, error) {
 			return row, err
 		}
 		if !r.begun {
-			r.FieldsPerRecord = 0 // as many as in the header
+			r.FieldsPerRecord = 0 // let the header, not this empty row, set the field count
 		}
 	}
 }
 
-// explain returns the line of a row for which Read has returned an error, and what to do about it.
+// explain converts a CSV parse error to a line number and an error that suggests a remedy.
 func (r *Rows) explain(parse *csv.ParseError, fields int) (line int, plain error) {
 	switch parse.Err {
 	case csv.ErrFieldCount:
@@ -107,7 +107,7 @@ func (r *Rows) explain(parse *csv.ParseError, fields int) (line int, plain error
 		"add a closing quote just before the delimiter or the end of the line")
 }
 
-// lines is a text in which every line ends in LF. It asks for the next line only when it needs it.
+// lineReader is an io.Reader that fetches lines from next on demand and ends each with LF.
 type lines struct {
 	next func() ([]byte, error)
 	rest bytes.Buffer

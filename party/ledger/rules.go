@@ -6,37 +6,39 @@ import (
 	"riskprop/crypto/fixed"
 )
 
-// Rules say what counts as income. All members of a session have the same.
+// Rules define what counts as income. All members of a session use the same rules.
 //
-// With OwnFunds, money that did not come by a transaction, above all cash, is income of an account
-// from itself, and an account without any income keeps its score. Without, such money does not
-// count, and an account without income loses the fraction δ of its score, as in [vE24].
+// With OwnFunds, money that did not arrive by a transaction, mainly cash, is income from the
+// account to itself, and an account with no income keeps its score. Otherwise such money is
+// ignored, and an account with no income loses the fraction δ of its score, as in [vE24].
 type Rules struct {
 	OwnFunds bool
-	LeaveOut []string // kinds of transactions that do not count
-	Outside  bool     // income from banks that do not take part counts, with a score of 0
+	LeaveOut []string // transaction kinds to exclude
+	Outside  bool     // include income from non-member banks, with a score of 0
 
 	// Reconcile selects the rules of protocol 5: banks match pairs of accounts rather than amounts,
-	// the margin confirms pairs, LeaveOut removes rows rather than edges, and ids are normalised.
+	// the margin file can confirm a pair, LeaveOut excludes rows rather than whole edges, and ids
+	// are normalized.
 	Reconcile bool
 
-	// Neighbourhood selects that method: scores travel both ways along the edges between accounts,
-	// and neither own funds nor money from outside count. See [Ledger.Arcs].
+	// Neighbourhood selects the neighbourhood method: scores propagate in both directions along
+	// edges, and own funds and money from non-members are ignored. See [Ledger.Arcs].
 	Neighbourhood bool
-	MinAmount     fixed.Amount // smaller edges between two accounts are left out
+	MinAmount     fixed.Amount // edges between two accounts are excluded below this amount
 
-	// Itemize also keeps the single payments, for reports; see [Ledger.Itemized]. It changes no
-	// score, and need not be the same for all members.
+	// Itemize retains the individual payments for reports; see [Ledger.Itemized]. It does not
+	// affect scores and may differ between members.
 	Itemize bool
-	// Compact gives a compact ledger, whose fields Edges and Margin are nil; see the package
-	// documentation. It must not be changed. It too need not be the same for all members.
+	// Compact selects a compact, read-only ledger, whose Edges and Margin fields are nil; see the
+	// package documentation. The setting may differ between members.
 	Compact bool
-	// Absent names the members that a month leaves out. They are outside banks, but their names are
-	// never taken for typing errors. It changes no score.
+	// Absent lists the members that are not taking part this month. They are treated as
+	// non-members, but their names are never flagged as typing errors. It does not affect scores.
 	Absent []string
 
-	// HubLimit lowers the g of the bank's accounts that have more counterparties; see [Hubs]. Each
-	// member chooses its own, and it has no effect on reading. 0: none.
+	// HubLimit is the number of counterparties above which an account's neighbourhood risk is
+	// damped, or 0 for no limit; see [Hubs]. Each member chooses its own. It does not affect
+	// reading.
 	HubLimit uint32
 }
 
@@ -52,7 +54,7 @@ func (r Rules) Compacted() Rules {
 	return r
 }
 
-// WithHubLimit returns the rules with a HubLimit. The method flow has none.
+// WithHubLimit returns the rules with HubLimit set to limit, or to 0 for the flow method.
 func (r Rules) WithHubLimit(limit uint32) Rules {
 	r.HubLimit = 0
 	if r.Neighbourhood {
@@ -61,10 +63,10 @@ func (r Rules) WithHubLimit(limit uint32) Rules {
 	return r
 }
 
-// DefaultRules are the default rules of protocol 4. Those of protocol 5 also set Reconcile.
+// DefaultRules returns the default rules of protocol 4. Protocol 5 also sets Reconcile.
 func DefaultRules() Rules { return Rules{OwnFunds: true, Outside: true} }
 
-// Equal reports whether two banks with these rules count the same.
+// Equal reports whether r and o agree on the fields that all members must share.
 func (r Rules) Equal(o Rules) bool {
 	return r.OwnFunds == o.OwnFunds && r.Outside == o.Outside && r.Reconcile == o.Reconcile &&
 		r.Neighbourhood == o.Neighbourhood && r.MinAmount == o.MinAmount && slices.Equal(r.LeaveOut, o.LeaveOut)

@@ -13,27 +13,27 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Score is an account of the bank with its scores before and after a propagation.
+// Score holds an account's scores before and after a propagation.
 type Score struct {
 	ID             string
 	Initial, Final float64
-	Withheld       bool // the final score was not opened, since it could reveal that of another bank's account
+	Withheld       bool // the final score was not decrypted, since it could reveal a foreign account's score
 
-	G     float64 // the risk of the account's neighbourhood, with that method; noise can make it negative
-	Local bool    // open_share or alert_share has kept it closed, so G and Final are what the bank computes alone
+	G     float64 // neighbourhood risk (neighbourhood method only); noise can make it negative
+	Local bool    // G and Final use only this bank's data: open_share or alert_share kept the joint score closed
 }
 
-// Basis says on what the result of an account rests.
+// Basis indicates whether a result was computed jointly, computed locally or withheld.
 type Basis string
 
-// The values of the column basis.
+// Values of the basis column.
 const (
 	BasisJoint    Basis = "joint"
 	BasisAlone    Basis = "alone" // see Score.Local
 	BasisWithheld Basis = "withheld"
 )
 
-// Basis returns on what the score rests.
+// Basis returns the value of the basis column for s.
 func (s Score) Basis() Basis {
 	switch {
 	case s.Withheld:
@@ -44,7 +44,7 @@ func (s Score) Basis() Basis {
 	return BasisJoint
 }
 
-// Columns of a scores file. Only the neighbourhood method has g.
+// Columns of a scores file. Only the neighbourhood method writes the g column.
 const (
 	scoreID = iota
 	scoreInitial
@@ -58,12 +58,11 @@ func scoreColumns() []string {
 		scoreG: "g", scoreBasis: "basis"}
 }
 
-// FormatScores returns a CSV file with the columns id, initial_score and risk_score, sorted by id,
-// and also g and basis if the scores are of the neighbourhood method, or else basis if any is Local.
-// Numbers have 12 decimals; those of a score that was withheld are empty. It does not change its
-// argument.
+// FormatScores returns a CSV file with the columns id, initial_score and risk_score, sorted by id.
+// It adds g and basis for the neighbourhood method; otherwise it adds basis if any score is Local.
+// Numbers have 12 decimals, and withheld values are empty. It does not modify scores.
 func FormatScores(scores []Score) []byte {
-	end := scoreBasis // of the columns from g on that are left out
+	end := scoreBasis // the columns in [scoreG, end) are omitted
 	if slices.ContainsFunc(scores, Score.hasG) {
 		end = scoreG
 	} else if !slices.ContainsFunc(scores, func(s Score) bool { return s.Local }) {
@@ -83,8 +82,8 @@ func FormatScores(scores []Score) []byte {
 	return out.Bytes()
 }
 
-// hasG reports whether a score has a g, or is what the neighbourhood method gives a closed account
-// whose g is 0.
+// hasG reports whether s appears to come from the neighbourhood method: either G is non-zero, or s
+// is Local and Final matches that method's result for G = 0.
 func (s Score) hasG() bool {
 	isolated := Rules{Neighbourhood: true}.Score(Account{Score: s.Initial}, 0)
 	return decimals(s.G) != decimals(0) || (s.Local && decimals(s.Final) == decimals(isolated.Final))
@@ -99,9 +98,10 @@ func (s Score) Row() []string {
 	return row
 }
 
-// ParseScores parses a file that [FormatScores] returned, or any other CSV file with these columns.
-// The rules are those for an accounts file. The column g counts only beside basis. Without g, basis
-// may be a column of the user's, and only the value alone counts. The result is sorted by id.
+// ParseScores parses the output of [FormatScores], or any CSV file with the same columns, under the
+// rules for an accounts file. The g column is ignored unless basis is also present. Without g,
+// basis may be an unrelated user column, so values other than "alone" are ignored. The result is
+// sorted by id.
 func ParseScores(f File) ([]Score, error) {
 	var scores []Score
 	err := EachScore(f, func(_ int, s Score) error {
@@ -114,8 +114,8 @@ func ParseScores(f File) ([]Score, error) {
 	return sortScores(scores), nil
 }
 
-// EachScore parses such a file, and calls do with every account and its line, until that returns an
-// error.
+// EachScore parses f like [ParseScores] and calls do with each score and its line number. Errors
+// from do are accumulated like parse errors, and reading continues.
 func EachScore(f File, do func(line int, s Score) error) error { return eachScore(f, firstBatch, do) }
 
 func eachScore(f File, batch int, do func(line int, s Score) error) error {
@@ -124,7 +124,8 @@ func eachScore(f File, batch int, do func(line int, s Score) error) error {
 		return err
 	}
 	neighbourhood := t.Has(scoreG) && t.Has(scoreBasis)
-	// An account may be called Total. Its row has the numbers as they were written, and a basis.
+	// Distinguish an account named Total from a totals row: its initial score is formatted as by
+	// FormatScores and, with the neighbourhood method, it has a basis.
 	t.reader.IsData = func(row []string) bool {
 		if neighbourhood && row[t.Field[scoreBasis]] == "" {
 			return false
@@ -151,12 +152,12 @@ func eachScore(f File, batch int, do func(line int, s Score) error) error {
 	})
 }
 
-// parseScore parses the current row. The score keeps its id if another value is wrong.
+// parseScore parses the current row. It sets s.ID even if another field is invalid.
 func (t *Table) parseScore(neighbourhood bool) (s Score, err error) {
 	if s.ID, err = t.id(scoreID); err != nil {
 		return s, err
 	}
-	s.ID = strings.Clone(s.ID) // or else it keeps its whole row in memory
+	s.ID = strings.Clone(s.ID) // avoid keeping the whole row in memory
 	if s.Initial, err = t.score(scoreInitial); err != nil {
 		return s, err
 	}
@@ -171,7 +172,7 @@ func (t *Table) parseScore(neighbourhood bool) (s Score, err error) {
 	return s, err
 }
 
-// readNeighbourhood reads g of the current row, and checks its basis.
+// readNeighbourhood validates the current row's basis column and parses its g column.
 func (s *Score) readNeighbourhood(t *Table) (err error) {
 	if !strings.EqualFold(t.Text(scoreBasis), string(s.Basis())) {
 		return t.refuse(scoreBasis, "expected withheld if risk_score is empty, otherwise joint or alone")

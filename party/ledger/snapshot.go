@@ -11,11 +11,12 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Snapshot writes a compact, itemized ledger of some files, or reads it into a ledger that has only
-// its Rules. Without [Rules.Itemize], it reads no payments. The files may have moved in between.
-// It is exported for riskprop's own commands.
+// Snapshot encodes or decodes the compact ledger of the files f, depending on c. For encoding, l
+// must be itemized. For decoding, only l.Rules may be set, and payments are skipped without
+// [Rules.Itemize]. The files may have moved since encoding. It is exported for riskprop's own
+// commands.
 func (l *Ledger) Snapshot(c *snapshot.Codec, f Files) {
-	// The digest is stored, since every reader needs it and hashing is serial.
+	// Store the digest, since every reader needs it and hashing cannot be parallelized.
 	if c.Reading() {
 		digest := &cachedDigest{owner: l}
 		digest.once.Do(func() { c.Values(&digest.value) })
@@ -39,7 +40,8 @@ func (l *Ledger) Snapshot(c *snapshot.Codec, f Files) {
 	}
 }
 
-// restore completes a ledger from a snapshot, given the names that its files had then.
+// restore fills in the derived fields of a decoded ledger. formerNames are the file names recorded
+// in the snapshot.
 func (l *Ledger) restore(f Files, formerNames []string) {
 	p := l.Payments
 	for _, warnings := range [][]string{l.Warnings, l.idWarnings, p.Warnings} {
@@ -59,7 +61,8 @@ func (l *Ledger) restore(f Files, formerNames []string) {
 	parallel.Each(len(p.Endpoints), stride, func(i int) { p.Endpoints[i] = l.endpoint(uint32(i)) })
 }
 
-// dropUnused removes the endpoints that only the payments have, given the number of the zero one.
+// dropUnused removes the endpoints that only payments refer to. nobody is the number of the zero
+// Endpoint.
 func (g *graph) dropUnused(nobody uint32) {
 	numbers := append(identity(int(nobody)+1), make([]uint32, len(g.others.offsets)-2)...)
 	for _, pair := range g.pairs {
@@ -88,7 +91,7 @@ func (f Files) names() (names []string) {
 	return names
 }
 
-// renameFiles replaces the name with which each warning begins.
+// renameFiles replaces the file name from[k] with to[k] at the start of each warning.
 func renameFiles(warnings, from, to []string) {
 	for i, warning := range warnings {
 		for k, name := range from {

@@ -6,32 +6,32 @@ import (
 	"slices"
 )
 
-// Sources tells on which accounts at other banks the scores of a bank's accounts depend. From a
-// score that depends on few of them, the bank may be able to compute theirs.
+// Sources tracks which foreign accounts each of a bank's scores depends on. If a score depends on
+// only a few, the bank may be able to infer their scores.
 type Sources struct {
 	accounts int
 	hops     iter.Seq[hop]
 	payers   sets
-	agreed   *Sources // the same for the edges whose amounts agree; nil if all do
+	agreed   *Sources // restricted to edges with status Agreed; nil if all have that status
 }
 
-// hop is an arc that brings the score of another account to one of the bank. The bank's accounts
-// are numbered as in Ledger.Accounts, and those of other banks follow.
+// hop is an arc that carries a score to one of this bank's accounts. Own accounts are numbered as
+// in Ledger.Accounts; foreign accounts have higher numbers.
 type hop struct {
 	period   int
 	from, to uint32
 }
 
-// Sources returns the sources for some of the ledger's edges, which can be gone through several
-// times. Payers counts up to most. With [Rules.Neighbourhood], a payee counts as a payer too.
+// Sources returns the sources for a subset of the ledger's edges, given as a reusable iterator.
+// [Sources.Payers] is capped at limit. With [Rules.Neighbourhood], payees also count as payers.
 func (l *Ledger) Sources(edges iter.Seq[Edge], most int) *Sources {
 	c := (&Ledger{Bank: l.Bank, Rules: l.Rules, Accounts: l.Accounts, Edges: slices.Collect(edges)}).Compact()
 	return c.MatchedSources(c.Unmatched(), most)
 }
 
-// MatchedSources returns the sources for the edges that count after matching. A payer counts
-// towards a minimum only if both banks list the same amount: by editing its own amounts, a bank
-// could otherwise shrink all payers of an account but one to nothing.
+// MatchedSources returns the sources for the edges that remain included after matching. A payer
+// counts towards min_sources only if both banks list the same amount. Otherwise a bank could edit
+// its own amounts to make all but one of an account's payers negligible.
 func (l *Ledger) MatchedSources(m Matching, most int) *Sources {
 	l = l.Compact()
 	s := newSources(len(l.Accounts), l.hops(m, false), most)
@@ -41,7 +41,8 @@ func (l *Ledger) MatchedSources(m Matching, most int) *Sources {
 	return s
 }
 
-// hops yields those of the edges of a compact ledger that count, or only of the agreed ones.
+// hops yields the hops along the included edges of a compact ledger. If agreedOnly is set, it uses
+// only edges with status Agreed.
 func (l *Ledger) hops(m Matching, agreed bool) iter.Seq[hop] {
 	own := uint32(len(l.Accounts)) // also the number of the zero endpoint
 	return func(yield func(hop) bool) {
@@ -50,8 +51,10 @@ func (l *Ledger) hops(m Matching, agreed bool) iter.Seq[hop] {
 			if l.effect(m, i, k.leftOut, true) != Counted || (agreed && m.Status[i] != Agreed) || k.source == own {
 				continue
 			}
-			if (k.destination < own && !yield(hop{int(k.period), k.source, k.destination})) ||
-				(l.Rules.Neighbourhood && k.source < own && !yield(hop{int(k.period), k.destination, k.source})) {
+			if k.destination < own && !yield(hop{int(k.period), k.source, k.destination}) {
+				return
+			}
+			if l.Rules.Neighbourhood && k.source < own && !yield(hop{int(k.period), k.destination, k.source}) {
 				return
 			}
 		}
@@ -70,19 +73,20 @@ func newSources(accounts int, hops iter.Seq[hop], most int) *Sources {
 
 func (s *Sources) isForeign(h hop) bool { return int(h.from) >= s.accounts }
 
-// Few reports whether an account has a payer at another bank, but fewer than least that count
-// towards a minimum.
+// Few reports whether account has at least one foreign payer, but fewer than minSources whose
+// amounts both banks agree on.
 func (s *Sources) Few(account, least int) bool {
 	return s.Payers(account) > 0 && cmp.Or(s.agreed, s).Payers(account) < least
 }
 
-// Payers returns how many accounts at other banks have paid an account.
+// Payers returns the number of foreign accounts that have paid account, capped at the limit s was
+// created with.
 func (s *Sources) Payers(account int) int { return len(s.payers.of[account]) }
 
-// Withheld returns the accounts that do not learn their scores with min_sources: those that fewer
-// accounts at other banks have paid, though at least one, and those whose scores depend on so few
-// of them at all, also through other accounts of this bank. The least must not be above the most
-// that Payers counts.
+// Withheld reports, for each account, whether min_sources suppresses its score. It does if
+// [Sources.Few] is true, or if the same test holds for all foreign accounts that the score depends
+// on, directly or through this bank's other accounts. minSources must not exceed the limit s was
+// created with.
 func (s *Sources) Withheld(least, periods, iterations int) []bool {
 	withheld := make([]bool, s.accounts)
 	if least < 2 {
@@ -99,8 +103,8 @@ func (s *Sources) Withheld(least, periods, iterations int) []bool {
 	return withheld
 }
 
-// follow follows the steps of the computation: in each of them, an account comes to depend on what
-// its payers depended on before.
+// dependencies returns up to limit foreign accounts that each score depends on. It simulates the
+// propagation: in each iteration, an account inherits its payers' previous dependencies.
 func (s *Sources) follow(most, periods, iterations int) sets {
 	all, before := newSets(s.accounts, most), make([]int, s.accounts)
 	byPeriod := make([][]hop, periods)
@@ -128,7 +132,7 @@ func (s *Sources) follow(most, periods, iterations int) sets {
 	return all
 }
 
-// sets holds a set of accounts at other banks for each account, up to a size.
+// boundedSets holds, for each own account, a set of at most limit foreign accounts.
 type sets struct {
 	most int
 	of   [][]uint32

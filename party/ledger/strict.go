@@ -1,7 +1,7 @@
 package ledger
 
-// Protocol 4 reads strict CSV. Stored runs and banks that have not upgraded depend on the digests
-// that this gives, so a file that is accepted here must never be read differently.
+// Protocol 4 reads strict CSV. Stored runs and banks that have not upgraded depend on the resulting
+// digests, so the interpretation of a file accepted here must never change.
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ import (
 // errNotStrict never reaches users: the file is read again with [open].
 var errNotStrict = errors.New("not strict CSV")
 
-// openStrict is the opener of protocol 4.
+// openStrict opens f as strict CSV, for protocol 4.
 func openStrict(f Input, columns []string, required int) (*Table, error) {
 	comma, source := NewRows(io.LimitReader(textOf(f), 1<<14), 0).Comma, textOf(f)
 	text := &strictText{lines: tabular.NewLines(source), comma: byte(comma)}
@@ -39,13 +39,13 @@ func openStrict(f Input, columns []string, required int) (*Table, error) {
 	})
 }
 
-// strictText hands text to encoding/csv one record at a time, so that nothing is read ahead. It
-// refuses text that is not UTF-8.
+// strictText feeds encoding/csv one record at a time, to prevent it from reading ahead. It rejects
+// invalid UTF-8.
 type strictText struct {
 	lines   *tabular.Lines
 	comma   byte
-	count   int // lines taken so far
-	skipped int // those that encoding/csv has not seen
+	count   int // lines consumed so far
+	skipped int // lines consumed by Skip, which encoding/csv has not seen
 }
 
 func (s *strictText) next(t *Table) error {
@@ -56,15 +56,15 @@ func (s *strictText) next(t *Table) error {
 	return err
 }
 
-// review warns if a field holds a row's worth of delimiters across lines. It stops at the first
-// problem, since the file is then read again.
+// review warns if a multi-line row has a field with enough delimiters to be a row itself. It stops
+// reading at the first error, since the file is then reread leniently.
 func (s *strictText) review(t *Table, problems int) bool {
 	for _, field := range t.Row {
 		if t.multiline && strings.Count(field, string(t.Comma)) >= len(t.Row)-1 {
 			t.warn("a quoted field spans lines that look like rows, which are ignored: remove any stray quotes")
 		}
 	}
-	t.multiline = false // the next row may be that of a fork
+	t.multiline = false // reset here, since a row parsed by a fork bypasses t.Read
 	return problems == 0
 }
 
@@ -92,8 +92,9 @@ func (s *strictText) Skip(lines, size int) {
 	s.skipped += lines
 }
 
-// record keeps huge records from encoding/csv, which needs 100 bytes for each field. It drops those
-// without values, and refuses those that cannot be a row: with one field, or over a million.
+// nextRecord returns the next record, guarding against huge ones because encoding/csv needs 100
+// bytes per field. If an oversized record has a single field or over a million, it is dropped if
+// blank and rejected otherwise.
 func (s *strictText) record() ([]byte, error) {
 	record, err := s.join()
 	if len(record) > tabular.MaxRow && !s.hasFields(record) {
@@ -105,7 +106,7 @@ func (s *strictText) record() ([]byte, error) {
 	return record, err
 }
 
-// join returns the lines up to one that ends outside quotes.
+// joinLines reads one record by joining lines until one ends outside quotes.
 func (s *strictText) join() (record []byte, err error) {
 	for quotes := 0; ; record = append(record, '\n') {
 		line, err := s.lines.Next(math.MaxInt)
@@ -130,15 +131,15 @@ func (s *strictText) join() (record []byte, err error) {
 	}
 }
 
-// endsInStrayQuote reports whether the last quote of a line that ends within quotes follows other
-// text of its field. Package csv refuses that, wherever the next quote may be.
+// endsInStrayQuote reports whether the last quote in line, which must end inside quotes, comes
+// after other text in its field. encoding/csv rejects such a quote regardless of what follows.
 func (s *strictText) endsInStrayQuote(line []byte) bool {
 	before := line[:max(0, bytes.LastIndexByte(line, '"'))]
 	field := bytes.TrimSpace(before[bytes.LastIndexByte(before, s.comma)+1:])
 	return len(field) > 0 && field[len(field)-1] != '"'
 }
 
-// hasFields reports whether a record has as many fields as a row can.
+// hasValidFieldCount reports whether record has between 1 and tabular.MaxRow unquoted delimiters.
 func (s *strictText) hasFields(record []byte) bool {
 	commas, quoted := 0, false
 	for _, c := range record {
@@ -152,7 +153,7 @@ func (s *strictText) hasFields(record []byte) bool {
 	return 0 < commas && commas <= tabular.MaxRow
 }
 
-// cutApostrophe is [Unescape] as protocol 4 knows it.
+// cutApostrophe is protocol 4's version of [Unescape].
 func cutApostrophe(text string) string {
 	if len(text) > 1 && text[0] == '\'' && strings.Contains("=+-@\t\r'", text[1:2]) {
 		return text[1:]
@@ -160,9 +161,11 @@ func cutApostrophe(text string) string {
 	return text
 }
 
-// ambiguousAmount reports whether strict text has an amount such as 9.000, which it reads as 9.
+// ambiguousAmount reports whether t is strict CSV and text is an amount such as 9.000, which is
+// read as 9 but might mean 9000.
 func (t *Table) ambiguousAmount(text string) bool {
-	if t.plain() && len(text) > 4 && text[len(text)-4] == '.' && (t.Comma != ',' || strings.HasSuffix(text, "0")) {
+	hasThreeDecimals := len(text) > 4 && text[len(text)-4] == '.'
+	if t.plain() && hasThreeDecimals && (t.Comma != ',' || strings.HasSuffix(text, "0")) {
 		_, err := tabular.ParseNumber(text, 0)
 		return err != nil
 	}

@@ -7,11 +7,11 @@ import (
 	"riskprop/party/parallel"
 )
 
-// This file turns the rows of a reader into the entries of a ledger. A reader numbers endpoints as
-// they come: 0 is the zero one, and the bank's accounts follow.
+// This file converts a reader's rows to ledger entries. A reader numbers endpoints in order of
+// appearance: 0 is the zero Endpoint, followed by the bank's accounts.
 
-// compare orders links by period, destination and source. If the numbers are in the order of the
-// endpoints, that is the order of edges.
+// compare orders links by period, destination and source. This matches the order of Ledger.Edges if
+// accounts are numbered in sorted endpoint order.
 func (k link) compare(o link) int {
 	if k.period != o.period {
 		return cmp.Compare(k.period, o.period)
@@ -19,8 +19,8 @@ func (k link) compare(o link) int {
 	return cmp.Compare(uint64(k.destination)<<32|uint64(k.source), uint64(o.destination)<<32|uint64(o.source))
 }
 
-// addUp sorts rows, and leaves one sum for each pair and period. It also returns the number of rows
-// that equal an earlier one. Numbers are in the order of the endpoints.
+// addUp sorts rows and merges them in place into one sum per account pair and period. It also
+// counts duplicate rows. Accounts must be numbered in sorted endpoint order.
 func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 	parallel.Sort(rows, func(a, b link) int {
 		if c := a.compare(b); c != 0 || a.leftOut == b.leftOut {
@@ -38,10 +38,11 @@ func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 			previous = row
 			continue
 		}
-		if row == previous && row.source != 0 { // payers from outside are all alike
+		if row == previous && row.source != 0 { // all non-member payers share number 0
 			repeated++
 		}
-		// With Reconcile, rows that are left out matter only if all are. They come last.
+		// With Reconcile, excluded rows, which sort last, are summed only if the pair has no
+		// included row.
 		if sum := &sums[len(sums)-1]; !r.Reconcile || sum.leftOut == row.leftOut {
 			sum.amount, sum.leftOut = sum.amount.Add(row.amount), row.leftOut
 		}
@@ -50,7 +51,7 @@ func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 	return sums, repeated
 }
 
-// finish returns the compact ledger.
+// finish builds the compact ledger from the collected rows.
 func (r *reader) finish() *Ledger {
 	l := r.ledger
 	rows, margin := r.rows, r.marginRows
@@ -74,10 +75,11 @@ func (r *reader) finish() *Ledger {
 	return l
 }
 
-// orders ends the reading. It returns the reader's numbers in the order of their endpoints, and in
-// that of [Ledger.Numbers], into which it brings the endpoints.
+// sortEndpoints returns the reader's account numbers in two orders: sorted is by bank and id, and
+// final is the order of [Ledger.Numbers]. It rearranges r.endpoints to match final, so no more rows
+// can be read.
 func (r *reader) orders() (sorted, final []uint32) {
-	r.banks = nil // frees their memory
+	r.banks = nil // free the per-bank id tables
 	sorted = identity(len(r.endpoints))
 	parallel.Sort(sorted, byEndpoint(r.endpoints))
 	var others []uint32
@@ -97,7 +99,7 @@ func byEndpoint(endpoints []Endpoint) func(a, b uint32) int {
 	return func(a, b uint32) int { return endpoints[a].Compare(endpoints[b]) }
 }
 
-// relabel replaces the numbers in links.
+// relabel replaces each account number n in links with numbers[n].
 func relabel(links []link, numbers []uint32) {
 	parallel.Ranges(len(links), stride, func(from, to int) {
 		for i := from; i < to; i++ {
@@ -106,7 +108,7 @@ func relabel(links []link, numbers []uint32) {
 	})
 }
 
-// identity returns the numbers below n.
+// identity returns the identity permutation of length n.
 func identity(n int) []uint32 {
 	numbers := make([]uint32, n)
 	for i := range numbers {
@@ -115,7 +117,7 @@ func identity(n int) []uint32 {
 	return numbers
 }
 
-// inverse returns the place of each number in a permutation.
+// inverse returns the inverse of the permutation order.
 func inverse(order []uint32) []uint32 {
 	places := make([]uint32, len(order))
 	for i, number := range order {
@@ -124,7 +126,7 @@ func inverse(order []uint32) []uint32 {
 	return places
 }
 
-// pick returns the elements at some indices.
+// pick returns the elements of list at the given indices.
 func pick[T any](list []T, indices []uint32) []T {
 	picked := make([]T, len(indices))
 	for i, at := range indices {

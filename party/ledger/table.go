@@ -13,29 +13,31 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Table reads the rows of a CSV file by the names of its columns.
+// Table reads the rows of a CSV file, locating columns by name.
 type Table struct {
 	*Rows
-	Name    string   // of the file
-	Columns []string // names of the wanted columns
-	Field   []int    // the field of each wanted column; -1: not there
+	Name    string   // file name
+	Columns []string // names of the requested columns
+	Field   []int    // index in Row of each requested column, or -1 if absent
 	Row     []string // the current row
-	ignored []string // names of the other columns
+	ignored []string // names of columns that were not requested
 	last    int      // line on which the current row ends
-	ended   bool     // the text could not be read to its end
+	ended   bool     // a read error ended the input early
 
-	// The rest is set by an opener. This package takes its rows from text.
+	// The remaining fields are set by an opener. This package reads rows through the text field.
 	text         text
-	reader       *tabular.Reader // takes the place of Rows, unless the text is strict
-	size, likely int64           // the bytes of the file, and an estimate of its lines
-	line, idLine int             // on which the current row begins, and its first wanted column
+	reader       *tabular.Reader // used instead of Rows; nil for strict CSV
+	size, likely int64           // file size in bytes, and estimated line count
+	line, idLine int             // starting lines of the current row and of its id field
 	rowWarnings  []rowWarning
 
-	dateField int // -1: none. It is not among the wanted columns, so that it can fail no file
+	// dateField is the index in Row of the date column, or -1. It is located separately from
+	// Columns so that it cannot cause a file to be rejected.
+	dateField int
 }
 
-// Next reads the next row; the first one is the header. Its error is io.EOF at the end, or says
-// which row cannot be read, and why.
+// Next reads the next row, starting with the header. It returns io.EOF at the end of the file.
+// Other errors include the file name and line.
 func (t *Table) Next() error {
 	if t.ended {
 		return io.EOF
@@ -60,8 +62,8 @@ func (t *Table) Next() error {
 // Has reports whether the file has the column.
 func (t *Table) Has(column int) bool { return t.Field[column] >= 0 }
 
-// Text returns the value in a column, or nothing if the file does not have it. The string stays
-// valid after the next row is read.
+// Text returns the current row's value in column, or "" if the file has no such column. The string
+// remains valid after the next row is read.
 func (t *Table) Text(column int) string {
 	if !t.Has(column) {
 		return ""
@@ -69,15 +71,15 @@ func (t *Table) Text(column int) string {
 	return t.Row[t.Field[column]]
 }
 
-// Line returns the line, from 1, on which a field of the current row begins.
+// Line returns the 1-based line number on which the given field of the current row begins.
 func (t *Table) Line(field int) int {
 	line, _ := t.FieldPos(field)
 	return line
 }
 
-// Problems are several errors about files.
+// Problems accumulates errors found in input files.
 type Problems struct {
-	First []error // at most 20
+	First []error // the first 20 errors at most
 	Count int
 }
 
@@ -85,10 +87,11 @@ func (p *Problems) Error() string {
 	return fmt.Sprintf("%v; and %d more in this file", p.First[0], p.Count-1)
 }
 
-// Unwrap returns the first errors.
+// Unwrap returns the errors retained in First.
 func (p *Problems) Unwrap() []error { return p.First }
 
-// maxKept is the largest number of problems that are kept.
+// maxKept limits the errors retained by a Problems and the distinct row warnings retained by a
+// Table.
 const maxKept = 20
 
 // Add adds an error, unless it is nil.
@@ -102,7 +105,7 @@ func (p *Problems) Add(err error) {
 	}
 }
 
-// Addf adds an error with this text, which is only made if it is kept.
+// Addf adds a formatted error. It skips the formatting if First is already full.
 func (p *Problems) Addf(format string, args ...any) {
 	p.Count++
 	if p.Count <= maxKept {
@@ -110,7 +113,7 @@ func (p *Problems) Addf(format string, args ...any) {
 	}
 }
 
-// err returns nil, the only error, or all of them.
+// err returns nil if p is empty, the error itself if there is just one, and p otherwise.
 func (p *Problems) err() error {
 	switch p.Count {
 	case 0:
@@ -121,7 +124,7 @@ func (p *Problems) err() error {
 	return p
 }
 
-// ValueError is an error about one value of a bank's files. Err may quote account ids and scores,
+// ValueError describes an invalid value in a bank's files. Err may quote account ids and scores;
 // Where does not.
 type ValueError struct {
 	Where string // file, line and column
@@ -130,7 +133,7 @@ type ValueError struct {
 
 func (e *ValueError) Error() string { return e.Where + ": " + e.Err.Error() }
 
-// Unwrap returns the error without its place.
+// Unwrap returns the underlying error, without the location.
 func (e *ValueError) Unwrap() error { return e.Err }
 
 // errorf returns an error about the current row's value in a column.
@@ -141,12 +144,12 @@ func (t *Table) errorf(column int, format string, args ...any) error {
 	}
 }
 
-// refuse is errorf for an error that ends by quoting the value.
+// invalidValue is like errorf, but appends the quoted value to the message.
 func (t *Table) refuse(column int, format string, args ...any) error {
 	return t.errorf(column, format+", found %s", append(args, Quote(t.Text(column)))...)
 }
 
-// id checks the value of a column as an account id and returns it.
+// id validates and returns the account id in column.
 func (t *Table) id(column int) (string, error) {
 	id := t.Text(column)
 	switch {
@@ -162,7 +165,8 @@ func (t *Table) id(column int) (string, error) {
 	return id, nil
 }
 
-// addID adds the current line of an id to lines, and refuses an id that is there already.
+// addID records in lines that id occurs on the current line. It returns an error if id is a
+// duplicate.
 func (t *Table) addID(column int, id string, lines *idtable.Table) error {
 	if line := lines.Get(id); line != 0 {
 		return t.errorf(column, "duplicate account %s, first seen on line %d", Quote(id), line)

@@ -2,21 +2,22 @@ package ledger
 
 import "riskprop/party/ledger/tabular"
 
-// text splits a file into the rows of a table. It is a [strictText] or an [anyText].
+// A rowSource splits a file into table rows. It is implemented by [strictText] and [anyText].
 type text interface {
-	// next sets the table's row and line. Its errors are those of [Table.Next].
+	// next reads the next row and its line number into t. It returns errors as [Table.Next] does.
 	next(t *Table) error
-	// review follows each row, and reports whether to go on after so many faulty ones.
+	// review is called after each row with the error count so far, and reports whether to continue.
 	review(t *Table, problems int) bool
 
-	// fork makes a copy of the table read single lines, while the table rests. The function calls use
-	// if a line is a row by itself, and reports whether it would have left the text as it is.
+	// fork prepares t, a copy of the table, to parse single lines while the original is idle. The
+	// returned function calls use if line is a complete row. It reports whether the line was parsed
+	// without changing reader state, such as the decimal mark.
 	fork(t *Table, use func()) func(line string) bool
 	Unread() (*tabular.Lines, int) // see [tabular.Reader.Unread]
 	Skip(lines, size int)
 }
 
-// anyText reads all the forms in docs/formats.md.
+// anyText is the lenient rowSource, which accepts every format in docs/formats.md.
 type anyText struct{ *tabular.Reader }
 
 func (a anyText) next(t *Table) error {

@@ -10,8 +10,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// plain reports whether values must have their plain form. Otherwise strict text is refused, and
-// read again as any text.
+// isStrict reports whether t is being read as strict CSV, which accepts only plainly formatted
+// values. Any other value causes the file to be reread leniently.
 func (t *Table) plain() bool { return t.reader == nil }
 
 // score parses the value of a column as a score.
@@ -31,8 +31,8 @@ func (t *Table) score(column int) (float64, error) {
 	return x, nil
 }
 
-// money parses the value of a column as a positive amount in a currency, which may be unknown. For
-// aside, see [tabular.Reader.NumberAside].
+// money parses column as a positive amount in currency, which is empty if unknown. If aside is set,
+// it uses [tabular.Reader.NumberAside].
 func (t *Table) money(column int, currency string, aside bool) (money fixed.Amount, err error) {
 	text := t.Text(column)
 	if !t.plain() && text != "" && len(text) <= MaxID {
@@ -47,7 +47,7 @@ func (t *Table) money(column int, currency string, aside bool) (money fixed.Amou
 	return money, nil
 }
 
-// plainAmount respells an amount for [fixed.ParseAmount].
+// plainAmount converts the amount in column to the format that [fixed.ParseAmount] accepts.
 func (t *Table) plainAmount(column int, currency string, aside bool) (string, error) {
 	number := t.reader.Number
 	if aside {
@@ -59,14 +59,15 @@ func (t *Table) plainAmount(column int, currency string, aside bool) (string, er
 		return "", err
 	case currency != "" && !n.In(currency):
 		return "", errors.New("the amount's currency differs from the currency column")
-	case len(n.Fraction) > 8 && (n.Fraction[4:8] == "0000" || n.Fraction[4:8] == "9999"): // as in 0.30000000000000004
+	case len(n.Fraction) > 8 && (n.Fraction[4:8] == "0000" || n.Fraction[4:8] == "9999"):
+		// Round away floating-point error, as in 0.30000000000000004.
 		exact, _ := new(big.Rat).SetString(n.String())
 		return exact.FloatString(4), nil
 	}
 	return plainText(n, t.Text(column)), nil
 }
 
-// plainText returns n.String(), without an allocation if the number's cell begins with it.
+// plainText returns n.String(), avoiding an allocation if cell starts with that string.
 func plainText(n tabular.Number, cell string) string {
 	point, end := len(n.Whole), len(n.Whole)+1+len(n.Fraction)
 	if n.Fraction != "" && !n.Negative && len(cell) >= end &&
@@ -86,19 +87,20 @@ func (t *Table) isZero(column int) bool {
 	return (err == nil && n.IsZero()) || t.isMissing(column)
 }
 
-// isMissing reports whether an optional value is empty, or a placeholder other than a failed lookup.
+// isMissing reports whether an optional value is empty or a placeholder. Spreadsheet errors such as
+// #N/A are not treated as missing.
 func (t *Table) isMissing(column int) bool {
 	text := t.Text(column)
 	return text == "" || text == "." || (tabular.IsPlaceholder(text) && text[0] != '#')
 }
 
-// periodOf returns the period of the current transaction, 0 if the file has no such column.
+// periodOf returns the period of the current transaction, or 0 if the file has no period column.
 func periodOf(t *Table) (uint16, error) {
 	if !t.Has(period) {
 		return 0, nil
 	}
 	text := t.Text(period)
-	if len(text) > 2 && !t.plain() && strings.ContainsAny(text, ".,Ee") { // data frames write 0.0
+	if len(text) > 2 && !t.plain() && strings.ContainsAny(text, ".,Ee") { // data-frame libraries may write 0 as 0.0
 		if n, err := tabular.ParseNumber(text, 0); err == nil && n.Currency == "" {
 			text = n.String()
 		}

@@ -9,15 +9,18 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Date is a day of the calendar as the number YYYYMMDD, or 0 if it is unknown.
+// Date is a calendar date encoded as the number YYYYMMDD, or 0 if unknown.
 type Date uint32
 
-// String returns the date in ISO form.
+// String formats d as YYYY-MM-DD.
 func (d Date) String() string { return fmt.Sprintf("%04d-%02d-%02d", d/10000, d/100%100, d%100) }
 
-// parseDate parses a date in ISO form, which a time may follow. It returns 0 for any other text.
+// parseDate parses a YYYY-MM-DD date, optionally followed by a time. It returns 0 for any other
+// text.
 func parseDate(text string) Date {
-	if len(text) < 10 || text[4] != '-' || text[7] != '-' || (len(text) > 10 && text[10] != 'T' && text[10] != ' ') {
+	hasDateShape := len(text) >= 10 && text[4] == '-' && text[7] == '-'
+	hasBadSuffix := len(text) > 10 && text[10] != 'T' && text[10] != ' '
+	if !hasDateShape || hasBadSuffix {
 		return 0
 	}
 	var n uint64

@@ -1,5 +1,6 @@
-// Package idtable is a hash table for account ids. Reading a ledger is bound by the cache misses of
-// its lookups: this table takes fewer than a map, and has no pointers for the garbage collector.
+// Package idtable implements a hash table for account ids. Cache misses in id lookups dominate the
+// time to read a ledger. This table causes fewer misses than a map, and its entries contain no
+// pointers for the garbage collector to scan.
 package idtable
 
 import (
@@ -7,12 +8,13 @@ import (
 	"hash/maphash"
 )
 
-// Table maps ids to numbers above 0. The zero value is empty, and lookups can be concurrent.
+// Table maps ids to positive numbers. The zero value is an empty table. Concurrent lookups are
+// safe.
 type Table struct {
-	slots   []uint64 // 0, or the top of an id's hash and the offset of its record plus 1
-	records []byte   // each has the number, the length of the id in 2 bytes, and the id
+	slots   []uint64 // top 24 bits: id hash; low 40 bits: record offset plus 1; 0 if empty
+	records []byte   // concatenated records: 4-byte number, 2-byte id length, id
 	used    int
-	seed    maphash.Seed // random, against hash flooding
+	seed    maphash.Seed // random, to prevent hash flooding
 }
 
 const (
@@ -20,7 +22,7 @@ const (
 	recordHeader = 6
 )
 
-// Get returns the number of an id, or 0.
+// Get returns the number stored for id, or 0 if there is none.
 func (t *Table) Get(id string) uint32 {
 	if t.used == 0 {
 		return 0
@@ -36,7 +38,7 @@ func (t *Table) Get(id string) uint32 {
 	return 0
 }
 
-// Add adds a new id of less than 64 KiB.
+// Add maps id to number. The id must be new and shorter than 64 KiB.
 func (t *Table) Add(id string, number uint32) {
 	offset := len(t.records)
 	t.records = binary.LittleEndian.AppendUint32(t.records, number)
@@ -51,7 +53,7 @@ func (t *Table) Add(id string, number uint32) {
 	t.indexFrom(offset)
 }
 
-// indexFrom gives the records from an offset on their slots.
+// indexFrom assigns a slot to each record at or after offset.
 func (t *Table) indexFrom(offset int) {
 	for offset < len(t.records) {
 		_, id := t.record(offset)
