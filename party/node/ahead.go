@@ -16,27 +16,28 @@ import (
 )
 
 const (
-	// A shorter message is not read ahead: asking for it would cost more than it saves.
-	leastAhead = 16 // parts
-	// aheadPause is the time between two requests for a part that has not been written yet.
+	// minReadAheadParts is the length of the shortest message worth reading ahead. For shorter
+	// ones, polling costs more than it saves.
+	leastAhead = 16
+	// pollInterval is the delay between requests for a part that has not been written yet.
 	aheadPause = 250 * time.Millisecond
-	// defaultAhead bounds the parts that are read ahead if the process has no memory limit.
-	defaultAhead = 1 << 30 // bytes
+	// defaultAheadBudget is the read-ahead limit, in bytes, if the process has no memory limit.
+	defaultAhead = 1 << 30
 )
 
-// readingAhead downloads the parts for this party that members write while it is computing and
-// uploading its own. Their heads may not exist yet, so the records are only kept, unopened. They
-// take the place of a later Get, and are then verified like any other.
+// aheadReader downloads incoming parts while this party computes and uploads its own. The heads
+// that authenticate them may not exist yet, so the records are cached unopened. Each saves a later
+// Get, and is verified at that point like any other part.
 type readingAhead struct {
 	node    *node
 	cancel  context.CancelFunc
 	ended   chan struct{}
 	running sync.WaitGroup
-	read    []map[schema.Slot][]byte // by message
+	read    []map[schema.Slot][]byte // downloaded records, one map per message
 }
 
-// readAhead begins to read the long messages of the round whose size is known. If they exceed the
-// budget, it reads the same share of each.
+// readAhead starts downloading the current round's long messages, up to their planned minimum size.
+// If they exceed the memory budget, it reads the same fraction of each.
 func (n *node) readAhead() *readingAhead {
 	ctx, cancel := context.WithCancel(n.ctx)
 	a := &readingAhead{node: n, cancel: cancel, ended: make(chan struct{})}
@@ -65,7 +66,8 @@ func (n *node) readAhead() *readingAhead {
 	return a
 }
 
-// aheadBudget returns how many bytes may be read ahead: half of what is free under GOMEMLIMIT.
+// aheadBudget returns the number of bytes that may be read ahead: half of the memory still
+// available under GOMEMLIMIT, or a default if there is no limit.
 func aheadBudget() float64 {
 	limit := debug.SetMemoryLimit(-1)
 	if limit == math.MaxInt64 {
@@ -76,8 +78,8 @@ func aheadBudget() float64 {
 	return max(0, float64(limit)-float64(live[0].Value.Uint64())) / 2
 }
 
-// follow reads the parts of a message as they appear. It gives up at an oversized part or an error
-// of the log, which the node will meet by itself.
+// poll downloads the parts in slots into read as they appear on the log. It stops silently on an
+// oversized part or a log error, leaving the regular fetch to report the problem.
 func (a *readingAhead) follow(ctx context.Context, slots []schema.Slot, read map[schema.Slot][]byte) {
 	for len(slots) > 0 {
 		select {
@@ -86,7 +88,8 @@ func (a *readingAhead) follow(ctx context.Context, slots []schema.Slot, read map
 		case <-time.After(aheadPause):
 		}
 		var absent []schema.Slot
-		// Up to the first absent part; the window is opened only once the first one is there.
+		// Probe with a single request. If that part exists, fetch the rest concurrently until one
+		// is missing.
 		for _, most := range []int{1, len(slots)} {
 			due := func(yield func(schema.Slot) bool) {
 				for ; most > 0 && len(slots) > 0 && absent == nil && !a.hasEnded(); most-- {
@@ -125,8 +128,9 @@ func (a *readingAhead) hasEnded() bool {
 	}
 }
 
-// end stops reading ahead. If the party has written everything, it awaits the parts in flight, and
-// hands all to the node.
+// stop ends the read-ahead. If written is true, meaning that the party's own writes succeeded, it
+// waits for the reads in flight and adds all results to the node's cache. Otherwise it discards
+// them.
 func (a *readingAhead) end(written bool) {
 	defer a.running.Wait()
 	defer a.cancel()
@@ -142,12 +146,13 @@ func (a *readingAhead) end(written bool) {
 	}
 }
 
-// canRead reports whether the servers let this party read a message from another member.
+// canRead reports whether message is a broadcast or is addressed to this party. The servers deny
+// access to messages between other members.
 func (n *node) canRead(message party.Message) bool {
 	return message.To == party.Everybody || n.Roster.Member(message.To).Name == n.Machine.Self()
 }
 
-// partOf returns the slot of a part of a message in the current round.
+// partSlot returns the slot of the given part of message in the current round.
 func (n *node) partOf(message party.Message, part int) schema.Slot {
 	slot := n.Machine.Session().HeadSlot(n.Machine.Number(), n.Roster.Member(message.From).Name)
 	slot.Part = schema.Part(part)

@@ -12,49 +12,54 @@ import (
 	"riskprop/schema"
 )
 
-// The time between two reports of the same wait. Ticks are up to a second apart.
+// Bounds on the interval between reports that the party is still waiting. A report can be up to a
+// second later, because it is made on a tick.
 const (
 	firstReminder = 9 * time.Second
 	lastReminder  = time.Hour
 )
 
-// Due reports whether it is time to report a wait again: the longer it lasts, the less often.
+// Due reports whether an ongoing wait should be reported again, given the times of its start
+// (since) and of its last report (reported). Reports become less frequent as the wait lengthens.
 func Due(since, reported, now time.Time) bool {
 	return now.Sub(reported) >= min(max(firstReminder, reported.Sub(since)/2), lastReminder)
 }
 
-// clockInterval is the time between two requests for the log's time.
+// clockInterval is how long to wait before querying the log's clock again.
 const clockInterval = 30 * time.Second
 
-// spareTicks is how many ticks without a backlog end a download. Until then, a lagging replica may
-// only have interrupted it.
+// backlogTicks is the number of consecutive ticks without a backlog after which a download is
+// considered finished. A shorter gap may just be a lagging replica.
 const spareTicks = 5
 
-// clock is what a node knows of time.
+// clock holds a node's state for timeouts and the deadline.
 type clock struct {
-	caughtUp  bool      // everything on the log has been read
-	aborted   int       // one more than the round in which this run has aborted
-	voted     int       // number of the last vote of this run
-	observing time.Time // when the deadline had passed and the session went on without this party
-	asked     time.Time // when the log last said that the deadline has not passed, by this party's clock
+	caughtUp bool // whether the log has been read to its end
+	aborted  int  // 1 + the round in which this run wrote a deadline abort; 0 if none
+	voted    int  // round number in the slot of this run's last vote
+	// observingSince is the first tick after the deadline at which the session was continuing
+	// without this party.
+	observing time.Time
+	asked     time.Time // local time when the log's clock was last found to be before the deadline
 
-	abortSince time.Time // the first tick at the end of the log with an abort that it has not delivered
+	abortSince time.Time // when awaitAbort began waiting at the end of the log
 	waiting
 }
 
-// waiting is the wait for heads in one round.
+// waiting tracks this party's wait for other members in the current round.
 type waiting struct {
-	since    time.Time // the first tick
-	reported time.Time // the last report
-	enough   time.Time // the first tick with the heads of a majority, or the last that saw a member at work
-	over     time.Time // the first tick at which the others were not waited for any more
-	spare    int       // ticks until the download counts as ended
+	since    time.Time // when the wait began
+	reported time.Time // when the wait was last reported
+	enough   time.Time // when a majority's heads had arrived; reset when a late member makes progress
+	over     time.Time // when the grace period or the deadline expired; zero until then
+	spare    int       // ticks left until this party's download is considered finished
 
-	signed  party.Set             // the members whose head is there
-	written map[party.Message]int // the parts of missing members that were on the log at the last look
+	signed  party.Set             // members whose head has been applied
+	written map[party.Message]int // number of parts seen so far of each late member's message
 }
 
-// watch calls tick for every value of Ticks, until the session has ended.
+// runTicks calls tick for each value from n.Ticks until the run ends or the channel is closed. If
+// tick fails, it cancels the run.
 func (n *node) watch(cancel context.CancelCauseFunc) {
 	for {
 		select {
@@ -72,14 +77,15 @@ func (n *node) watch(cancel context.CancelCauseFunc) {
 	}
 }
 
-// tick acts on the time if this party has read everything, has sent its head, and waits for others.
+// tick handles the grace period, the deadline and progress reports. Unless an abort is pending, it
+// acts only once this party has read the whole log and sent its head.
 func (n *node) tick(now time.Time) error {
 	if n.abort != nil {
 		return n.awaitAbort(now)
 	}
 	m := n.Machine
 	if n.Connected != nil && !n.Connected() {
-		n.clock.caughtUp = false // until it has been read to its end again
+		n.clock.caughtUp = false // records may be missed while disconnected
 	}
 	stale := !n.clock.caughtUp || (n.Current != nil && !n.Current())
 	if stale || n.sentRound < m.Number() || m.MustSend() || n.ctx.Err() != nil {
@@ -100,8 +106,10 @@ func (n *node) tick(now time.Time) error {
 			return err
 		}
 	}
-	patient := m.Majority() && now.Sub(w.since) < n.Grace // the round may have begun after the deadline
-	if !waits && (n.clock.aborted > 0 || !n.clock.observing.IsZero() || (!patient && n.deadlinePassed(now))) {
+	// The round may have begun after the deadline, so allow it a grace period of its own.
+	patient := m.Majority() && now.Sub(w.since) < n.Grace
+	gaveUp := n.clock.aborted > 0 || !n.clock.observing.IsZero()
+	if !waits && (gaveUp || (!patient && n.deadlinePassed(now))) {
 		if err := n.giveUp(now); err != nil || !m.Observing() {
 			return err
 		}
@@ -113,7 +121,8 @@ func (n *node) tick(now time.Time) error {
 	return nil
 }
 
-// deadlinePassed reports whether the deadline has passed, by this party's clock and by the log's.
+// deadlinePassed reports whether the deadline has passed by both the local time now and the log's
+// clock. If the log's clock is unavailable, the local time decides.
 func (n *node) deadlinePassed(now time.Time) bool {
 	if n.Deadline.IsZero() || now.Before(n.Deadline) {
 		return false
@@ -121,7 +130,7 @@ func (n *node) deadlinePassed(now time.Time) bool {
 	if n.Now == nil {
 		return true
 	}
-	// Abs: the clock may have been set back
+	// Rate-limit the queries. Abs handles a local clock that has been set back.
 	if asked := n.clock.asked; !asked.IsZero() && now.Sub(asked).Abs() < clockInterval {
 		return false
 	}
@@ -143,22 +152,22 @@ func (n *node) deadlinePassed(now time.Time) bool {
 	return false
 }
 
-// late reports whether this party would join the session after its deadline.
+// joinsLate reports whether this party would be joining the session after its deadline.
 func (n *node) late() bool {
 	m := n.Machine
 	return m.Number() == 0 && m.MustSend() && n.deadlinePassed(n.Start)
 }
 
-// waitForVotes votes when everything is there that this party lacked, or when its grace is over. If
-// the round is still not decided after another grace, the run ends with the result that this party
-// holds. waitForVotes returns false if it holds none.
+// waitForVotes casts this party's vote once it has all messages, or once the grace period or the
+// deadline has expired. It reports whether to keep waiting. If the round is still undecided after a
+// second grace period, it tries to finish the session locally and returns false.
 func (n *node) waitForVotes(now time.Time) (bool, error) {
 	w := &n.clock.waiting
 	if w.enough.IsZero() {
 		w.enough = now
-		n.othersAtWork() // what is there by now does not extend the grace
+		n.othersAtWork() // take a baseline, so that existing parts do not extend the grace period
 	}
-	// While this party is still downloading, it is not the others who are late.
+	// Do not treat the others as late while this party is still downloading.
 	w.spare = max(w.spare-1, 0)
 	if n.backlog {
 		w.spare = spareTicks
@@ -183,8 +192,9 @@ func (n *node) waitForVotes(now time.Time) (bool, error) {
 	return false, err
 }
 
-// othersAtWork reports whether an awaited member has written further parts since the last call.
-// Parts are not signed, but the plan bounds their number, and so the delay.
+// othersProgressed reports whether a member whose head is missing has written more parts since the
+// last call. Parts are unsigned, but the round's plan limits their number and hence the delay they
+// can cause.
 func (n *node) othersAtWork() (working bool) {
 	w, awaited := &n.clock.waiting, n.Machine.Waiting()
 	if w.written == nil {
@@ -210,8 +220,8 @@ func (n *node) othersAtWork() (working bool) {
 	return working
 }
 
-// vote appends the vote of this party that is due. With overdue it does not wait for the members
-// that it lacks.
+// vote publishes this party's next vote, if there is one. If overdue is true, it votes even though
+// some members' messages are missing.
 func (n *node) vote(overdue bool) error {
 	effect, due := n.Machine.Vote(overdue)
 	if !due || effect.Slot.Round <= n.clock.voted {
@@ -221,15 +231,16 @@ func (n *node) vote(overdue bool) error {
 	return n.append(effect)
 }
 
-// hold ends the run with the result that this party holds. It returns false if this party holds
-// none. cause is the error that ended the session, or nil.
+// finishLocally tries to compute the result from the available messages, without waiting for the
+// other members; see [party.Machine.Hold]. On success it returns true and errFinished. cause is the
+// error that ended the session, if any, and is only logged.
 func (n *node) hold(cause error) (held bool, err error) {
 	if !n.Machine.Majority() {
 		return false, nil
 	}
 	for more := true; more; more = n.backlog {
 		if err := n.prefetch(); err != nil {
-			return false, err // started again, the party tries again
+			return false, err // the party retries after a restart
 		}
 	}
 	if !n.Machine.Done() && !n.Machine.Hold() {
@@ -239,10 +250,10 @@ func (n *node) hold(cause error) (held bool, err error) {
 	return true, n.reportRounds()
 }
 
-// giveUp appends an abort after the deadline. Whether it ends the session is decided by the log,
-// which may hold another member's head before it. If the session goes on without this party, the
-// others may still come to their result, and this party with them. So it reads on for another
-// grace. Started again later, it finds the result.
+// giveUp publishes an abort because the deadline has passed. Log order decides whether that ends
+// the session, since another member's head may be stored first. If the others continue without this
+// party, it can still obtain their result, so it keeps reading for one more grace period. A result
+// that arrives later is picked up after a restart.
 func (n *node) giveUp(now time.Time) error {
 	m := n.Machine
 	late := fmt.Errorf("%w %s has passed in round %d (%s), waiting for %s", party.ErrDeadline,
@@ -266,8 +277,8 @@ func (n *node) giveUp(now time.Time) error {
 	return n.append(effect)
 }
 
-// reportWait reports for whom this party has been waiting, and how long. What it has sent itself,
-// and the log has yet to pass on, is no reason to wait for others.
+// reportWait reports which members this party is waiting for, and for how long. It omits the party
+// itself, whose own records may not have come back from the log yet.
 func (n *node) reportWait(waited time.Duration) {
 	self := func(name string) bool { return name == n.Machine.Self() }
 	awaited := slices.DeleteFunc(n.Machine.Waiting(), self)

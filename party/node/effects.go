@@ -12,8 +12,9 @@ import (
 	"riskprop/schema"
 )
 
-// perform performs the effects that are due. While parts are being written, the machine computes
-// the next one, and the node reads ahead; everything else waits for the writes.
+// perform executes the machine's pending effects. Parts are written in the background while the
+// machine computes the next one and the node reads ahead. Any other effect first waits for those
+// writes to finish.
 func (n *node) perform() (err error) {
 	w := &writing{node: n}
 	w.ctx, w.cancel = context.WithCancel(n.ctx)
@@ -24,7 +25,7 @@ func (n *node) perform() (err error) {
 			ahead.end(err == nil)
 		}
 	}()
-	var fetches []schema.Slot // they come last
+	var fetches []schema.Slot // fetched together after all other effects
 	withheld := make(map[schema.Slot]bool)
 	for effect, err := range n.Machine.Ready() {
 		part := err == nil && effect.Op == party.Append && effect.Slot.Part != schema.HeadPart
@@ -36,9 +37,9 @@ func (n *node) perform() (err error) {
 		switch {
 		case err != nil:
 			return n.settle(err)
-		case effect.Op == party.Append && n.ReadOnly: // a part of an old round, which is on the log
+		case effect.Op == party.Append && n.ReadOnly: // replaying an old round: the part is already on the log
 		case part:
-			if ahead == nil && n.Machine.MustSend() { // only now, since lookups come first
+			if ahead == nil && n.Machine.MustSend() { // start at the first write, when the lookups are finished
 				ahead = n.readAhead()
 			}
 			err = w.begin(effect)
@@ -48,8 +49,9 @@ func (n *node) perform() (err error) {
 			fetches = append(fetches, effect.Slot)
 			withheld[effect.Slot] = effect.Withheld
 		case effect.Op == party.Lookup && (n.sentRound < 0 || effect.FirstWins):
-			// A restart can have left parts only in the first round in which this run sends. But a
-			// replay cannot compute fresh randomness in any round.
+			// Parts left by an interrupted run can exist only in the first round in which this run
+			// sends. Fresh random data cannot be recomputed, however, so it is looked up in every
+			// round.
 			err = n.lookup(effect.Slot)
 		case effect.Op == party.Finish:
 			err = errFinished
@@ -68,7 +70,8 @@ func (n *node) append(effect party.Effect) error {
 	return n.checkAppend(effect, n.Log.Append(n.ctx, effect.Slot.Subject(), effect.Data))
 }
 
-// checkAppend handles the result of an append.
+// checkAppend handles err, the result of appending effect. It updates the statistics on success,
+// and tries to resolve the conflict if the slot was taken.
 func (n *node) checkAppend(effect party.Effect, err error) error {
 	subject := effect.Slot.Subject()
 	switch {
@@ -82,7 +85,8 @@ func (n *node) checkAppend(effect party.Effect, err error) error {
 	return nil
 }
 
-// conflict returns the error for an effect whose slot holds another record.
+// resolveConflict handles an effect whose slot already holds a different record. It returns nil if
+// that record is an acceptable substitute.
 func (n *node) conflict(effect party.Effect, err error) error {
 	judged, slot := party.ErrInput, effect.Slot
 	if slot.Part == schema.HeadPart || effect.FirstWins {
@@ -103,7 +107,7 @@ func (n *node) conflict(effect party.Effect, err error) error {
 	return fmt.Errorf("writing %s: %w: %w", slot.Subject(), judged, err)
 }
 
-// recall restores a part that this party's head lists.
+// restoreOwn reads back a part listed in this party's own head and passes it to the machine.
 func (n *node) recall(slot schema.Slot) error {
 	data, err := n.get(slot)
 	if errors.Is(err, bus.ErrNone) {
@@ -116,14 +120,14 @@ func (n *node) recall(slot schema.Slot) error {
 	return nil
 }
 
-// get reads a record, and tries again if it is not there: for PartTimeout, and until the deadline
-// if a majority has voted to complete the round with it.
+// get reads the record in slot, retrying for up to PartTimeout while it is missing. In a round
+// decided by votes, it retries at least until the deadline, provided that n.Ticks is set.
 func (n *node) get(slot schema.Slot) ([]byte, error) {
 	timeout := cmp.Or(n.PartTimeout, 30*time.Second)
 	var ticks <-chan time.Time
 	end, untilDeadline := time.Now().Add(timeout), n.majority && n.Ticks != nil
 	if untilDeadline {
-		ticks = n.Ticks // the clock's goroutine waits for this one
+		ticks = n.Ticks // read ticks here, since n.mu blocks the tick goroutine
 	}
 	pause := time.Tick(min(timeout, 200*time.Millisecond))
 	for {
@@ -133,7 +137,7 @@ func (n *node) get(slot schema.Slot) ([]byte, error) {
 			return data, err
 		}
 		n.noteFailure(slot, err)
-		end = end.Add(max(time.Since(asked)-time.Second, 0)) // an outage is no absence
+		end = end.Add(max(time.Since(asked)-time.Second, 0)) // a log outage does not count towards the timeout
 		if !untilDeadline && !time.Now().Before(end) {
 			return nil, err
 		}

@@ -17,36 +17,37 @@ type Kind int
 // The kinds of events.
 const (
 	Began     Kind = iota // a round has begun
-	Received              // a member's head was read: it counts, or ends the session
-	Late                  // a member's head was read that does not count: it came too late, or makes no sense
+	Received              // a member's head was accepted, or ended the session
+	Late                  // a member's head was rejected as late or invalid
 	Voted                 // a member has voted to complete a round
 	Sent                  // this party has written its messages and its head
 	CaughtUp              // everything on the log has been read
 	Waiting               // this party has been waiting for others for some time
-	Ignored               // a record was ignored: unsigned, or a repetition
+	Ignored               // an unsigned or stale record was ignored
 	Completed             // a round is complete
 )
 
-// Event is something that happens in a session. A field is zero unless a kind is named for it.
+// Event describes a step in a session's progress. Each field's comment lists the kinds of event
+// that set it; for other kinds it is zero.
 type Event struct {
 	Kind     Kind
-	Round    int        // all kinds: number of the round
-	Name     string     // all kinds: of the round; empty if that lies beyond the next one
-	Plan     party.Plan // Began
+	Round    int        // all kinds: round number
+	Name     string     // all kinds: round name; may be empty except for the current round
+	Plan     party.Plan // Began: the round's plan
 	Party    string     // Received, Late, Voted: the sender
 	Abort    bool       // Received, Late: the head is an abort
-	Awaited  []string   // Waiting: for whom; Voted: the members without which the round is to be completed
-	Software string     // Received, Late: the version of the sender's program
-	Parts    int        // Received, Late: parts that the head and the pages before it list
-	Records  int        // Sent, Completed: records that this party wrote
-	// Bytes is, for Received, Late, Sent and Completed, the size of the parts with the head and its
-	// pages; for Ignored and Voted, that of the record.
+	Awaited  []string   // Waiting: the members awaited; Voted: the members the vote omits
+	Software string     // Received, Late, Voted: the sender's software version
+	Parts    int        // Received, Late: number of parts listed in the head and its pages
+	Records  int        // Sent, Completed: number of records this party wrote
+	// Bytes is the total size of the head, its pages and its parts for Received, Late, Sent and
+	// Completed. For Ignored and Voted, it is the size of the single record.
 	Bytes    int64
 	At       time.Time     // Received, Late, Voted: when the log stored the head, by its clock
-	Duration time.Duration // Sent, Completed: how long it took; Waiting: how long so far
+	Duration time.Duration // Sent, Completed: time taken; Waiting: time waited so far
 }
 
-// roundStats is what this party has done in a round.
+// roundStats holds this party's statistics for one round.
 type roundStats struct {
 	name    string
 	phase   string
@@ -55,7 +56,7 @@ type roundStats struct {
 	bytes   int64
 }
 
-// observe reports an event of the current round.
+// observe emits e with the current round's number and name.
 func (n *node) observe(e Event) {
 	e.Round, e.Name = n.Machine.Number(), n.Machine.Name()
 	n.emit(e)
@@ -73,13 +74,13 @@ func (n *node) reportApplied(record bus.Record, event schema.Event, err error) {
 	}
 }
 
-// listed is what the pages and the head of a member list.
+// partTotals sums up the parts listed in one member's head and pages.
 type listed struct {
 	parts int
-	bytes int64 // with those of the pages and the head
+	bytes int64 // size of the parts, pages and head together
 }
 
-// and adds a page or a head.
+// plus returns the totals after adding event, which is a page or a head.
 func (l listed) and(event schema.Event) listed {
 	l.parts += len(event.Head.Parts)
 	l.bytes += int64(len(event.Raw))
@@ -89,7 +90,8 @@ func (l listed) and(event schema.Event) listed {
 	return l
 }
 
-// reportHead reports a head under the round that it belongs to, which may have ended by now.
+// reportHead emits an event for a head. The event carries the head's own round, which may already
+// have ended.
 func (n *node) reportHead(kind Kind, event schema.Event, record bus.Record) {
 	total := n.pages[event.Slot.From].and(event)
 	delete(n.pages, event.Slot.From)
@@ -99,7 +101,7 @@ func (n *node) reportHead(kind Kind, event schema.Event, record bus.Record) {
 		e.Kind, e.Awaited = Voted, event.Head.Absent
 	}
 	if e.Round > n.shown && n.majority {
-		e.Round = n.shown // votes and aborts have numbers of their own
+		e.Round = n.shown // votes and aborts use higher numbers than the round they belong to
 	}
 	e.Name = n.Machine.NameOf(e.Round)
 	if e.Round == n.shown {
@@ -108,7 +110,8 @@ func (n *node) reportHead(kind Kind, event schema.Event, record bus.Record) {
 	n.emit(e)
 }
 
-// reportSent reports what this party has written in the round.
+// reportSent records how much this party wrote in the round and, if it wrote anything, emits a Sent
+// event.
 func (n *node) reportSent(records int, bytes int64, took time.Duration) {
 	n.round.records, n.round.bytes = records, bytes
 	if records > 0 {
@@ -116,7 +119,8 @@ func (n *node) reportSent(records int, bytes int64, took time.Duration) {
 	}
 }
 
-// reportRounds reports rounds that have begun and ended. After the last one it returns errFinished.
+// syncRound checks whether the machine has entered a new round. If so, it reports the change and
+// resets the per-round state. It returns errFinished once the machine is done.
 func (n *node) reportRounds() error {
 	number := n.Machine.Number()
 	if number > n.shown {
@@ -141,7 +145,7 @@ func (n *node) reportRounds() error {
 	return nil
 }
 
-// reportLeft logs why members have left, each once.
+// reportLeft logs the reason for each member that has left the session since the last call.
 func (n *node) reportLeft() {
 	for _, reason := range n.Machine.Left()[n.left:] {
 		n.left++
@@ -149,7 +153,7 @@ func (n *node) reportLeft() {
 	}
 }
 
-// reportExcluded logs the members without which the session goes on, when their number has grown.
+// reportExcluded logs the members excluded from the session if their number has changed.
 func (n *node) reportExcluded() {
 	excluded := n.Machine.Excluded()
 	if len(excluded) == n.excluded {
@@ -163,11 +167,11 @@ func (n *node) reportExcluded() {
 	}
 }
 
-// RoundComplete is the message of the log line for a complete round.
+// RoundComplete is the message logged when a round completes.
 const RoundComplete = "round complete"
 
-// reportEnd logs a round that is complete: at level info if this party has sent something in it, at
-// level debug if it was only read again after a restart.
+// reportEnd logs and emits the completion of a round. It logs at info level, or at debug level if
+// this run wrote nothing in the round, as when replaying after a restart.
 func (n *node) reportEnd() {
 	took, level := time.Since(n.round.began), zerolog.InfoLevel
 	if n.round.records == 0 {

@@ -11,9 +11,10 @@ import (
 	"riskprop/schema"
 )
 
-// ReadHead reads the head in a slot, for callers that do not read all heads in order. The head
-// lists the parts of its pages as well. If there is no head, the error wraps bus.ErrNone; if a page
-// is missing, party.ErrMissing; and if a member has not signed it so, schema.ErrUntrusted.
+// ReadHead reads and verifies the head in slot, for callers that do not read the log in order. The
+// returned head also includes the parts listed in its pages. The error wraps [bus.ErrNone] if there
+// is no head, [party.ErrMissing] if a page is missing, and [schema.ErrUntrusted] if a record is not
+// validly signed by a member.
 func ReadHead(ctx context.Context, log bus.Log, roster *schema.Roster, slot schema.Slot) (schema.Event, error) {
 	head, err := readEvent(ctx, log, roster, slot)
 	if err != nil {
@@ -36,7 +37,7 @@ func ReadHead(ctx context.Context, log bus.Log, roster *schema.Roster, slot sche
 	return head, nil
 }
 
-// readEvent reads and opens one record.
+// readEvent reads the record in slot, then decodes and verifies it.
 func readEvent(ctx context.Context, log bus.Log, roster *schema.Roster, slot schema.Slot) (schema.Event, error) {
 	raw, err := log.Get(ctx, slot.Subject())
 	if err != nil {

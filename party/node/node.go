@@ -1,43 +1,48 @@
-// Package node runs a party's machine on a log. It is the only place of a party that knows a log, a
-// context and a logger.
+// Package node runs a [party.Machine] against a log. The machine does no I/O; the node handles log
+// access, cancellation and logging for it.
 //
-// [Run] reads the heads of a session, opens every record, folds it into the machine, and performs
-// the effects that are due: it fetches the parts of a complete round, and writes what the party has
-// to send. It keeps no state that matters. After a restart it reads the heads from the beginning,
-// skips the parts that the party no longer needs ([party.Machine.Skip]), and goes on where the log
-// ends.
+// A part is a chunk of a message. A head is the signed record that lists a member's parts and ends
+// its turn in a round; a long list is split into pages. A slot is a record's write-once address on
+// the log. In this package, a run is one call to [Run].
+//
+// [Run] reads a session's heads, verifies them, applies them to the machine, and performs the
+// resulting effects: it fetches the parts of each complete round and writes the party's messages.
+// It needs no persistent state. After a restart it rereads the heads from the beginning, skips the
+// parts that the party no longer needs ([party.Machine.Skip]), and resumes at the end of the log.
 //
 // On a [bus.Remote] log, the node keeps a window of parts in flight, and applies parts while it
-// reads others. While the party computes and uploads a round, the node downloads the parts that
-// the others have written for it so far: up to half of the memory that is free under GOMEMLIMIT,
-// or 1 GiB without a limit. It uses any other log one call at a time.
+// reads others. While the party computes and uploads a round, the node downloads the parts already
+// written for it, using up to half of the memory available under GOMEMLIMIT, or 1 GiB if there is
+// no limit. Any other log is accessed one call at a time.
 //
-// Records that no member signed, and repetitions, are counted, logged and ignored.
-// Such a record in the slot of a member's next head is a warning, as the slot cannot be written again: the
-// session will wait for that member in vain.
+// Duplicates and records that no member signed are counted, logged and ignored. If one occupies the
+// slot of a member's next head, the node logs a warning, because that head can then never be
+// written.
 //
-// The node appends an abort and returns the error if the machine finds that the session cannot go
-// on: a member broke the protocol, the parties have different transcripts or manifests, or the log
-// does not hold a part that a member signed. Trouble with the log itself, or with this party's own
-// input, is returned without an abort. Started again, the party goes on.
+// The node publishes an abort and returns the error if the session cannot continue: a member
+// violated the protocol, the parties have different transcripts or manifests, or a signed part is
+// missing from the log. Errors in accessing the log or in this party's own input are returned
+// without an abort, so the party can resume after a restart.
 //
 // # Time
 //
-// Time comes in as events, through [Config].Ticks. While the node waits for others, it reports
-// every nine seconds whom it is waiting for. After the deadline it appends an abort. If the session
-// can go on without some members, the node votes for that after [Config].Grace, or at the deadline.
-// The grace begins again if a missing member has written more of a long message meanwhile.
-// Both are heads on the log, and what becomes of the session is decided by the order in which the
-// log holds them.
+// The deadline and the grace period are driven by [Config].Ticks. While the node waits, it reports
+// the members it is waiting for, at intervals that grow from nine seconds to an hour. After the
+// deadline it publishes an abort. If the session can continue without some members, the node votes
+// to do so after [Config].Grace or at the deadline. The grace period restarts if a missing member
+// has written more of a long message in the meantime. Aborts and votes are both heads, and their
+// order on the log decides the session's outcome.
 //
-// A party that has voted holds what follows from its vote. If that is the result, and the others do
-// not end the session within another grace, or end it without a result, the run ends with this
-// result.
+// A party that votes also computes the state that its vote would lead to. If that is the final
+// result, the run ends with it even if the others fail to finish within a second grace period, or
+// end the session without a result.
 //
-// Parts that a round withholds until all heads are there are awaited until the deadline as well.
+// Some rounds withhold parts until all heads are on the log. The node waits for these parts until
+// the deadline too.
 //
-// A party whose clock is ahead would act too early, so it asks the log for its time first. Whoever
-// runs the log can delay the deadline in this way, as they can by not answering.
+// A party whose clock is fast would give up too early, so it checks the log's clock before acting
+// on the deadline. This lets the log's operator delay the deadline, but the operator could do so
+// anyway by not responding.
 //
 // A program needs only [Event], to trace a party. The rest is exported for riskprop's own commands.
 // Programs should start at [riskprop/party/riskprop].
@@ -59,62 +64,63 @@ import (
 	"riskprop/schema"
 )
 
-// Config is what a node runs.
+// Config configures a call to [Run].
 type Config struct {
 	Log     bus.Log
 	Roster  *schema.Roster
 	Machine *party.Machine
-	Logger  zerolog.Logger // gets a line for each round, with its phase, records, bytes and seconds
-	Observe func(Event)    // called for every event, one at a time; it may use the machine. May be nil
+	Logger  zerolog.Logger // receives one line per round, with its phase, records, bytes and duration
+	Observe func(Event)    // if non-nil, called serially for each event; may use the machine
 
-	// Applied is called like Observe, after each head or part that was read, with the machine's
-	// error for it. The event is zero if the record is missing or schema.Open refuses it.
-	// Applied may be nil.
+	// Applied, if non-nil, is called after a head or part has been read, with any error from
+	// applying it. Calls are serialized as for Observe. The event is zero if the record is missing
+	// or schema.Open rejects it.
 	Applied func(bus.Record, schema.Event, error)
 
-	// ReadOnly makes Run write nothing, skip no round, and return ErrIncomplete if the log ends
-	// before the session.
+	// ReadOnly makes Run replay the session without writing records or skipping rounds. Run returns
+	// ErrIncomplete if the log ends before the session does.
 	ReadOnly bool
-	// PartTimeout is how long Run waits for a part that a head lists and the log does not hold yet,
-	// as replicas may lag behind. 0 means 30 seconds. If a majority has voted to complete the round
-	// with this part, one of them has read it, and a party that is given Ticks also waits until
-	// the deadline.
+	// PartTimeout is how long Run waits for a part that a head lists but a lagging replica may not
+	// have yet. Zero means 30 seconds. If a majority has voted to complete the round with the part,
+	// a voter must have read it, so Run waits at least until the deadline, provided that Ticks is
+	// set.
 	PartTimeout time.Duration
 
-	// Ticks delivers the time about once a second. Without it the node waits for ever, and reports
-	// no waiting.
+	// Ticks delivers the current time about once a second. If nil, the node waits for other members
+	// indefinitely and emits no Waiting events.
 	Ticks <-chan time.Time
-	// Start is when Run is called. A party does not join a session after its deadline. Zero: always
-	// in time.
+	// Start is the time at which Run is called. If it is past the deadline, the party refuses to
+	// join the session. The zero value disables this check.
 	Start time.Time
-	// Deadline is when the node ends a session that still waits for members. Zero: never.
+	// Deadline is when the node aborts a session that is still waiting for members. The zero value
+	// means no deadline.
 	Deadline time.Time
-	// Now asks the log for its time. The node does so before it acts on the deadline, and waits on
-	// if the deadline has not passed by the log's clock. If Now is nil or fails, the party's own
-	// clock counts.
+	// Now returns the time by the log's clock. The node acts on the deadline only once it has
+	// passed by that clock too. If Now is nil or fails, the local clock alone decides.
 	Now func(context.Context) (time.Time, error)
-	// Grace is how long a party waits for silent members without which the session can go on.
+	// Grace is how long to wait for unresponsive members if the session can continue without them.
 	Grace time.Duration
-	// Connected reports whether the log answers. Meanwhile the node does not wait for anybody,
-	// since what it has read may be stale. Nil: it always answers.
+	// Connected reports whether the log is reachable. While it is not, the node ignores ticks,
+	// since its view of the log may be stale. If nil, the log is assumed to be reachable.
 	Connected func() bool
-	// Current reports whether the log's reader is waiting at the end of the log. Otherwise a head
-	// may be on its way, so the node ignores ticks. Nil: it is, whenever it has caught up.
+	// Current reports whether the log reader is idle at the end of the log. If it is not, a head
+	// may be in transit, so the node ignores ticks. If nil, the reader is assumed to be idle
+	// whenever it has caught up.
 	Current func() bool
 }
 
-// ErrLate is wrapped when a party joins a session after its deadline. It writes nothing then: its
-// first record would be an abort, after which the session's name could not be used any more.
+// ErrLate indicates that a party tried to join a session after its deadline. The party writes
+// nothing, because its first record would be an abort, which would make the session ID unusable.
 var ErrLate = errors.New("the deadline passed before this party started the session")
 
-// ErrIncomplete is returned by a read-only run if the log ends before the session.
+// ErrIncomplete is returned by a read-only run if the log holds an unfinished session.
 var ErrIncomplete = errors.New("the log ends before the session does")
 
-// Stats counts what a node did in this run. Records that it appended again after a restart count
-// again.
+// Stats holds the counters of one call to [Run]. They include records that were appended again
+// after a restart.
 type Stats struct {
-	Records int   // appended
-	Bytes   int64 // appended
+	Records int   // records appended
+	Bytes   int64 // bytes appended
 	Noise   int   // records ignored
 }
 
@@ -131,7 +137,7 @@ func Run(ctx context.Context, config Config) (Stats, error) {
 	n.Logger = config.Logger.With().Str("session", session.ID).Str("protocol", session.Proto).
 		Str("party", config.Machine.Self()).Logger()
 	if err := n.reportRounds(); err != nil {
-		return n.stats, nil // it had ended before
+		return n.stats, nil // the machine was already done
 	}
 	var ticking sync.WaitGroup
 	ticking.Go(func() { n.watch(cancel) })
@@ -141,7 +147,7 @@ func Run(ctx context.Context, config Config) (Stats, error) {
 	cancel(err)
 	ticking.Wait()
 	if cause := context.Cause(inner); errors.Is(err, context.Canceled) && ctx.Err() == nil {
-		err = cause // of the clock's goroutine
+		err = cause // the tick goroutine cancelled the run; return its error
 	}
 	switch {
 	case errors.Is(err, errFinished):
@@ -153,38 +159,39 @@ func Run(ctx context.Context, config Config) (Stats, error) {
 	return n.stats, err
 }
 
-// errFinished stops reading when the session has ended with a result.
+// errFinished is a sentinel that stops the log reader once the session has a result.
 var errFinished = errors.New("the session has ended")
 
-// node is one run. The log's reader and the clock take turns under mu, which guards all that
-// follows it.
+// node is the state of one call to Run, shared by the log reader and the tick goroutine. mu guards
+// the fields below it.
 type node struct {
 	Config
 	ctx       context.Context
 	mu        sync.Mutex
-	failed    error // why the run has ended
+	failed    error // error that ended the run
 	stats     Stats
-	sentRound int           // the last round in which this run has written everything
-	shown     int           // the last round that was reported as begun
-	majority  bool          // that round is decided by votes
-	excluded  int           // number of excluded members that was reported
-	left      int           // number of members that have left and were reported
-	withheld  bool          // a withheld part was not there when it was to be fetched
-	abort     error         // found by its subject, and still to be delivered; see lookForAborts
-	pause     time.Duration // the last one of awaitWithheld
-	asked     time.Time     // when awaitWithheld was to name the members that withhold parts
+	sentRound int           // last round in which this run finished sending, or -1
+	shown     int           // last round for which a Began event was emitted, or -1
+	majority  bool          // whether reportedRound is decided by votes
+	excluded  int           // number of excluded members already logged
+	left      int           // number of departed members already logged
+	withheld  bool          // whether the last fetch found a withheld part missing
+	abort     error         // abort seen by lookForAborts before the log reader reached it
+	pause     time.Duration // current polling delay in awaitWithheld
+	asked     time.Time     // when a report on withheld parts was requested; zero if none
 	round     roundStats
-	pages     map[string]listed // by member, as long as its head is missing
+	pages     map[string]listed // totals of each member's pages, until its head arrives
 	clock     clock
-	warned    map[string]int // by member: one more than the last round in which it was warned of
+	warned    map[string]int // by member: 1 + the last round with an ignored-record warning
 
-	found        map[schema.Slot]foundPart // in this round, by lookup, readAhead and othersAtWork
+	found        map[schema.Slot]foundPart // this round's parts from lookup, readAhead and othersProgressed
 	failures     map[schema.Slot]failedPart
-	warnedAbsent int  // one more than the last round with a warning of an absent part
-	backlog      bool // prefetch is still downloading; false after finitely many calls
+	warnedAbsent int  // 1 + the last round with a missing-part warning
+	backlog      bool // whether prefetch has more to download; eventually becomes false
 }
 
-// locked calls f with the machine to itself. After an error it does nothing any more.
+// locked calls f with n.mu held. Once a call has failed, later calls return the same error without
+// calling f.
 func (n *node) locked(f func() error) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -194,7 +201,8 @@ func (n *node) locked(f func() error) error {
 	return n.failed
 }
 
-// fold applies one record, and the parts that its round needs then.
+// fold applies record. If the round then has all its heads, fold also fetches and applies its
+// parts.
 func (n *node) fold(record bus.Record) error {
 	n.clock.caughtUp = false
 	if n.abort != nil {
@@ -204,7 +212,7 @@ func (n *node) fold(record bus.Record) error {
 		return err
 	}
 	for n.Machine.HeadsComplete() && !n.skip() {
-		if len(n.Machine.Waiting()) > 0 { // for withheld parts
+		if len(n.Machine.Waiting()) > 0 { // some withheld parts are still unread
 			if err := n.lookForAborts(); err != nil || n.abort != nil {
 				return err
 			}
@@ -219,7 +227,8 @@ func (n *node) fold(record bus.Record) error {
 	return n.reportRounds()
 }
 
-// foldAbort ends the run at an abort that counts, and ignores any other record.
+// foldAbort handles record while an abort is pending. It ends the run if record is a valid abort,
+// and ignores it otherwise.
 func (n *node) foldAbort(record bus.Record) error {
 	event, err := schema.Open(record.Subject, record.Data, n.Roster)
 	if err != nil {
@@ -232,7 +241,8 @@ func (n *node) foldAbort(record bus.Record) error {
 	return err
 }
 
-// apply opens and folds a head, and ignores one that is unsigned or stale.
+// apply verifies the head in record and applies it to the machine. It ignores unsigned and stale
+// heads.
 func (n *node) apply(record bus.Record) error {
 	event, err := schema.Open(record.Subject, record.Data, n.Roster)
 	if err == nil {
@@ -241,7 +251,7 @@ func (n *node) apply(record bus.Record) error {
 	n.reportApplied(record, event, err)
 	stale := errors.Is(err, party.ErrStale)
 	if stale && event.Head.Kind == schema.Vote {
-		return nil // the round was decided before
+		return nil // the vote's round has already been decided
 	}
 	if stale && event.Head.Kind == schema.Regular {
 		n.reportHead(Late, event, record)
@@ -266,11 +276,12 @@ func (n *node) apply(record bus.Record) error {
 	return n.settle(err)
 }
 
-// largeRound is the number of bytes written from which a round's memory is worth a collection.
+// largeRound is the number of bytes a party must write in a round to trigger a garbage collection.
 const largeRound = 8 << 20
 
-// noteHead notes a member's head. With its own, the party has let go of the round before. That
-// memory must be free before it receives this round, or the process grows by as much again.
+// recordHead records that member's head has been applied. Once this party's own head is applied,
+// the previous round's data is garbage. For a large round it is collected immediately, or the heap
+// would grow by the same amount again while this round is received.
 func (n *node) noteHead(member int) {
 	n.clock.signed |= party.SetOf(member)
 	if n.Roster.Member(member).Name == n.Machine.Self() && n.round.bytes >= largeRound {
@@ -284,7 +295,7 @@ func (n *node) reportIgnored(subject string, size int, err error) {
 	if slot, bad := schema.ParseSubject(subject); bad == nil {
 		_, member := n.Roster.Index(slot.From)
 		if member && slot.Round >= n.Machine.Number() && n.warned[slot.From] < n.Machine.Number()+1 {
-			level = zerolog.WarnLevel // once a round, however much comes
+			level = zerolog.WarnLevel // warn at most once per member and round
 			n.warned[slot.From] = n.Machine.Number() + 1
 		}
 	}
@@ -292,9 +303,9 @@ func (n *node) reportIgnored(subject string, size int, err error) {
 	n.observe(Event{Kind: Ignored, Bytes: int64(size)})
 }
 
-// caughtUp is where the party sends its messages and its head of a round. It is called when
-// everything on the log has been folded. While the party waits for others, it fetches what they
-// have already sent. If it has everything, it votes.
+// caughtUp is called whenever the log has been read to its end. It sends the party's messages and
+// head if it has not yet done so, prefetches the other members' parts, and votes if nothing is
+// missing.
 func (n *node) caughtUp() error {
 	n.clock.caughtUp = true
 	n.observe(Event{Kind: CaughtUp})
@@ -302,7 +313,7 @@ func (n *node) caughtUp() error {
 		return cmp.Or(n.abort, ErrIncomplete)
 	}
 	if n.abort != nil {
-		return nil // see awaitAbort
+		return nil // foldAbort or awaitAbort will end the run
 	}
 	if n.sentRound < n.Machine.Number() {
 		if err := n.send(); err != nil {
@@ -315,7 +326,7 @@ func (n *node) caughtUp() error {
 	return n.vote(false)
 }
 
-// send writes this party's messages and its head in the round.
+// send writes this party's messages and head for the current round.
 func (n *node) send() error {
 	number := n.Machine.Number()
 	if n.late() {
@@ -340,9 +351,9 @@ func (n *node) send() error {
 	return nil
 }
 
-// settle ends the run after err: with the result that this party holds, if it holds one, and
-// otherwise with err, after it has told the other members if they are concerned. It returns nil if
-// err is nil.
+// handleError ends the run because of err, unless err is nil. If the session has ended but this
+// party can finish locally, it returns errFinished. Otherwise it returns err, after publishing an
+// abort if the error concerns the other members.
 func (n *node) settle(err error) error {
 	if err == nil {
 		return nil
@@ -356,7 +367,8 @@ func (n *node) settle(err error) error {
 	if !due || n.ReadOnly {
 		return err
 	}
-	// A log that refuses the abort because the session once went further has lost that very part.
+	// If the log has lost a part, the watermark check may reject the abort as a rollback
+	// (ErrSplit). Both errors then have the same cause, so report only the missing part.
 	failure := n.append(effect)
 	if failure != nil && !(errors.Is(err, party.ErrMissing) && errors.Is(failure, party.ErrSplit)) {
 		return errors.Join(err, fmt.Errorf("cannot notify the other members: %w", failure))

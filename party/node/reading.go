@@ -14,22 +14,23 @@ import (
 	"riskprop/schema"
 )
 
-// foundPart is a part that this party wrote to a remote log before a restart, or has read ahead.
+// cachedPart is a part that this party has read ahead, or wrote to a remote log before a restart.
 type foundPart struct {
-	digest [sha256.Size]byte // so that it is not uploaded again; zero if it was read ahead
-	data   []byte            // so that it is not downloaded again; may be nil
+	digest [sha256.Size]byte // record hash, to avoid a second upload; zero if read ahead
+	data   []byte            // record contents, to avoid a second download; may be nil
 }
 
-// skip completes a round without its parts if the party had gone beyond it before this run.
+// skip tries to complete the round without reading its parts, and reports whether it did. This
+// requires that the party had already passed the round before a restart.
 func (n *node) skip() bool {
 	return !n.ReadOnly && n.sentRound < 0 && n.Machine.Skip(func(slot schema.Slot) []byte {
-		head, _ := n.Log.Get(n.ctx, slot.Subject()) // without it the parts are read, which reports a failing log
+		head, _ := n.Log.Get(n.ctx, slot.Subject()) // on error, the parts are fetched, which reports any log failure
 		return head
 	})
 }
 
-// lookup restores what this party wrote before a restart: a part, and from a remote log the rest
-// of its message.
+// lookup restores the part in slot first if this party wrote it before a restart. On a remote log,
+// it also restores the following parts of the same message.
 func (n *node) lookup(first schema.Slot) error {
 	ahead, _ := bus.Window(n.Log)
 	remote, whole := ahead > 0, true
@@ -47,7 +48,8 @@ func (n *node) lookup(first schema.Slot) error {
 		whole = whole && err == nil && n.Machine.Restore(slot, data)
 		if remote && err == nil {
 			part := foundPart{digest: sha256.Sum256(data)}
-			// The machine holds the restored part as well, so a long message is left to readAhead.
+			// The machine also keeps a copy, so cache only the start of a long message and let
+			// readAhead fetch the rest.
 			if (slot.To == slot.From || slot.To == schema.All) && slot.Part < leastAhead {
 				part.data = data
 			}
@@ -57,8 +59,9 @@ func (n *node) lookup(first schema.Slot) error {
 	})
 }
 
-// getEach is getFound for parts that each applies. It has them unsealed in batches, which grow with
-// the download, so that a short one does not wait for them to fill.
+// getEach is like getCached, but has the machine unseal the parts in batches before they are passed
+// to the callback. Batches start small and grow, so that a short download does not wait for one to
+// fill.
 func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
 	var batch []schema.Event
 	flush := func() error {
@@ -94,11 +97,11 @@ func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byt
 	return flush()
 }
 
-// getFound is bus.GetEach, except that it takes the parts that were found before from memory. It
-// keeps the order, which decides who is blamed if several parts are wrong.
+// getCached is like [bus.GetEach], but takes parts from n.cache where possible and evicts them. It
+// preserves the order of slots, which determines who is blamed if several parts are invalid.
 func (n *node) getFound(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
 	var failure error
-	var queue []schema.Event // without a record while it is being downloaded
+	var queue []schema.Event // parts awaiting delivery; Raw is nil for those still downloading
 	drain := func() {
 		for failure == nil && len(queue) > 0 && queue[0].Raw != nil {
 			failure = each(queue[0].Slot, queue[0].Raw, nil)
@@ -126,8 +129,8 @@ func (n *node) getFound(slots iter.Seq[schema.Slot], each func(schema.Slot, []by
 	return cmp.Or(err, failure)
 }
 
-// fetch applies the parts that heads list. Unless a part is withheld, it was written before its
-// head, so it must be there.
+// fetch reads and applies the parts in slots. Parts are written before the head that lists them, so
+// a missing part is an error unless it is withheld.
 func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 	return n.getEach(slices.Values(slots), func(slot schema.Slot, data []byte, err error) error {
 		if errors.Is(err, bus.ErrNone) && withheld[slot] {
@@ -154,20 +157,21 @@ func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 	})
 }
 
-// A signed part is absent for this long and this often before a warning, since replicas may lag.
+// Replicas may lag, so a missing part causes a warning only after both replicaLag has elapsed and
+// lagAttempts reads have failed.
 const (
 	replicaLag  = 5 * time.Second
 	lagAttempts = 10
 )
 
-// failedPart is a signed part that was absent or invalid.
+// failedPart tracks the failed attempts to read a missing or invalid part.
 type failedPart struct {
 	attempts int
 	since    time.Time
 }
 
-// noteFailure counts a failed attempt to read a part. It warns once a round if parts stay absent,
-// which is how NATS reports damaged ones.
+// recordFailure counts a failed attempt to read the part in slot. It warns once per round if a part
+// stays missing, since NATS reports damaged records as missing.
 func (n *node) noteFailure(slot schema.Slot, err error) {
 	part := n.failures[slot]
 	part.attempts++
@@ -191,11 +195,13 @@ func (n *node) applyPart(slot schema.Slot, data []byte) (schema.Event, error) {
 	return event, n.Machine.Apply(event)
 }
 
-// prefetchFor is how long prefetch runs at a time. The clock waits meanwhile.
+// prefetchTimeLimit is how long one call to prefetch keeps issuing reads. Ticks are blocked during
+// the call.
 const prefetchFor = 3 * time.Second
 
-// prefetch fetches parts of a round that is not complete. Absent and invalid parts are tried again
-// only if this party's vote depends on them, and last, or they could starve the others.
+// prefetch fetches and applies parts before the round is complete. Missing and invalid parts are
+// retried only in rounds decided by votes, where this party's vote depends on them. Retries come
+// last so that they cannot starve other parts.
 func (n *node) prefetch() error {
 	attempts := func(slot schema.Slot) int { return n.failures[slot].attempts }
 	due := slices.DeleteFunc(n.Machine.Prefetch(), func(slot schema.Slot) bool {

@@ -12,18 +12,18 @@ import (
 	"riskprop/schema"
 )
 
-// The shortest and the longest time between two attempts to fetch withheld parts.
+// Bounds on the delay between attempts to fetch withheld parts.
 const (
 	shortPause = 2 * time.Millisecond
 	longPause  = 5 * time.Second
 )
 
-// awaitWithheld pauses if members have not written their withheld parts yet. They do so as soon as
-// they have read all heads. The node logs the names of members that do not, and the session ends
-// at the deadline.
+// awaitWithheld sleeps, with exponential backoff, if the last fetch found withheld parts missing.
+// Members should write these as soon as they have read all heads. The node logs the members that
+// have not, and ends the session at the deadline.
 //
-// The log's reader waits here, and so does the clock's goroutine. That is why this function reads the
-// ticks, and fold looks for aborts.
+// The wait blocks both the log reader and the tick goroutine, so awaitWithheld reads n.Ticks itself
+// and fold polls for aborts.
 func (n *node) awaitWithheld() error {
 	if !n.withheld {
 		n.pause, n.asked = 0, time.Time{}
@@ -51,7 +51,7 @@ func (n *node) awaitWithheld() error {
 			}
 			if n.deadlinePassed(now) || Due(w.since, w.reported, now) {
 				n.asked = now
-				return nil // to look once more before anybody is named
+				return nil // fetch once more before reporting anyone as late
 			}
 		case <-paused:
 			return nil
@@ -61,8 +61,9 @@ func (n *node) awaitWithheld() error {
 	}
 }
 
-// reportWithheld names the members that are awaited, or ends the session, if the time for that came
-// before the parts were last looked for.
+// reportWithheld logs the members whose withheld parts are missing, or ends the session if the
+// deadline has passed. It acts only on a request (n.reportRequested) made before the latest fetch,
+// so members are not blamed on stale information.
 func (n *node) reportWithheld() error {
 	now, w := n.asked, &n.clock.waiting
 	n.asked = time.Time{}
@@ -80,11 +81,12 @@ func (n *node) reportWithheld() error {
 	return nil
 }
 
-// lookForAborts sets n.abort if a member has ended the session while withheld parts are awaited.
-// Parts have no place in the order of the log, so an abort counts first, whenever the log is read.
+// lookForAborts sets n.pendingAbort if a member has aborted while withheld parts are outstanding.
+// Parts are not ordered relative to heads on the log, so an abort takes precedence over them, no
+// matter when the log is read.
 //
-// A party that has itself signed a head of the next round did so before it saw an abort. After a
-// restart it looks for the parts first again, and so finds what it found then.
+// The exception is a party that has already signed a head for the next round, which it did before
+// seeing any abort. After a restart it tries the parts first, to reach the same outcome as before.
 func (n *node) lookForAborts() error {
 	var abort error
 	for _, name := range n.Roster.Names() {
@@ -101,7 +103,7 @@ func (n *node) lookForAborts() error {
 			continue
 		}
 		if name == n.Machine.Self() && n.pause == 0 {
-			if event.Head.Abort != nil && n.deadlinePassed(n.Start) { // it has waited for them before
+			if event.Head.Abort != nil && n.deadlinePassed(n.Start) { // an earlier run already waited for the parts
 				n.asked = n.Start
 			}
 			return nil
@@ -112,9 +114,9 @@ func (n *node) lookForAborts() error {
 	return nil
 }
 
-// abortIn returns the error for a head that aborts the current round or the next one, else nil.
-// Once an abort is known, the first such record on the log counts, so that a later one cannot change
-// who is blamed.
+// abortError returns a [party.Aborted] if event is an abort in the session's protocol version, at
+// most two rounds ahead of the current one, and nil otherwise. Once an abort is pending, the first
+// such record in log order takes effect, so a later one cannot change who is blamed.
 func (n *node) abortIn(event schema.Event) error {
 	if event.Head.Abort == nil || !n.Machine.Speaks(event.Head) {
 		return nil
@@ -126,7 +128,8 @@ func (n *node) abortIn(event schema.Event) error {
 	return &party.Aborted{By: event.Slot.From, Culprit: abort.Culprit, Reason: abort.Reason, Code: abort.Code}
 }
 
-// awaitAbort ends the run with the abort that is known, if the log's reader does not come to any.
+// awaitAbort ends the run with n.pendingAbort if the log reader has been at the end of the log for
+// replicaLag without delivering an abort.
 func (n *node) awaitAbort(now time.Time) error {
 	if n.clock.abortSince.IsZero() || !n.clock.caughtUp {
 		n.clock.abortSince = now

@@ -10,15 +10,16 @@ import (
 	"riskprop/schema"
 )
 
-// writing is the window of parts on their way to the log while the machine computes the next one.
+// writeWindow tracks the parts being written to the log while the machine computes the next one.
 //
-// A crash can leave holes in a message. That is safe: the head follows all parts, a restart
-// restores the parts before the first hole, and the others are computed to the same bytes.
+// A crash can leave gaps in a message. That is safe: the head is written after all parts, and a
+// restarted party restores the parts before the first gap and recomputes identical bytes for the
+// rest.
 type writing struct {
 	node    *node
 	ctx     context.Context
 	cancel  context.CancelFunc
-	pending []write // oldest first; an exclusive write is the only one
+	pending []write // writes in flight, oldest first; an exclusive write runs alone
 }
 
 type write struct {
@@ -27,16 +28,18 @@ type write struct {
 	result    chan error
 }
 
-// begin starts to write a part as soon as the window has room.
+// begin waits for capacity in the window, then writes effect's part in the background. It skips a
+// part known to be on the log already.
 func (w *writing) begin(effect party.Effect) error {
 	n, slot := w.node, effect.Slot
 	there, found := n.found[slot]
 	if found && there.digest == sha256.Sum256(effect.Data) {
 		return n.checkAppend(effect, nil)
 	}
-	// Nothing may overtake a part that is likely to conflict: fresh randomness, which a twin may
-	// have written first, or a part that reveals changed input after a restart. Later parts would
-	// spoil their slots for the right data.
+	// A part that is likely to conflict is written alone: fresh random data, which another instance
+	// of this party may have written first, or a part that would reveal changed input after a
+	// restart. Otherwise later parts could overtake it and permanently fill their slots with wrong
+	// data.
 	exclusive := effect.FirstWins || found || (slot.Round == 0 && slot.To == schema.All)
 	_, ahead := bus.Window(n.Log)
 	if exclusive || (len(w.pending) > 0 && w.pending[0].exclusive) {
@@ -63,7 +66,7 @@ func (w *writing) drainTo(limit int) error {
 	return nil
 }
 
-// close abandons the pending writes.
+// close cancels the pending writes and waits for them to return.
 func (w *writing) close() {
 	w.cancel()
 	for _, abandoned := range w.pending {

@@ -1,18 +1,20 @@
 package parallel
 
-// Groups lists numbers by key, as compressed sparse rows.
+// Groups maps each key to a list of indices, stored in compressed sparse row format.
 type Groups struct {
-	starts  []int // by key, and one more
+	starts  []int // offset of each key's group in members, followed by len(members)
 	members []uint32
 }
 
-// Of returns the numbers that have a key, ascending. The caller must not change them.
+// Of returns the indices grouped under key, in ascending order. The caller must not modify the
+// slice.
 func (g Groups) Of(key uint32) []uint32 { return g.members[g.starts[key]:g.starts[key+1]] }
 
-// Group lists each number below n under its two keys, such as the ends of an edge. Equal keys count
-// once, and those from limit on not at all. This is a counting sort, which calls keys twice.
+// Group lists each index i in [0, n) under both keys returned by keys(i), such as the endpoints of
+// an edge. If the keys are equal, i is listed once. Keys >= limit are ignored. Group uses a
+// parallel counting sort and calls keys twice per index.
 func Group(n int, limit uint32, keys func(i int) (a, b uint32)) Groups {
-	// Each range has a counter for each key, so there are few ranges if there are many keys.
+	// Each range needs one counter per key, so use fewer ranges when there are many keys.
 	ranges := 2 * min(max(n/(2*int(limit)+1), 1), 32)
 	size := max(n/ranges+1, sortedAlone)
 	each := func(from, to int, do func(key uint32, i int)) {
@@ -32,7 +34,7 @@ func Group(n int, limit uint32, keys func(i int) (a, b uint32)) Groups {
 		return counts
 	})
 	g := Groups{starts: make([]int, limit+1)}
-	for key := range limit { // turns each count into the range's first place in the group
+	for key := range limit { // convert each range's count to its starting offset within the group
 		var total uint32
 		for _, counts := range counters {
 			counts[key], total = total, total+counts[key]

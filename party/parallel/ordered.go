@@ -5,9 +5,10 @@ import (
 	"runtime"
 )
 
-// Ordered yields compute(0) to compute(n-1) in order. While the caller handles one result, the next
-// ones are computed concurrently, at most ahead of them. When the loop ends, no call is running. A
-// panic in one of them is raised again on the caller's goroutine.
+// Ordered yields compute(0) to compute(n-1) in order. While the caller handles one result, up to
+// max(1, ahead) later ones are computed concurrently. All calls have returned by the time the loop
+// ends. If a call panics, the panic is raised again on the caller's goroutine when the loop reaches
+// that result.
 func Ordered[T any](n, ahead int, compute func(i int) T) iter.Seq2[int, T] {
 	type result struct {
 		value   T
@@ -47,6 +48,6 @@ func Ordered[T any](n, ahead int, compute func(i int) T) iter.Seq2[int, T] {
 	}
 }
 
-// Ahead returns how many calls [Ordered] needs to keep all processors busy, if each call uses all
-// of them except for a few per cent of its work.
+// Ahead returns a value for the ahead argument of [Ordered] that keeps all processors busy,
+// assuming that all but a few per cent of each call's work is itself parallel.
 func Ahead() int { return 2 + runtime.GOMAXPROCS(0)/4 }

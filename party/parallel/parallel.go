@@ -1,5 +1,5 @@
-// Package parallel spreads loops and sorts over all processors. How work is divided depends on its
-// size alone, so a result that follows from the division is the same on every machine.
+// Package parallel runs loops and sorts on all processors. The division of work does not depend on
+// the number of processors, so results are the same on every machine.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -40,17 +40,17 @@ func For(n int, do func(i int)) {
 	}
 }
 
-// Do runs tasks as [For] does.
+// Do runs tasks concurrently and waits for them, like [For].
 func Do(tasks ...func()) { For(len(tasks), func(i int) { tasks[i]() }) }
 
-// Ranges divides the numbers below n into ranges of the given size, and calls do for each as [For]
-// does.
+// Ranges splits [0, n) into consecutive ranges of at most size indices, and calls do for each range
+// concurrently, like [For].
 func Ranges(n, size int, do func(from, to int)) {
 	For((n+size-1)/size, func(i int) { do(i*size, min(n, (i+1)*size)) })
 }
 
-// Each calls do for the numbers below n, in ranges of a size. It is for calls that are too short
-// for [For], and long enough to bear an indirect call.
+// Each calls do for every index in [0, n), in concurrent batches of size indices. Use it when do is
+// too cheap to schedule individually with [For], but costly enough to justify an indirect call.
 func Each(n, size int, do func(i int)) {
 	Ranges(n, size, func(from, to int) {
 		for i := from; i < to; i++ {
@@ -59,23 +59,24 @@ func Each(n, size int, do func(i int)) {
 	})
 }
 
-// Map is like [Ranges], and returns the results in the order of the ranges.
+// Map is like [Ranges], but returns the result for each range, in order.
 func Map[T any](n, size int, do func(from, to int) T) []T {
 	results := make([]T, (n+size-1)/size)
 	Ranges(n, size, func(from, to int) { results[from/size] = do(from, to) })
 	return results
 }
 
-// Clone returns a copy of a list with a capacity. It copies on all processors, since touching new
-// memory is slow.
+// Clone returns a copy of list with the given capacity. It copies in parallel, because the first
+// access to newly allocated memory is slow.
 func Clone[T any](list []T, capacity int) []T {
 	copied := make([]T, len(list), capacity)
 	Ranges(len(list), 1<<12, func(from, to int) { copy(copied[from:to], list[from:to]) })
 	return copied
 }
 
-// Collect returns what items adds for all ranges, in their order. It calls items twice for each
-// range, first to count, so that the list takes no more memory than it needs.
+// Collect calls items for each range, like [Ranges], and returns the values passed to add, in range
+// order. It makes a counting pass first to size the result exactly, so items must add the same
+// number of values each time.
 func Collect[T any](n, size int, items func(from, to int, add func(T))) []T {
 	starts := Map(n, size, func(from, to int) (count int) {
 		items(from, to, func(T) { count++ })

@@ -2,17 +2,18 @@ package parallel
 
 import "slices"
 
-// sortedAlone is the length up to which a list is sorted on one processor.
+// maxSerialSort is the maximum length of a list that is sorted without parallelism.
 const sortedAlone = 1 << 12
 
-// Sort sorts a list in place, like [slices.SortFunc]. It splits the list around pivots until the
-// pieces are small, and takes no memory that grows with them.
+// Sort sorts list in place, like [slices.SortFunc]. It partitions list around pivots and sorts the
+// pieces in parallel, without allocating a copy of them.
 func Sort[T any](list []T, compare func(a, b T) int) {
 	if len(list) <= sortedAlone {
 		slices.SortFunc(list, compare)
 		return
 	}
-	// The limit on the depth leaves input that defeats the choice of pivots to the standard sort.
+	// The depth is limited, so input that keeps producing bad pivots falls back to the standard
+	// sort.
 	pieces, small := [][]T{list}, max(sortedAlone, len(list)/512)
 	for depth := 0; len(pieces) > 0; depth++ {
 		next := make([][]T, 2*len(pieces))
@@ -27,8 +28,8 @@ func Sort[T any](list []T, compare func(a, b T) int) {
 	}
 }
 
-// partition rearranges a list into two pieces, of which the first has no element above any of the
-// second. This is Hoare's scheme, around the median of a sample.
+// partition rearranges and splits list so that no element of low is greater than any element of
+// high. It uses Hoare's scheme, with the median of a sample as the pivot.
 func partition[T any](list []T, compare func(a, b T) int) (low, high []T) {
 	sample := make([]T, 63)
 	for i := range sample {
