@@ -11,18 +11,19 @@ import (
 // maxManifest bounds the encoded manifest, in bytes.
 const maxManifest = 1024
 
-// freshSize is the number of random bytes that a party brings, and of their digest.
+// freshSize is the size in bytes of a party's fresh randomness, and of its digest.
 const freshSize = 32
 
-// agree is the round in which every member broadcasts its manifest; PROTOCOL.md, section 2.1. The
-// papers assume equal parameters. Here a difference is found first, and reported with the name of
-// the field.
+// agree is the round in which every member broadcasts its manifest (PROTOCOL.md, section 2.1). The
+// protocol assumes that all parties use the same parameters, so this round detects a mismatch early
+// and reports the differing field.
 //
-// Every party also sends itself random bytes, on which all its later randomness depends, and
-// broadcasts their digest. So a key generation that is repeated on an empty log gives another key.
+// Every party also sends itself random bytes, which seed all its later randomness, and broadcasts
+// their digest. Repeating a key generation on an empty log therefore yields a different key.
 type agree struct {
 	*setup
-	fresh [freshSize]byte // used unless the log has other bytes
+	// fresh is this party's new randomness. After a restart, the value in the log takes precedence.
+	fresh [freshSize]byte
 }
 
 func (r *agree) Plan() party.Plan {
@@ -55,7 +56,7 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// ReadManifest returns the manifest in what a member has broadcast in agree.
+// ReadManifest decodes the manifest from a member's broadcast in the agree round.
 func ReadManifest(data []byte) (schema.KeygenManifest, error) {
 	if len(data) < freshSize {
 		return schema.KeygenManifest{}, fmt.Errorf("%w: %d bytes hold no manifest", schema.ErrUntrusted, len(data))

@@ -11,12 +11,13 @@ import (
 	"riskprop/party"
 )
 
-// biprimality is the round in which every party raises bases to its part of the exponent
-// (N-p-q+1)/4 and broadcasts the powers; PROTOCOL.md, sections 2.6 and 2.7, after [BF97, section
-// 3]. The type serves for two rounds. In biprime every survivor is tested with the base 4. Nearly
-// all N that are not a product of two primes fail this test. In confirm those that passed are
-// tested with as many bases as an error probability of 2^-κ requires, all derived from the
-// transcript.
+// biprimality is a round that tests whether each modulus N is a product of two primes (PROTOCOL.md,
+// sections 2.6 and 2.7; [BF97, section 3]). Every party raises the test bases to its piece of the
+// exponent (N-p-q+1)/4 and broadcasts the powers.
+//
+// The type implements two rounds. "biprime" tests the moduli that survived trial division with base
+// 4, which rejects nearly all bad ones. "confirm" retests the rest with enough bases, derived from
+// the transcript, for an error probability of 2^-κ.
 type biprimality struct {
 	*setup
 	stats     Stats
@@ -24,7 +25,7 @@ type biprimality struct {
 	confirm   bool
 }
 
-// bases returns the number of bases for each m.
+// bases returns the number of bases with which each modulus is tested.
 func (r *biprimality) bases() int {
 	if r.confirm {
 		return biprime.Tests(int(r.manifest.Kappa))
@@ -67,7 +68,7 @@ func (r *biprimality) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return broadcast(powers, r.width())
 }
 
-// Verify checks that every value is below its modulus. Next checks the rest.
+// Verify checks that every value is below its modulus. The remaining checks are in Next.
 func (r *biprimality) Verify(_ party.Message, data []byte) error {
 	_, err := r.values(data)
 	return err
@@ -116,8 +117,8 @@ func (r *biprimality) Next(in party.Inbox) (party.Round, error) {
 	return &biprimality{setup: r.setup, stats: r.stats, survivors: passed, confirm: true}, nil
 }
 
-// checkUnits checks that every value is a unit, as a power of a unit is. That is so if the product
-// of the values for a modulus is a unit, which takes a single gcd.
+// checkUnits checks that every value is a unit modulo N, as any power of a unit must be. A product
+// is a unit exactly if all its factors are, so one gcd per modulus and base covers all parties.
 func (r *biprimality) checkUnits(values [][]*big.Int) error {
 	var product, quotient, gcd big.Int
 	for k := range values[0] {

@@ -10,17 +10,19 @@ import (
 	"riskprop/schema"
 )
 
-// candidates is the round in which every party makes its pieces of p and q and shares them over a
-// field in which N fits; PROTOCOL.md, section 2.4, after [BF97, section 2]. It derives the pieces
-// from its shares of the sieved residues. It also shares a zero with degree 2t, which hides the
-// product of shares in the next round. It sends the pieces themselves to itself only.
+// candidates is the round in which every party derives its additive pieces of p and q from its
+// shares of the sieved residues, and secret-shares them over a field larger than N (PROTOCOL.md,
+// section 2.4; [BF97, section 2]). It also shares zero with degree 2t, to mask the product of
+// shares in the next round. A party sends the pieces themselves only to itself.
 type candidates struct {
 	*setup
-	units [][]*big.Int // own shares of the last two units, for p and q alternating; empty lists for an auditor
+	// units holds this party's shares of the last two units. Each list alternates between p and q,
+	// and is empty for an auditor.
+	units [][]*big.Int
 }
 
-// The elements of one candidate in a message, in this order. Only a party's own message has the
-// pieces.
+// Offsets of a candidate's elements within a message. The pieces appear only in the message that a
+// party sends to itself.
 const (
 	shareP = iota
 	shareQ
@@ -67,8 +69,8 @@ func (r *candidates) share(out shareLists, stream io.Reader, secret *big.Int, de
 	out.add(shamir.Share(stream, secret, degree, r.n, r.form.Field), r.fieldWidth)
 }
 
-// residues returns the party's pieces b_i of all residues modulo M. They are 0 for parties above
-// 2t+1.
+// residues returns this party's additive pieces b_i of the sieved residues modulo M. They are 0 for
+// parties numbered above 2t+1.
 func (r *candidates) residues(self int) []*big.Int {
 	residues := mulMod(r.units[0], r.units[1], r.form.M)
 	lambda := new(big.Int)

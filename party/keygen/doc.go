@@ -5,27 +5,29 @@
 //
 // # Rounds
 //
-// There is one file for each round:
+// A key generation has these rounds:
 //
-//	agree          all broadcast the manifest, and bring fresh randomness
-//	sieve          shares of units modulo a product of small primes    } one attempt handles
-//	sieve-reduce   multiplies the shared units (only if t > 1)         } a batch of candidates
-//	candidates     pieces of p and q, shared over a prime field        } (p, q). Attempts overlap,
-//	moduli         N = p·q becomes public; trial division              } see type search, until
-//	biprime        one Boneh-Franklin test for each survivor           } there is a modulus.
-//	confirm        more tests, as the error bound requires             }
-//	share          shares of φ(N) and of a random β over the integers
-//	product        shares of φ(N)·β, which is never opened
-//	theta          θ = Δ⁴·φ(N)·β mod N becomes public; gcd(θ, N) = 1
-//	rescale        shares of another β, such that θ becomes Δ^-1 mod N; product and theta follow again
-//	prove          the verification keys, which any t+1 shares of the key must fit
+//	agree          broadcast the manifest and contribute fresh randomness
+//	sieve          share random units modulo a product of small primes
+//	sieve-reduce   multiply the shared units (only if t > 1)
+//	candidates     share additive pieces of p and q over a prime field
+//	moduli         reveal N = p·q and apply trial division
+//	biprime        run one Boneh-Franklin test on each remaining N
+//	confirm        run more tests, as the error bound requires
+//	share          share φ(N) and a random β over the integers
+//	product        compute shares of φ(N)·β, which is never revealed
+//	theta          reveal θ = Δ⁴·φ(N)·β mod N and check gcd(θ, N) = 1
+//	rescale        scale β so that θ becomes Δ^-1 mod N, then repeat product and theta
+//	prove          publish verification keys, which show that any t+1 parties can decrypt
 //
-// While the parties search for a modulus, the machine's round is a search, which wraps one or two
-// of the rounds from sieve to confirm and has the name of one of them. For example, the shares of
-// sieve for the second batch travel in a round that is called moduli.
+// The rounds from sieve to confirm form one attempt, which handles a batch of candidates (p, q).
+// Attempts repeat until a modulus is found, and they overlap: type search runs up to two of these
+// rounds at once, under the name of one. For example, the second batch's sieve shares are sent in a
+// round named moduli.
 //
-// A round holds only what later rounds need. A party sends its pieces of p and q to itself, sealed,
-// and computes its share of the key from the sealed messages to it. So both survive a restart.
+// A round keeps only the state that later rounds need. A party sends its pieces of p and q to
+// itself, sealed, and computes its key share from the sealed messages it receives, so both survive
+// a restart.
 //
 // # Public values
 //
@@ -33,8 +35,8 @@
 // candidate that is discarded is used for nothing else. All parties check the public values. If an
 // error in them cannot be attributed to one party, nobody is blamed.
 //
-// No later head signs the transcript over prove. The parties agree on the result at the beginning
-// of a propagation, whose manifest names the key.
+// Since prove is the last round, no later head signs a transcript that includes it. The parties
+// confirm the result at the start of a propagation, whose manifest identifies the key.
 //
 // A program needs only [Stats]. The rest is exported for riskprop's own commands. Programs should
 // start at [riskprop/party/riskprop].

@@ -14,7 +14,7 @@ type Done struct {
 	party.Ended
 	Key   *paillier.Key
 	ID    [32]byte // see KeyID
-	Share *big.Int // this party's share of the decryption key, secret; nil for an auditor
+	Share *big.Int // this party's secret share of the decryption key; nil for an auditor
 	Stats Stats
 }
 

@@ -11,17 +11,17 @@ import (
 )
 
 // moduli is the round in which every party multiplies its shares of p and q, adds its share of
-// zero, and broadcasts the result; PROTOCOL.md, section 2.5, after [BF97, section 2]. The values
-// lie on a polynomial of degree 2t whose value at 0 is N. All parties divide the moduli by the
-// primes above B1, up to B2 (trial_to), and keep the same survivors.
+// zero, and broadcasts the result (PROTOCOL.md, section 2.5; [BF97, section 2]). The values lie on
+// a polynomial of degree 2t whose value at 0 is N. All parties then discard the same moduli by
+// trial division, using the primes above the sieve bound B1 and up to B2 (trial_to).
 //
-// The parts of the broadcasts are withheld until all heads are there. Otherwise the last party to
-// send could choose its values such that N has factors that it knows.
+// The broadcast values are withheld until every party has committed to its own in a head. Otherwise
+// the last sender could choose its values so that it knows the factors of N.
 type moduli struct {
 	*setup
-	stats  Stats         // includes this batch as soon as it is tested
-	sums   []*big.Int    // own shares of p, q and zero of every candidate; nil for an auditor
-	pieces [][2]*big.Int // own pieces of p and q of every candidate; nil for an auditor
+	stats  Stats         // totals so far, including this batch; set by withStats
+	sums   []*big.Int    // this party's shares of p, q and zero per candidate; nil for an auditor
+	pieces [][2]*big.Int // this party's pieces of p and q per candidate; nil for an auditor
 }
 
 // modulus is a modulus N with the party's own pieces of p and q. An auditor has no pieces.
@@ -30,7 +30,7 @@ type modulus struct {
 	pieces [2]*big.Int
 }
 
-// counted returns the round with its batch added to the stats.
+// withStats returns a copy of r whose statistics are stats plus this batch.
 func (r *moduli) counted(stats Stats) *moduli {
 	counted := *r
 	counted.stats = stats

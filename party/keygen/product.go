@@ -9,17 +9,17 @@ import (
 )
 
 // product is the round in which parties 1 to 2t+1 multiply their shares of φ(N) and β and re-share
-// the products with degree t; PROTOCOL.md, section 2.9, after [GRR98]. The products lie on a
-// polynomial of degree 2t. They must not be published, not even modulo N: together with the shares
-// of t colluding parties they give a quadratic equation modulo N whose small root is p+q-1.
+// the products with degree t (PROTOCOL.md, section 2.9; [GRR98]). The products lie on a polynomial
+// of degree 2t. They must not be published, even modulo N: together with the shares of t colluding
+// parties, they yield a quadratic equation modulo N whose small root is p+q-1.
 type product struct {
 	*derivation
-	pass      int      // 1, or 2 after rescale
-	phi, beta *big.Int // sums of the shares received; nil for an auditor
-	piece     *big.Int // own β_i, in the first pass; nil for an auditor
+	pass      int      // 1 before the rescale round, 2 after it
+	phi, beta *big.Int // this party's shares of φ(N) and β; nil for an auditor
+	piece     *big.Int // this party's β_i; nil in pass 2 and for an auditor
 }
 
-// inPass returns the name of a round that takes place in both passes.
+// roundName returns name, with the suffix ".2" in the second pass.
 func inPass(name string, pass int) string {
 	if pass == 2 {
 		return name + ".2"

@@ -10,18 +10,18 @@ import (
 	"riskprop/party"
 )
 
-// prove is the round in which every party broadcasts its verification key, v to the power of its
-// share of the key; PROTOCOL.md, section 2.12, after [Sho00]. The base v = y^N mod N follows from
-// the transcript, and so does its N-th root y. Any t+1 verification keys must give this root, which
+// prove is the round in which every party broadcasts its verification key, which is v raised to its
+// key share (PROTOCOL.md, section 2.12; [Sho00]). The base is v = y^N mod N, where y is derived
+// from the transcript. Combining any t+1 verification keys must recover the N-th root y, which
 // shows that any t+1 parties can decrypt.
 type prove struct {
 	*derivation
-	params paillier.Params // without the verification keys
-	share  *big.Int        // of the key, secret; nil for an auditor
+	params paillier.Params // public key, still without the verification keys
+	share  *big.Int        // this party's secret key share; nil for an auditor
 }
 
-// newProve returns the round with what the key consists of besides the verification keys. The
-// randomizer h_s [DJN10] and y follow from the transcript.
+// newProve returns the prove round, after computing the key share and all public parameters except
+// the verification keys. The randomizer h_s [DJN10] and y are derived from the transcript.
 func newProve(d *derivation, published []*big.Int, sum *big.Int, in party.Inbox) *prove {
 	unit := func(label string) *big.Int {
 		return sample.Unit(sample.Hash("riskprop/v1 "+label, in.Transcript[:], d.math.N.Bytes()), d.math.N)

@@ -11,17 +11,16 @@ import (
 )
 
 // reduce is the round in which parties 1 to 2t+1 multiply their shares of two units and re-share
-// the products; PROTOCOL.md, section 2.3. It takes place for t > 1 only. The product of two shares
-// lies on a polynomial of degree 2t. To multiply it again, the parties need shares of degree t. The
-// linear combination that would interpolate the product turns the new shares into such shares
-// [GRR98, section 3].
+// the products (PROTOCOL.md, section 2.3). It runs only if t > 1. The product of two shares lies on
+// a polynomial of degree 2t, but the next multiplication needs degree t. Each party obtains a share
+// of degree t by combining the shares it receives with Lagrange coefficients [GRR98, section 3].
 type reduce struct {
 	*setup
-	units [][]*big.Int // own shares of the units that are left, by unit; empty lists for an auditor
+	units [][]*big.Int // this party's shares, one list per remaining unit; empty lists for an auditor
 }
 
-// afterSieve returns the round that multiplies the shared units: reduce, or candidates when two of
-// them are left.
+// afterSieve returns the next round for multiplying the shared units: candidates if two units
+// remain, and reduce otherwise.
 func (s *setup) afterSieve(units [][]*big.Int) party.Round {
 	if len(units) == 2 {
 		return &candidates{s, units}
@@ -88,8 +87,9 @@ func mulMod(a, b []*big.Int, m *big.Int) []*big.Int {
 	return products
 }
 
-// combine returns a linear combination of lists, element by element. Lagrange coefficients for the
-// first points are small numbers, some of them negative, which saves long products.
+// combine returns the element-wise linear combination of lists modulo m. It treats coefficients
+// above m/2 as negative: the Lagrange coefficients for points 1, 2, … are then small, which makes
+// the multiplications cheap.
 func combine(lists [][]*big.Int, coefficients []*big.Int, m *big.Int) []*big.Int {
 	out, half := make([]*big.Int, len(lists[0])), new(big.Int).Rsh(m, 1)
 	coefficients = slices.Clone(coefficients)

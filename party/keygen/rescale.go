@@ -8,13 +8,13 @@ import (
 	"riskprop/schema"
 )
 
-// rescale is the round in which every party replaces its β_i by β_i·(Δ·θ)^-1 mod N and shares that;
-// PROTOCOL.md, section 2.11. Then product and theta are repeated. After this second pass θ is Δ^-1
-// mod N for every key, which spares an exponentiation for each decrypted ciphertext.
+// rescale is the round in which every party replaces its β_i by β_i·(Δ·θ)^-1 mod N and shares the
+// result (PROTOCOL.md, section 2.11). The product and theta rounds then run again. After this
+// second pass, θ is Δ^-1 mod N for every key, which saves one exponentiation per decryption.
 type rescale struct {
 	*derivation
 	theta      *big.Int
-	phi, piece *big.Int // see product
+	phi, piece *big.Int // this party's share of φ(N), and its β_i; nil for an auditor
 }
 
 func (r *rescale) Plan() party.Plan {

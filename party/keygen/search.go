@@ -7,26 +7,25 @@ import (
 	"riskprop/party"
 )
 
-// search is a round of the search for a modulus. It tests one batch of candidates and prepares the
-// next one at the same time. The messages of a test are broadcasts and those of the preparation are
-// private, so each message belongs to one of the two:
+// search is a round of the search for a modulus. It tests one batch of candidates while preparing
+// the next. Test messages are broadcasts and preparation messages are private, so the two can share
+// a round without ambiguity:
 //
 //	sieve  candidates  moduli   biprime               the first batch
 //	                   sieve    candidates  moduli    the second, …
 //
-// With t > 1 the preparation also has the rounds sieve-reduce, and a test that ends earlier waits
-// for it. With t = 1 an attempt takes two rounds in place of four. The price is that the batch
-// after the one with the modulus is prepared in vain. It is dropped, and its moduli are never
-// published. A search round has the name of its test, or of its preparation if it tests nothing.
+// With t = 1, an attempt thus takes two rounds instead of four. With t > 1, preparation also
+// includes sieve-reduce rounds, so the next test may have to wait for it. The cost is one wasted
+// batch: once a modulus is found, the next batch is dropped without publishing its moduli. A search
+// round is named after its test step, or after its preparation step if no test is running.
 type search struct {
 	*setup
-	stats   Stats       // of the batches that have been tested
-	test    party.Round // moduli or biprimality of the current batch; nil if there is none yet
-	prepare party.Round // sieve, reduce or candidates of the next batch; moduli when it is ready to be tested
+	stats   Stats       // totals for the batches tested so far
+	test    party.Round // current batch's round (moduli or biprimality); nil if no test is running
+	prepare party.Round // next batch's round (sieve, reduce or candidates); moduli once it is ready
 }
 
-// newAttempt returns the first round of a search that has neither a batch to test nor one that is
-// prepared.
+// newAttempt returns a search that starts from scratch, with no batch prepared or under test.
 func (s *setup) newAttempt(stats Stats) *search {
 	return &search{setup: s, stats: stats, prepare: &sieve{s}}
 }
@@ -49,7 +48,7 @@ func (r *search) ready() bool {
 	return ready
 }
 
-// searchSummary is the summary of all rounds of the search, so that they are shown as one.
+// searchSummary is the summary shared by all search rounds, so that they are displayed as one.
 const searchSummary = "shares and tests of primes"
 
 func (r *search) Plan() party.Plan {
@@ -64,8 +63,8 @@ func (r *search) Plan() party.Plan {
 	return plan
 }
 
-// Send yields the messages of the test and of the preparation. They share the streams of one round,
-// but only the preparation draws random numbers, so no stream is used twice.
+// Send yields the test and preparation messages. Both steps have access to the same random streams,
+// but only preparation reads from them, so no randomness is reused.
 func (r *search) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		for _, round := range r.rounds() {
@@ -85,9 +84,8 @@ func (r *search) Verify(message party.Message, data []byte) error {
 	return r.prepare.Verify(message, data)
 }
 
-// patience limits the search, in multiples of the expected number of candidates. If all parties
-// follow the protocol, a search takes longer with a probability of e^-25, which is less than
-// 10^-10.
+// searchLimitFactor limits the search to this multiple of the expected number of candidates. If all
+// parties are honest, the limit is reached with probability e^-25, which is less than 10^-10.
 const patience = 25
 
 func (r *search) Next(in party.Inbox) (party.Round, error) {
@@ -101,6 +99,7 @@ func (r *search) Next(in party.Inbox) (party.Round, error) {
 		case *share:
 			return after, nil
 		case *search:
+			// The whole batch failed. Keep the preparation that is already under way.
 			next.stats = after.stats
 		default:
 			next.test = after

@@ -15,17 +15,17 @@ type setup struct {
 	manifest   schema.KeygenManifest
 	roster     *schema.Roster
 	n, t       int
-	batch      int // candidates in an attempt
+	batch      int // number of candidates per attempt
 	form       *biprime.Form
 	trial      *biprime.Trial
-	unitWidth  int // bytes of a residue modulo form.M
-	fieldWidth int // bytes of an element of form.Field
+	unitWidth  int // size in bytes of a residue modulo form.M
+	fieldWidth int // size in bytes of an element of form.Field
 }
 
-// Stats counts the work of a session.
+// Stats records how much work the search for a modulus took.
 type Stats struct {
 	Attempts   int `json:"attempts"`   // batches of candidates whose moduli became public
-	Candidates int `json:"candidates"` // pairs (p, q) in these batches
+	Candidates int `json:"candidates"` // total number of candidate pairs (p, q) in the batches
 	Tested     int `json:"tested"`     // moduli that passed the trial division and were tested for biprimality
 }
 
@@ -54,20 +54,20 @@ func start(manifest schema.KeygenManifest, roster *schema.Roster, fresh [freshSi
 	}}, nil
 }
 
-// plan returns the plan of a round of the search for a modulus.
+// plan returns the plan for a round in the modulus search.
 func (s *setup) plan(name string, about party.About, stats Stats, messages []party.Message) party.Plan {
 	return party.Plan{Name: name, About: about, Messages: messages,
 		Phase: schema.Keygen, Attempt: stats.Attempts, Search: true, Rest: keyRounds()}
 }
 
-// keyRounds returns the names of the rounds after the search.
+// keyRounds returns the names of the rounds that follow the modulus search.
 func keyRounds() []string {
 	return []string{"share", "product", "theta", "rescale", "product.2", "theta.2", "prove"}
 }
 
-// NewMachine returns the machine of a member in a key generation, or that of an auditor if the
-// identity is nil. A member brings 32 fresh random bytes. They are used unless the log has some of
-// an earlier start.
+// NewMachine returns a member's state machine for a key generation, or an auditor's if identity is
+// nil. A member must pass new random bytes in fresh. They are ignored if the log already holds the
+// member's randomness from before a restart.
 func NewMachine(manifest schema.KeygenManifest, roster *schema.Roster, identity *party.Identity,
 	fresh [32]byte) (*party.Machine, error) {
 	first, err := start(manifest, roster, fresh)
@@ -78,8 +78,8 @@ func NewMachine(manifest schema.KeygenManifest, roster *schema.Roster, identity 
 	return party.NewMachine(session, identity, Input(manifest), first)
 }
 
-// Input returns the digest of what a member brings to a key generation, as [party.NewMachine] needs
-// it.
+// Input returns the digest of a member's input to a key generation, for use with
+// [party.NewMachine].
 func Input(manifest schema.KeygenManifest) [32]byte {
 	return schema.Digest("riskprop/v1 input", schema.Encode(manifest))
 }
@@ -91,7 +91,7 @@ func (s *setup) multipliers() int { return 2*s.t + 1 }
 // shareLists collects the private messages of a party: a list of shares for each member.
 type shareLists [][]byte
 
-// newShareLists returns empty lists with room for the given number of bytes each.
+// newShareLists returns one empty list per member, each with a capacity of size bytes.
 func newShareLists(members, size int) shareLists {
 	lists := make(shareLists, members)
 	for j := range lists {
@@ -100,21 +100,21 @@ func newShareLists(members, size int) shareLists {
 	return lists
 }
 
-// add appends one share to the message to each member.
+// add appends shares[j] to the message for each member j.
 func (l shareLists) add(shares []*big.Int, width int) {
 	for j, share := range shares {
 		l[j] = schema.AppendUint(l[j], share, width)
 	}
 }
 
-// addInts appends one signed share to the message to each member.
+// addInts is like add, but for signed shares.
 func (l shareLists) addInts(shares []*big.Int, width int) {
 	for j, share := range shares {
 		l[j] = schema.AppendInt(l[j], share, width)
 	}
 }
 
-// send yields the messages.
+// send yields each non-empty list as a private message to its member.
 func (l shareLists) send(yield func(party.Chunk, error) bool) {
 	for to, data := range l {
 		if len(data) > 0 && !yield(party.Chunk{To: to, Data: data}, nil) {
@@ -123,7 +123,7 @@ func (l shareLists) send(yield func(party.Chunk, error) bool) {
 	}
 }
 
-// broadcast returns a list of integers as a message to all.
+// broadcast encodes values as a single message to all members.
 func broadcast(values []*big.Int, width int) iter.Seq2[party.Chunk, error] {
 	data := make([]byte, 0, len(values)*width)
 	for _, value := range values {

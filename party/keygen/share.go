@@ -11,15 +11,14 @@ import (
 	"riskprop/schema"
 )
 
-// share is the round in which every party shares its piece of φ(N) and a random β_i over the
-// integers with degree t; PROTOCOL.md, section 2.8, after [TNO19]. It sends β_i to itself, too.
+// share is the round in which every party secret-shares its piece of φ(N) and a random β_i over the
+// integers with degree t (PROTOCOL.md, section 2.8; [TNO19]). Each party also sends β_i to itself.
 type share struct {
 	*derivation
-	pieces [2]*big.Int // own pieces of p and q; nil for an auditor
+	pieces [2]*big.Int // this party's pieces of p and q; nil for an auditor
 }
 
-// derivation is what the rounds after the search have in common: the modulus, and the arithmetic of
-// the shares of the key.
+// derivation is the state common to the rounds that derive the key once a modulus has been found.
 type derivation struct {
 	*setup
 	stats Stats
@@ -31,7 +30,7 @@ func newShare(s *setup, stats Stats, chosen modulus) *share {
 	return &share{&derivation{setup: s, stats: stats, math: math}, chosen.pieces}
 }
 
-// plan returns the plan of a round after the search.
+// plan returns the plan for a key derivation round, after the modulus has been found.
 func (d *derivation) plan(name string, about party.About, messages []party.Message) party.Plan {
 	plan := d.setup.plan(name, about, d.stats, messages)
 	plan.Search = false
@@ -52,7 +51,7 @@ func (r *share) Plan() party.Plan {
 	messages := party.EachToEach(r.n, r.n, r.shareWidth(), 2)
 	for i, message := range messages {
 		if message.From == message.To {
-			messages[i].Min, messages[i].Max = 3, 3 // β_i is the last one
+			messages[i].Min, messages[i].Max = 3, 3 // the two shares, followed by β_i
 		}
 	}
 	return r.plan("share", about, messages)
@@ -92,7 +91,7 @@ func (r *share) Next(in party.Inbox) (party.Round, error) {
 	return next, nil
 }
 
-// sumInts adds up the first elements of messages of signed integers, element by element.
+// sumInts decodes the first count signed integers of each message and sums them element-wise.
 func sumInts(messages [][]byte, count, width int, bound *big.Int) ([]*big.Int, error) {
 	sums := make([]*big.Int, count)
 	for k := range sums {

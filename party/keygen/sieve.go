@@ -8,10 +8,10 @@ import (
 	"riskprop/schema"
 )
 
-// sieve is the round in which parties 1 to t+1 share random units modulo M with degree t, one for p
-// and one for q of each candidate; PROTOCOL.md, section 2.2, after [MWB99, section 3]. The product
-// of the units is a unit as well, so no prime up to B1 divides it. If all t+1 follow the protocol,
-// no t parties know the product.
+// sieve is the round in which parties 1 to t+1 share random units modulo M with degree t, one for
+// each candidate's p and one for its q (PROTOCOL.md, section 2.2; [MWB99, section 3]). The product
+// of the units is also a unit, so none of the small primes that make up M divides it. If all t+1
+// parties follow the protocol, no t parties know the product.
 type sieve struct{ *setup }
 
 func (r *sieve) Plan() party.Plan {

@@ -11,15 +11,16 @@ import (
 	"riskprop/schema"
 )
 
-// theta is the round in which every party broadcasts S_i modulo N, the sum of the shares that it
-// got in product; PROTOCOL.md, section 2.10, after [TNO19]. The S_i are a sharing of Δ⁴·φ(N)·β with
-// degree t over the integers. Modulo N they open θ, in which the random β hides φ(N). If θ is not a
-// unit, N fails the last condition of [BF97], and the search goes on.
+// theta is the round in which every party broadcasts S_i mod N, where S_i is the sum of the shares
+// it received in the product round (PROTOCOL.md, section 2.10; [TNO19]). The S_i are a degree-t
+// sharing of Δ⁴·φ(N)·β over the integers. Interpolating them modulo N reveals θ, in which the
+// random β masks φ(N). If θ is not a unit, N fails the last condition of [BF97] and the search
+// resumes.
 type theta struct {
 	*derivation
 	pass       int
-	phi, piece *big.Int // see product
-	sum        *big.Int // own S_i; nil for an auditor
+	phi, piece *big.Int // this party's share of φ(N), and its β_i, kept for the rescale round
+	sum        *big.Int // this party's S_i; nil for an auditor
 }
 
 // width returns the width of a number modulo N, in bytes.
@@ -64,8 +65,8 @@ func (r *theta) Next(in party.Inbox) (party.Round, error) {
 	return &rescale{derivation: r.derivation, theta: theta, phi: r.phi, piece: r.piece}, nil
 }
 
-// inconsistent returns the error for public values that are inconsistent. Nobody is blamed: a party
-// can send another one wrong numbers in private, which then publishes what follows from them.
+// inconsistent wraps an error about inconsistent public values. It blames nobody, because an honest
+// party may publish a wrong value after privately receiving a bad share from another party.
 func inconsistent(err error) error {
 	return fmt.Errorf("%w: a party has computed wrongly, and public data do not tell which", err)
 }

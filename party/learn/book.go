@@ -10,45 +10,47 @@ import (
 	"riskprop/party/parallel"
 )
 
-// The directions of a payment, as an account sees it.
+// Payment directions, relative to an account.
 const (
 	in = iota
 	out
 )
 
-// flow is a row of payments or, as an edge, the sum of all with one counterparty in one direction.
+// flow is either one transaction row or an edge, which sums all of an account's rows with one
+// counterparty in one direction.
 type flow struct {
 	other  uint32
 	count  float32
 	amount float64
-	time   float64 // from 0 to the span; NaN for own funds without a day
+	time   float64 // between 0 and clock.span; NaN for own funds that have no day
 }
 
-// each returns the mean amount of the payments.
+// meanAmount returns the mean amount per payment.
 func (f flow) each() float64 { return f.amount / float64(f.count) }
 
-// account has the payments of an account by direction, sorted by counterparty. Its own funds come
-// from itself.
+// account holds an account's payments by direction, sorted by counterparty. Own funds appear as
+// incoming payments from the account itself.
 type account struct {
 	number uint32
 	flows  [2][]flow
 }
 
-// book has the payments of all accounts of a bank.
+// book holds a bank's payments, grouped by account.
 type book struct {
 	clock
-	pages  []page
+	pages []page
+	// nobody is the number assigned to unnamed counterparties. It equals the bank's account count.
 	nobody uint32
-	reach  []uint32 // by counterparty: how many accounts of the bank pay it or are paid by it
+	reach  []uint32 // for each counterparty, the number of the bank's accounts that it deals with
 }
 
-// page has the payments of a batch of accounts.
+// page holds the payments of a batch of accounts.
 type page struct {
 	flows  []flow
-	starts []int // by account and direction, and one more
+	starts []int // offsets into flows, two per account (in, out), followed by len(flows)
 }
 
-// newBook uses up the list of payments.
+// newBook groups the payments in p by account. It sets p.List to nil.
 func newBook(p *ledger.Payments) *book {
 	b := &book{clock: newClock(p.List), nobody: p.Nobody(), reach: make([]uint32, len(p.Endpoints))}
 	list := p.List
@@ -61,7 +63,8 @@ func newBook(p *ledger.Payments) *book {
 	return b
 }
 
-// newPage returns the page of a range of accounts, given the rows of each in a list.
+// newPage builds the page for accounts in [from, to). rows maps each account to its indices in
+// list.
 func (b *book) newPage(list []ledger.Payment, rows parallel.Groups, from, to uint32) page {
 	size := 0
 	for number := from; number < to; number++ {
@@ -71,7 +74,7 @@ func (b *book) newPage(list []ledger.Payment, rows parallel.Groups, from, to uin
 	for number := from; number < to; number++ {
 		start := starts[len(starts)-1]
 		end := start + len(rows.Of(number))
-		incoming, outgoing := start, end // they grow towards each other
+		incoming, outgoing := start, end // fill the range from both ends
 		for _, i := range rows.Of(number) {
 			if p := list[i]; p.To == number {
 				flows[incoming] = flow{p.From, float32(p.Count), p.Amount, b.when(p)}
@@ -88,7 +91,7 @@ func (b *book) newPage(list []ledger.Payment, rows parallel.Groups, from, to uin
 	return page{flows, starts}
 }
 
-// addReach counts a range of accounts in the reach of their counterparties.
+// addReach increments b.reach once for each distinct counterparty of each account in [from, to).
 func (b *book) addReach(from, to int) {
 	var others []uint32
 	for i := from; i < to; i++ {
@@ -105,7 +108,8 @@ func (b *book) addReach(from, to int) {
 	}
 }
 
-// byCounterparty is a total order, so that no sum depends on the order of the rows.
+// byCounterparty orders flows by counterparty. It breaks ties on all other fields, so that
+// floating-point sums do not depend on the input order.
 func byCounterparty(a, b flow) int {
 	if a.other != b.other {
 		return cmp.Compare(a.other, b.other)
@@ -119,8 +123,8 @@ func (b *book) account(i int) account {
 	return account{uint32(i), [2][]flow{in: p.flows[at[0]:at[1]], out: p.flows[at[1]:at[2]]}}
 }
 
-// isMass reports whether a counterparty is unnamed or widely used. Its payments would drown all
-// others.
+// isMass reports whether other is a mass counterparty: one that is unnamed or widely used. Its
+// payments are counted separately because they would dominate the features.
 func (b *book) isMass(other uint32) bool {
 	return other == b.nobody || behaviour.WidelyUsed(b.reach[other], b.nobody)
 }

@@ -9,14 +9,14 @@ import (
 	"riskprop/party/parallel"
 )
 
-// extent is the time that a month's payments cover.
+// extent is the time range covered by a month's payments.
 type extent struct{ first, last float64 }
 
 func (e extent) span() float64   { return e.last - e.first }
 func (e extent) middle() float64 { return (e.first + e.last) / 2 }
 
-// extentOf returns the extent of a column, in which NaN is no value. It leaves out strays: values
-// that lie outside the middle 98 % by more than a quarter of that range.
+// extentOf returns the range of column's values over list. It ignores NaNs and outliers, which are
+// values that lie outside the middle 98 % by more than a quarter of that interval's width.
 func extentOf(list []ledger.Payment, column func(ledger.Payment) float64) extent {
 	const stride = 1 << 14
 	runs := slices.Concat(parallel.Map(len(list), stride, func(from, to int) []run {
@@ -35,13 +35,14 @@ func extentOf(list []ledger.Payment, column func(ledger.Payment) float64) extent
 	return extent{runs[0].value, runs[len(runs)-1].value}
 }
 
-// run is a value with the number of its occurrences.
+// valueCount records how often a value occurs.
 type run struct {
 	value float64
 	count int
 }
 
-// runsOf counts the values of a column, of which a month has few, and returns them in any order.
+// countValues counts the occurrences of each non-NaN value of column in list. The result is
+// unordered, and is usually short because a month has few distinct times.
 func runsOf(list []ledger.Payment, column func(ledger.Payment) float64) []run {
 	counts := make(map[float64]int)
 	for _, p := range list {
@@ -56,7 +57,8 @@ func runsOf(list []ledger.Payment, column func(ledger.Payment) float64) []run {
 	return runs
 }
 
-// valueAt returns the value with a rank, counted from 0, in sorted runs.
+// valueAt returns the value at the given zero-based rank, counting duplicates. counts must be
+// sorted by value.
 func valueAt(runs []run, rank int) float64 {
 	for rank >= runs[0].count {
 		rank -= runs[0].count
@@ -65,7 +67,8 @@ func valueAt(runs []run, rank int) float64 {
 	return runs[0].value
 }
 
-// ordinal numbers the dates as if all months had 31 days. It is NaN for no date.
+// ordinal converts d to a day number, treating every month as 31 days long. It returns NaN for the
+// zero date.
 func ordinal(d ledger.Date) float64 {
 	if d == 0 {
 		return math.NaN()
@@ -73,15 +76,16 @@ func ordinal(d ledger.Date) float64 {
 	return float64(d/10000*372 + d/100%100*31 + d%100)
 }
 
-// calendarMonth numbers the month of an ordinal.
+// calendarMonth converts a day number from ordinal to a sequential month number.
 func calendarMonth(day float64) int { return int(day-1) / 31 }
 
-// covers reports whether the data with this extent of ordinals are about a date. Data that hold a
-// whole calendar month are about whole months, whichever days have payments.
+// covers reports whether date d belongs to the export whose day numbers span e. An export that
+// contains a whole calendar month is taken to cover whole months, regardless of which days have
+// payments.
 func (e extent) covers(d ledger.Date) bool {
 	const (
-		idle   = 3  // days without payments at either end of the data
-		margin = 10 // days that the data may have of a month that they are not about
+		idle   = 3  // days without payments tolerated at either end of an export
+		margin = 10 // days an export may extend into an adjacent month without covering it
 	)
 	day := ordinal(d)
 	named := calendarMonth(day)
@@ -92,12 +96,12 @@ func (e extent) covers(d ledger.Date) bool {
 	return named == calendarMonth(e.middle()) || (named == calendarMonth(nearest) && math.Abs(day-nearest) <= idle)
 }
 
-// clock tells the time of a payment, in days or periods since the first.
+// clock converts payment times to days or periods since the start of the data.
 type clock struct {
-	column      string // "day", "period", or "" if neither varies: then the time is always 0
+	column      string // time column: "day", "period", or "" if neither varies (all times are then 0)
 	first, span float64
-	soon, quick float64 // the times within which money passes through
-	monthly     float64 // turns a total into one for 30 days; 1 without days
+	soon, quick float64 // long and short time windows for detecting pass-through payments
+	monthly     float64 // factor that normalizes a total to 30 days; 1 unless column is "day"
 }
 
 func newClock(list []ledger.Payment) clock {
@@ -110,7 +114,7 @@ func newClock(list []ledger.Payment) clock {
 	return clock{span: 1, monthly: 1}
 }
 
-// when returns the time of a payment. That of a stray is the first or the last.
+// when returns the time of p. Outliers are clamped to [0, c.span].
 func (c clock) when(p ledger.Payment) float64 {
 	switch c.column {
 	case "day":
@@ -121,5 +125,5 @@ func (c clock) when(p ledger.Payment) float64 {
 	return 0
 }
 
-// rate is the scale of all totals over the month, of counts and of amounts.
+// rate normalizes a total count or amount by c.monthly and puts it on a log scale.
 func (c clock) rate(total float64) float64 { return ln(total * c.monthly) }

@@ -8,18 +8,19 @@ import (
 	"riskprop/party/internal/behaviour"
 )
 
-// describer computes the features of one account after another, always in the same order.
-// docs/learning.md lists them.
+// describer computes features one account at a time, and emits them in a fixed order.
+// docs/learning.md lists the features.
 type describer struct {
 	*book
 	emit func(side, name string, value float64)
 
-	rows, edges [2][]flow // of the current account, without mass counterparties
-	times       []float64 // reused from one account to the next
+	rows, edges [2][]flow // current account's flows by direction, excluding mass counterparties (see isMass)
+	times       []float64 // scratch buffer, reused across accounts
 	matcher
 }
 
-// summary has the moments and extremes of some numbers. All are 0 if there is none.
+// summary accumulates the moments, minimum and maximum of a sample. The zero value is an empty
+// sample.
 type summary struct{ n, mean, squares, min, max float64 }
 
 func (s *summary) add(x float64) {
@@ -35,7 +36,7 @@ func (s *summary) add(x float64) {
 
 func (s summary) deviation() float64 { return math.Sqrt(s.squares / max(1, s.n)) }
 
-// ln is the scale of all counts and amounts.
+// ln returns log(1+x), the scale used for counts and amounts.
 func ln(x float64) float64 { return math.Log1p(x) }
 
 func (d *describer) describe(a account) {
@@ -52,7 +53,7 @@ func (d *describer) describe(a account) {
 		}
 		funds += f.amount
 		if !math.IsNaN(f.time) {
-			d.rows[in] = append(d.rows[in], f) // cash passes through too
+			d.rows[in] = append(d.rows[in], f) // include cash deposits in pass-through detection
 		}
 	}
 	d.emit("", behaviour.OwnFunds, d.rate(funds))
@@ -64,10 +65,13 @@ func (d *describer) describe(a account) {
 	d.describePassage(sums[out])
 }
 
-// divide sets the rows and edges of a direction, and describes the rest.
+// splitFlows fills d.rows and d.edges with a's payments in one direction, skipping own funds.
+// Payments with mass counterparties are instead totalled and emitted as separate features.
 func (d *describer) divide(side string, direction int, a account) {
 	var mass, massCount float64
-	size := len(a.flows[direction]) // growing by steps would hold the payments of a hub several times
+	// Preallocate, since repeated growth would leave several copies of a busy account's rows in
+	// memory.
+	size := len(a.flows[direction])
 	rows, edges := slices.Grow(d.rows[direction][:0], size), d.edges[direction][:0]
 	for _, f := range a.flows[direction] {
 		switch last := len(edges) - 1; {
@@ -90,7 +94,8 @@ func (d *describer) divide(side string, direction int, a account) {
 	d.emit(side, "mass_payments", d.rate(massCount))
 }
 
-// describeEdges also returns the sum of the edges, and their times as shares of the span.
+// describeEdges emits the features for one direction's edges. It returns their total amount and a
+// summary of their times, as fractions of d.span.
 func (d *describer) describeEdges(side string, edges []flow) (sum float64, times summary) {
 	var amounts, reach summary
 	var payments, oneOff, repeats, weightedReach float64
@@ -130,7 +135,8 @@ func (d *describer) describeEdges(side string, edges []flow) (sum float64, times
 	return sum, times
 }
 
-// describePassage describes the money that leaves as it came. It sorts rows and edges by time.
+// describePassThrough emits the features that measure money arriving and soon leaving in a similar
+// amount. It sorts d.rows and d.edges by time.
 func (d *describer) describePassage(paid float64) {
 	for _, flows := range [][]flow{d.edges[in], d.edges[out], d.rows[in], d.rows[out]} {
 		slices.SortFunc(flows, func(a, b flow) int { return cmp.Compare(a.time, b.time) })
@@ -148,7 +154,8 @@ func (d *describer) describePassage(paid float64) {
 	}
 }
 
-// densest returns the largest number of times within a window. It sorts them.
+// densest returns the largest number of times that fall in any interval of length window. It sorts
+// times in place.
 func densest(times []float64, window float64) (most int) {
 	slices.Sort(times)
 	for last, time := range times {
@@ -159,7 +166,8 @@ func densest(times []float64, window float64) (most int) {
 	return most
 }
 
-// mutual counts the counterparties in both directions. Edges are sorted by them.
+// mutual counts the counterparties that both pay and are paid by an account. The edges must be
+// sorted by counterparty.
 func mutual(edges [2][]flow) (n int) {
 	for a, b := edges[in], edges[out]; len(a) > 0 && len(b) > 0; {
 		switch cmp.Compare(a[0].other, b[0].other) {
@@ -175,20 +183,21 @@ func mutual(edges [2][]flow) (n int) {
 	return n
 }
 
-// matcher finds outgoing flows that follow an incoming one of about the same amount. It keeps only
-// the latest time for each step of 2 % in the amount, so a flow of a hub costs no more than any
-// other.
+// matcher finds outgoing flows that follow an incoming flow of a similar amount. It groups amounts
+// into buckets 2 % wide and keeps only the latest time in each, so the cost per flow is constant
+// even for busy accounts.
 type matcher struct {
-	// By step, for amounts of e^-40 to e^62.
+	// latest records the most recent incoming flow in each bucket, for amounts from e^-40 to e^62.
 	latest [5120]struct {
 		search int
 		time   float64
 	}
-	search int // numbers the calls, so that nothing needs to be cleared
+	search int // incremented to invalidate the entries in latest without clearing them
 }
 
-// passed counts and adds up the outgoing flows that an incoming one precedes within a window, with
-// a mean amount at most five steps away. Flows are sorted by time.
+// passed returns the count and total amount of the outgoing flows that match an incoming flow. A
+// match arrives at most window earlier and has a mean amount at most five buckets away. The flows
+// must be sorted by time.
 func (m *matcher) passed(flows [2][]flow, window float64) (n, sum float64) {
 	const near = 5
 	step := func(f flow) int { return max(near, min(len(m.latest)-near-1, int(50*(40+math.Log(f.each()))))) }

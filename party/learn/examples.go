@@ -8,18 +8,18 @@ import (
 	"riskprop/party/parallel"
 )
 
-// example is an account in one month.
+// example holds one account's features for one month.
 type example struct {
 	row     []float32
-	columns []column // of its month
+	columns []column // mean and standard deviation of each feature in the example's month
 	hash    idHash
 }
 
 // idHash is the hash of an account's id.
 type idHash uint64
 
-// fold returns the fold of the account. It depends on the id alone, so that the members that score
-// an account have seen it in no month.
+// fold returns the account's cross-validation fold. The fold is the same in every month, so the
+// ensemble members that score an account were never trained on it.
 func (h idHash) fold(salt uint64) int { return int(rand.NewPCG(uint64(h), salt).Uint64() % folds) }
 
 func (f *Features) example(account int) example {
@@ -32,7 +32,7 @@ func (f *Features) hash(account int) idHash {
 	return idHash(hash.Sum64())
 }
 
-// detached returns a copy that does not keep its month in memory.
+// detached returns a copy of e with its own row, so that the month's feature matrix can be freed.
 func (e example) detached() example {
 	e.row = slices.Clone(e.row)
 	return e
@@ -41,7 +41,8 @@ func (e example) detached() example {
 // position locates an example in a [History]: the accounts of all months are numbered in sequence.
 type position uint32
 
-// class lists examples without their features, in 12 bytes each.
+// class lists the reported or the unreported examples. It omits their features, so each takes only
+// 12 bytes.
 type class struct {
 	positions []position
 	hashes    []idHash
@@ -49,15 +50,16 @@ type class struct {
 
 func (c *class) size() int { return len(c.positions) }
 
-// within returns the part of some ascending positions that is in the k-th month.
+// monthRange returns bounds such that positions[from:to] are in month k. positions must be sorted.
 func (h *History) within(positions []position, k int) (from, to int) {
 	from, _ = slices.BinarySearch(positions, h.starts[k])
 	to, _ = slices.BinarySearch(positions, h.starts[k+1])
 	return from, to
 }
 
-// eachMonth loads the months of some ascending positions, one at a time. It calls do with the part
-// of the positions that is in the month, and a function that gives the example for an index.
+// eachMonth loads each month that contains any of the sorted positions, one at a time, and calls
+// do. In each call, positions[from:to] are in that month, and at(i) returns the example at
+// positions[i].
 func (h *History) eachMonth(positions []position, do func(from, to int, at func(i int) example)) error {
 	for k, m := range h.months {
 		from, to := h.within(positions, k)
@@ -92,7 +94,7 @@ func (h *History) fetch(lists ...[]position) ([][]example, error) {
 	return examples, err
 }
 
-// spaced returns at most limit of the positions below end, evenly spaced.
+// spaced returns up to limit evenly spaced positions in [0, end).
 func spaced(end position, limit int) []position {
 	kept := make([]position, min(limit, int(end)))
 	for i := range kept {

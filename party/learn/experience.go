@@ -9,41 +9,45 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// One [Experience] is (Epsilon, Delta)-differentially private for the report of any one account.
+// Epsilon and Delta are the differential privacy parameters of one [Experience]. The guarantee
+// protects whether any single account was reported.
 const (
 	Epsilon = 3
 	Delta   = 1e-5
 )
 
 const (
-	// Profiles are summed as integers, in units of 1/resolution. They are rounded towards 0, so no
-	// report changes the sum by more than sensitivity in the Euclidean norm.
+	// Profiles (see example.profile) are summed as integers, in units of 1/resolution. They are
+	// rounded towards 0, so no report changes the sum by more than sensitivity in the Euclidean
+	// norm.
 	resolution  = 1 << 16
-	sensitivity = 279_971 // above resolution · √(profileLength² + profileBias²)
+	sensitivity = 279_971 // upper bound on resolution · √(profileLength² + profileBias²)
 
-	experiencePrior = -3.9 // the log-odds of 2 %
-	experienceRidge = 16.0 // profileRidge and the deviation of the noise
+	experiencePrior = -3.9 // log-odds of a 2 % prior probability
+	experienceRidge = 16.0 // L2 penalty: profileRidge plus roughly the noise's standard deviation
 	mostAccounts    = 100_000
 
-	// Limits of what one file can do to the scores. Files of simulated banks have norms below 4.
+	// These limits bound the influence of one experience file on the scores. For comparison, the
+	// weight vectors of simulated banks have norms below 4.
 	mostNorm   = 10
 	mostWeight = 200
 )
 
-// Experience is what a bank's reports teach, in a form that may leave the bank: the second
-// regression, fitted to a noisy sum. docs/disclosure.md says what the guarantee covers.
+// Experience is a model of a bank's reports that may be shared with other banks. It is the second
+// regression of a [Model], fitted to a noisy sum over the reported accounts. docs/disclosure.md
+// describes the privacy guarantee.
 type Experience struct {
 	header
-	Reports int       `json:"reports"` // noisy, and at least 1
+	Reports int       `json:"reports"` // noisy count of reported accounts, at least 1
 	Weights []float64 `json:"weights"`
 }
 
 func (x *Experience) weight() float64 { return float64(min(x.Reports, mostWeight)) }
 
-// Release draws an experience. addNoise must be a Gaussian mechanism for [Epsilon] and [Delta] with
-// a secure sampler, as in the command learn. It is called for each coordinate of one vector, with
-// the Euclidean sensitivity of the whole. Each release spends privacy: keep the result under
-// [History.Digest], and give it out again for the same reports.
+// Release computes an [Experience] with fresh noise. addNoise must be a Gaussian mechanism for
+// [Epsilon] and [Delta] with a secure sampler, as in the learn command. It is called for each
+// coordinate of one vector, with the Euclidean sensitivity of the whole vector. Each release spends
+// privacy budget, so cache the result under [History.Digest] and reuse it for the same reports.
 func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) (*Experience, error) {
 	if err := h.enough(); err != nil {
 		return nil, err
@@ -56,7 +60,7 @@ func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) 
 	reported, sampled := examples[0], examples[1]
 	head := h.months[0].header(experienceFormat, "")
 	sums := make([]int64, head.profileWidth())
-	for _, e := range reported { // the sensitivity is that of one example
+	for _, e := range reported { // one example per account, as the sensitivity bound assumes
 		for j, x := range e.profile() {
 			sums[j] += int64(x * resolution)
 		}
@@ -72,7 +76,8 @@ func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) 
 	return fitExperience(head, sampled, int(all), noisy), nil
 }
 
-// fitExperience must use no label: all that it knows of the reports is the noisy sum.
+// fitExperience fits the regression to the noisy sum. To preserve differential privacy, it must use
+// no other information about the labels.
 func fitExperience(head header, sampled []example, all int, noisy []float64) *Experience {
 	x := &Experience{header: head, Reports: max(1, int(math.Round(noisy[len(noisy)-1]/profileBias)))}
 	rows := view(sampled, example.profile)
@@ -85,14 +90,16 @@ func fitExperience(head header, sampled []example, all int, noisy []float64) *Ex
 	return x
 }
 
-// Digest names the reported accounts, and the features. It is as confidential as the labels.
+// Digest returns a hash that identifies the reported accounts and the feature set. It is as
+// confidential as the labels.
 func (h *History) Digest() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%d %q %q", formatVersion, h.months[0].Time, h.reported)))
 }
 
-// Consult returns a model that uses the experience of other banks in place of any that m uses. With
-// enough reports, it leaves out each file that ranks the reported accounts lower. The bank's own
-// file and copies are passed over. m is nil if the bank has too few reports for a model.
+// Consult returns a copy of m that uses the given experience files instead of its previous ones. It
+// skips duplicates and the bank's own file. Given enough reports, it also omits files that worsen
+// the ranking of the reported accounts. Pass a nil m if the bank has too few reports to train a
+// model.
 func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 	if m == nil {
 		m = h.newModel()
@@ -110,7 +117,7 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 	alone.Experience = nil
 	alone.Checked = m.Reported > 0 && h.enough() == nil
 	advised := alone
-	allowance := 1 + 0.01*float64(min(h.classes[1].size(), mostReported)) // for what chance does to the loss
+	allowance := 1 + 0.01*float64(min(h.classes[1].size(), mostReported)) // tolerates random variation in the loss
 	var banks []string
 	for i, x := range files {
 		if x.Bank == h.months[0].Ledger.Bank || slices.ContainsFunc(files[:i], x.equal) {
@@ -141,8 +148,9 @@ func (x *Experience) equal(y *Experience) bool {
 	return x.Bank == y.Bank && x.Reports == y.Reports && slices.Equal(x.Weights, y.Weights)
 }
 
-// levelled returns a copy whose log-odds at the 98th percentile of a month are in the range of
-// honest files. No check of ranks sees a shift, but it could make all scores 0 or 1.
+// levelled returns a copy of x with its intercept adjusted so that the 98th percentile of month's
+// log-odds is in the range of honest files. A constant shift would pass the ranking check, yet
+// could push all scores to 0 or 1.
 func (x Experience) levelled(month []example) *Experience {
 	const lowest, highest = -4.5, -1
 	only := Model{header: x.header, Experience: []*Experience{&x}}
@@ -156,7 +164,8 @@ func (x Experience) levelled(month []example) *Experience {
 	return &x
 }
 
-// rankLoss adds up ln(0.03 + the share of other accounts that rank higher) over the reports.
+// rankLoss measures how poorly m ranks the reported accounts. Each adds ln(0.03 + s), where s is
+// the fraction of unreported accounts that score at least as high.
 func (m *Model) rankLoss(unreported, reported []example) (loss float64) {
 	others := m.logOddsOf(unreported)
 	slices.Sort(others)

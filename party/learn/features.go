@@ -15,26 +15,27 @@ import (
 // batch is the number of accounts that one goroutine handles at a time.
 const batch = 1024
 
-// Features describe each account of a bank by numbers. They never change.
+// Features holds the numeric features of each account of a bank. It is immutable.
 type Features struct {
-	Ledger   *ledger.Ledger // the accounts, sorted by id, and warnings; it has no edges
+	Ledger   *ledger.Ledger // the accounts, sorted by id, and any warnings, but no edges
 	Names    []string
-	Payments int    // rows that were read, own funds included
-	Time     string // the column that gave the time: "day", "period" or, if neither varies, ""
+	Payments int    // number of payment rows read, including own funds
+	Time     string // time column used: "day", "period", or "" if neither varies
 
-	source   string    // the name of the transactions, for errors
-	dates    extent    // in ordinals; zero without dates
-	values   []float32 // by account and feature
-	columns  []column  // by feature
+	source   string    // name of the transactions file, for error messages
+	dates    extent    // range of payment dates (see ordinal); zero if there are no dates
+	values   []float32 // feature matrix, one row per account
+	columns  []column  // statistics for each feature
 	accounts int
-	reload   func(withValues bool) (*Features, error) // nil unless the month is unloaded
+	reload   func(withValues bool) (*Features, error) // set by Unloaded; otherwise nil
 }
 
-// column has the moments of a feature over all accounts. The deviation is positive.
+// column holds a feature's mean and standard deviation over all accounts. Deviation is always
+// positive.
 type column struct{ Mean, Deviation float64 }
 
-// Read computes the features from a bank's accounts and transactions, in O(n log n) time. They are
-// the same whichever other banks take part.
+// Read computes the features from a bank's accounts and transactions, in O(n log n) time. The
+// result does not depend on which other banks participate.
 func Read(ctx context.Context, files ledger.Files, bank string) (*Features, error) {
 	payments, err := files.Payments(bank)
 	if err != nil {
@@ -43,8 +44,7 @@ func Read(ctx context.Context, files ledger.Files, bank string) (*Features, erro
 	return Describe(ctx, files, payments)
 }
 
-// Describe is [Read] for files whose payments have been read. It is exported for riskprop's own
-// commands.
+// Describe is like [Read], but takes payments that have already been read from files.
 func Describe(ctx context.Context, files ledger.Files, payments *ledger.Payments) (*Features, error) {
 	f := &Features{Ledger: payments.Ledger, Payments: len(payments.List)}
 	f.source, _ = files.Transactions.Open()
@@ -70,9 +70,9 @@ func Describe(ctx context.Context, files ledger.Files, payments *ledger.Payments
 	return f, nil
 }
 
-// summarise computes the columns.
+// summarise stores each feature's mean and standard deviation in f.columns.
 func (f *Features) summarise() {
-	const width = 4 // features that a processor takes at a time
+	const width = 4 // number of features per parallel task
 	f.columns = make([]column, len(f.Names))
 	parallel.Ranges(len(f.Names), width, func(from, to int) {
 		var sums [width]summary
@@ -95,12 +95,12 @@ func (f *Features) index(id string) (int, error) {
 	return i, nil
 }
 
-// Row returns the features of the account with an index in Ledger.Accounts. Do not change them.
+// Row returns the features of Ledger.Accounts[account]. The caller must not modify the result.
 func (f *Features) Row(account int) []float32 {
 	return slices.Clip(f.values[account*len(f.Names):][:len(f.Names)])
 }
 
-// WriteCSV writes a table with the column id and one for each feature.
+// WriteCSV writes one row per account, with an id column followed by the features.
 func (f *Features) WriteCSV(to io.Writer) error {
 	numbers, cells := make([]int, len(f.Names)), append([]string{"id"}, f.Names...)
 	for j := range numbers {

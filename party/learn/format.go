@@ -15,8 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// The files. Their version also stands for the meaning of the features, and for the way in which
-// they become a score: a change to either needs a new one.
+// File format identifiers. formatVersion must also be incremented when the meaning of the features
+// or the scoring formula changes.
 const (
 	modelFormat      = "riskprop model"
 	experienceFormat = "riskprop experience"
@@ -25,7 +25,7 @@ const (
 	modelNotice = "SECRET: this file discloses which accounts are reported. It must not leave the bank."
 )
 
-// header begins a file, and says which features it is for.
+// header is the common header of model and experience files. It identifies the features they use.
 type header struct {
 	Format   string   `json:"format"`
 	Version  int      `json:"version"`
@@ -34,7 +34,7 @@ type header struct {
 	Time     string   `json:"time"`
 	Features []string `json:"features"`
 
-	file string // for errors
+	file string // file name, for error messages
 }
 
 func (f *Features) header(format, notice string) header {
@@ -43,7 +43,7 @@ func (f *Features) header(format, notice string) header {
 
 func (h header) profileWidth() int { return 2*len(h.Features) + 1 }
 
-// fits returns an error unless a month has the same features.
+// checkFeatures returns an error unless f has the same time column and feature names as h.
 func (h header) fits(f *Features) error {
 	switch {
 	case h.Time != f.Time:
@@ -55,27 +55,27 @@ func (h header) fits(f *Features) error {
 	return nil
 }
 
-// modelFile is a model as it is stored.
+// modelFile is the serialized form of a Model.
 type modelFile struct {
 	Model
 	Repeats []repeat `json:"repeats"`
-	SHA256  string   `json:"sha256"` // of the compact JSON in which it is empty
+	SHA256  string   `json:"sha256"` // checksum of the compact JSON encoding with this field empty
 }
 
-// sealed returns the file with its checksum.
+// withChecksum returns a copy of f with SHA256 set.
 func (f modelFile) sealed() modelFile {
 	f.SHA256 = ""
-	text, _ := json.Marshal(f) // a number that is not finite fails again when the file is written
+	text, _ := json.Marshal(f) // fails only for non-finite numbers, which Encode then reports
 	f.SHA256 = fmt.Sprintf("%x", sha256.Sum256(text))
 	return f
 }
 
-// Encode writes a file for [ParseModel]. Store it as a secret.
+// Encode writes m in the format read by [ParseModel]. The output must be kept secret.
 func (m *Model) Encode(to io.Writer) error {
 	return json.NewEncoder(to).Encode(modelFile{*m, m.repeats, ""}.sealed())
 }
 
-// Encode writes a file for [ParseExperience].
+// Encode writes x in the format read by [ParseExperience].
 func (x *Experience) Encode(to io.Writer) error { return json.NewEncoder(to).Encode(x) }
 
 // ParseModel parses and checks a stored model.
@@ -110,7 +110,8 @@ func (m *Model) valid() bool {
 	return (m.Reported > 0 && len(m.repeats) == repeats) || (m.Reported == 0 && len(m.Experience) > 0)
 }
 
-// ParseExperience parses and checks another bank's file. It cannot tell who wrote the file.
+// ParseExperience parses and validates another bank's experience file. It does not authenticate the
+// author.
 func ParseExperience(f ledger.File) (*Experience, error) {
 	x, err := decode[Experience](f, experienceFormat)
 	if err != nil {
@@ -142,7 +143,7 @@ func decode[T modelFile | Experience](f ledger.File, format string) (*T, error) 
 	content := new(T)
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	if decoder.Decode(content) != nil { // the error would quote the file
+	if decoder.Decode(content) != nil { // drop the decoder's error, which would quote the file's contents
 		return nil, fmt.Errorf("%s has an unknown key or a value of the wrong type: use an unmodified copy", f.Name)
 	}
 	return content, nil

@@ -12,47 +12,51 @@ import (
 	"riskprop/party/parallel"
 )
 
-// MinReported is the least number of reported accounts, and of other accounts, to train on.
+// MinReported is the minimum number of reported accounts, and of unreported ones, required for
+// training.
 const MinReported = 5
 
-// ErrTooFew is wrapped by the error of training if there is too little to learn from.
+// ErrTooFew indicates that there are too few reported or unreported accounts to train on. It is
+// returned wrapped.
 var ErrTooFew = errors.New("too few labels to learn from")
 
-// Month is one export of a bank, with the labels that lie beside it. It may have any length.
+// Month holds the features and labels of one export, which may cover a period of any length.
 type Month struct {
 	*Features
 	Labels ledger.Labels
-	Dates  map[string]ledger.Date // as from [ledger.Ledger.ReadLabelDates]
+	Dates  map[string]ledger.Date // label dates by account id; see [ledger.Ledger.ReadLabelDates]
 }
 
-// History is a bank's months, with each report in the month that it concerns. It never changes.
+// History is a sequence of a bank's months, with each report assigned to the month it concerns. It
+// is immutable.
 type History struct {
-	ByMonth  []int // the numbers of reports that train
-	Unplaced int   // reports whose date or account is not in the data
+	ByMonth  []int // number of reports used for training in each month
+	Unplaced int   // number of reports whose date or account is not in the data
 
 	months   []Month
-	reported []string       // sorted ids, also of those that are unplaced
-	current  []string       // the ids of the reports about the last month
-	undated  bool           // one of those has no date
-	more     []string       // further labels that train
-	trained  map[string]int // by label
-	starts   []position     // by month, and one more
+	reported []string       // sorted ids of reported accounts, even if missing from the data
+	current  []string       // ids of accounts reported for the last month
+	undated  bool           // whether any report for the last month has no date
+	more     []string       // labels to train on besides ledger.Reported
+	trained  map[string]int // number of reported examples per label
+	starts   []position     // first position of each month, followed by the total count
 
-	// The other accounts, and the reported ones. A month without a report is in neither class, and a
-	// reported account is left out of the months that its report does not concern.
-	// The others are in the order of their positions, and the reported ones in that of their ids.
+	// classes[0] holds the unreported examples, sorted by position, and classes[1] the reported
+	// ones, sorted by id. Months without reports contribute to neither class. A reported account
+	// appears only in the months for which it was reported.
 	classes [2]class
 	once    []position // one example of each reported account
 }
 
-// report is a label that trains.
+// report is a label that marks an account as a positive training example.
 type report struct {
 	label string
-	month int // the first that lists it
+	month int // index of the first month that lists the report; assignMonth overrides it if dated
 	date  ledger.Date
 }
 
-// reports returns the reports that the k-th month lists. Without Dates, an account has at most one.
+// reports returns the reports in m by account id; k is m's index in the history. If m.Dates is nil,
+// each account has at most one report.
 func (m Month) reports(k int, more []string) map[string][]report {
 	reports := make(map[string][]report)
 	for id, label := range m.Labels.ByID {
@@ -66,7 +70,7 @@ func (m Month) reports(k int, more []string) map[string][]report {
 	for id, dates := range m.Labels.Reports {
 		label := cmp.Or(m.Labels.ByID[id], ledger.Reported)
 		for _, date := range dates {
-			if date != m.Labels.Dates[id] { // which stands for the report in ByID
+			if date != m.Labels.Dates[id] { // the report with that date was handled above, via ByID
 				reports[id] = append(reports[id], report{label, k, date})
 			}
 		}
@@ -75,10 +79,10 @@ func (m Month) reports(k int, more []string) map[string][]report {
 	return reports
 }
 
-// NewHistory takes one or more months, the oldest first, and labels to train on as in
-// [Features.Select]. A report concerns the month that its date names or, without a date,
-// the first month that lists it. A later month can give it a date, or clear the account.
-// All months but the last may be [Features.Unloaded].
+// NewHistory builds a history from one or more months, oldest first. more lists additional labels
+// to train on, as in [Features.Select]. A report is assigned to the month of its date or, if
+// undated, to the first month that lists it. A later month can add a date or clear the account. All
+// months but the last may be [Features.Unloaded].
 func NewHistory(months []Month, more ...string) (*History, error) {
 	reports := make(map[string][]report)
 	for k, m := range months {
@@ -91,7 +95,7 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 		lists := m.reports(k, more)
 		for id, listed := range lists {
 			if old := reports[id]; old != nil && old[0].date == 0 && listed[0].date == 0 {
-				listed[0].month = old[0].month // it is carried forward
+				listed[0].month = old[0].month // a repeated undated report keeps its original month
 			}
 		}
 		maps.DeleteFunc(reports, func(id string, _ []report) bool { return m.Labels.Outcomes[id] == ledger.Cleared })
@@ -125,7 +129,8 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 	return h, nil
 }
 
-// placement is a report with its example, if the month that it concerns has the account.
+// placement links a report to its example. position and hash are valid only if the account was
+// found in the report's month.
 type placement struct {
 	report
 	id       string
@@ -134,8 +139,9 @@ type placement struct {
 	hash     idHash
 }
 
-// assignMonth gives a dated report its month, or -1. Of two months that cover its date, the one in
-// which it lies deeper gets it.
+// assignMonth sets a dated report's month to the one that covers its date, or to -1 if none does.
+// Among several, it picks the one whose range the date is furthest inside. It also records reports
+// for the last month in h.current.
 func (h *History) assignMonth(id string, r *report) error {
 	if r.date != 0 {
 		r.month = -1
@@ -145,7 +151,8 @@ func (h *History) assignMonth(id string, r *report) error {
 				return fmt.Errorf("the report of %s has a date, but %s has no date column in YYYY-MM-DD format: "+
 					"add one with riskprop prepare --days", ledger.Quote(id), m.source)
 			}
-			distance := math.Abs(ordinal(r.date)-m.dates.middle()) - m.dates.span()/2 // negative inside
+			// The distance is negative if the date is inside the month's range.
+			distance := math.Abs(ordinal(r.date)-m.dates.middle()) - m.dates.span()/2
 			if m.dates.covers(r.date) && distance < nearest {
 				r.month, nearest = k, distance
 			}
@@ -158,8 +165,8 @@ func (h *History) assignMonth(id string, r *report) error {
 	return nil
 }
 
-// addMonth finds the accounts of the reports about the k-th month. If there is one, the accounts
-// without any report join their class.
+// addMonth locates the examples for month k's reports. If it finds any, it adds that month's
+// unreported accounts to h.classes[0].
 func (h *History) addMonth(k int, reports []placement) error {
 	if !slices.ContainsFunc(reports, func(r placement) bool { return r.month == k }) {
 		return nil
@@ -201,7 +208,7 @@ func (h *History) addMonth(k int, reports []placement) error {
 	return nil
 }
 
-// addReports makes the class of the reported accounts, from reports that are sorted by id.
+// addReports fills h.classes[1] and the report counts. reports must be sorted by id.
 func (h *History) addReports(reports []placement) {
 	class, seen := &h.classes[1], make(map[position]bool)
 	var lastID string
@@ -224,7 +231,8 @@ func (h *History) addReports(reports []placement) {
 	}
 }
 
-// isCurrent reports whether a placed report is about the last month.
+// isCurrent reports whether r applies to account id in the last month. r.month must already be
+// assigned.
 func (h *History) isCurrent(id string, r report) bool {
 	last := len(h.months) - 1
 	m := h.months[last]
@@ -234,7 +242,8 @@ func (h *History) isCurrent(id string, r report) bool {
 	return r.month == last && (r.date != 0 || m.Labels.Outcomes[id] != ledger.Cleared)
 }
 
-// enough returns an error that wraps ErrTooFew if a class is too small.
+// checkClassSizes returns an error wrapping ErrTooFew if there are too few reported or unreported
+// accounts.
 func (h *History) enough() error {
 	reported := len(h.once)
 	if min(h.classes[0].size(), reported) >= MinReported {

@@ -8,16 +8,16 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Selection divides a bank's labels into those that train and those that are held back.
+// Selection records which of a bank's labels are used for training and which are held back.
 type Selection struct {
-	Reported          []string       // sorted ids, for [Features.Train]
-	Trained, HeldBack map[string]int // accounts by label
-	Unused            []string       // labels that were named, and that no account has
+	Reported          []string       // sorted ids of the selected accounts, for [Features.Train]
+	Trained, HeldBack map[string]int // number of accounts per label
+	Unused            []string       // requested labels that match no account
 }
 
-// Select chooses the accounts with the label [ledger.Reported], or with one of some more labels, in
-// upper or lower case. Labels are by id, as from [ledger.Ledger.ReadLabels]; ids that the bank does
-// not have are passed over. An account whose label is held back is trained on like one without any.
+// Select chooses the accounts whose label is [ledger.Reported] or matches an entry of more,
+// ignoring case. labels is keyed by account id, as returned by [ledger.Ledger.ReadLabels]; unknown
+// ids are skipped. All other labels are held back: training treats their accounts as unlabelled.
 func (f *Features) Select(labels map[string]string, more ...string) Selection {
 	s := Selection{Trained: make(map[string]int), HeldBack: make(map[string]int), Unused: slices.Clone(more)}
 	for _, id := range slices.Sorted(maps.Keys(labels)) {
@@ -40,7 +40,8 @@ func trains(label string, more []string) bool {
 	return label == ledger.Reported || slices.ContainsFunc(more, names(label))
 }
 
-// names returns a function that reports whether a user's word names a label.
+// matchesLabel returns a function that reports whether word equals label, ignoring case and spaces
+// around word.
 func names(label string) func(word string) bool {
 	return func(word string) bool { return strings.EqualFold(label, strings.TrimSpace(word)) }
 }

@@ -1,13 +1,14 @@
-// Package learn gives a bank's accounts initial scores from a model of past reports. It does not
-// use the file system or the network.
+// Package learn computes initial scores for a bank's accounts from a model trained on past reports
+// of suspicious accounts. It does not use the file system or the network.
 //
-// [Read] describes each account of a month by its payments. A [History] puts each report into the
-// month that it concerns, and trains a [Model] that scores any month. [History.Release] gives the
-// differentially private [Experience] that may leave the bank, and [History.Consult] uses that of
-// others. [Pipeline] joins these steps, and scales the result. The initial scores of the files are
-// never a feature. docs/learning.md has the method.
+// [Read] computes each account's features from a month of payments. A [History] assigns reports to
+// months and trains a [Model] that can score any month. [History.Release] produces a differentially
+// private [Experience] that may leave the bank, and [History.Consult] incorporates other banks'
+// experience. [Pipeline] combines training, experience and scoring, and scales the result. The
+// initial scores in the input files are never used as a feature. docs/learning.md describes the
+// method.
 //
-// Except for the noise of a release, results depend on the files and the seed, and not on the
+// Apart from the noise in a release, results depend on the input files and the seed, not on the
 // number of processors.
 //
 // A program needs [Read], [History], [Model] and [Experience] only to train a model itself. The
@@ -21,16 +22,16 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Result is what training gives.
+// Result holds a month's scores and the statistics of the model that produced them.
 type Result struct {
-	// Scores are in the order of Ledger.Accounts, with six decimals: 1 for a reported account, and for
-	// any other a lower value from models that were trained without it.
+	// Scores holds the scores in Ledger.Accounts order, rounded to six decimals. A reported account
+	// scores 1. Any other account gets a lower score from models that were trained without it.
 	Scores []float64
-	// Sent are like Scores, but a reported account too has the value of models that were trained without
-	// it. They hide the reports: ledger.Account{Score: Sent[i]}.Raised(Scores[i]).
+	// Sent is like Scores, except that reported accounts are scored like any other. To hide the
+	// reports from other banks, use ledger.Account{Score: Sent[i]}.Raised(Scores[i]).
 	Sent       []float64
 	Quality    Quality
-	Importance []Importance // of the features that the trees use, the highest first
+	Importance []Importance // features used by the trees, most important first
 }
 
 // Train trains on one month and scores it, given the ids of the accounts that are reported. It may

@@ -9,38 +9,41 @@ import (
 	"riskprop/party/parallel"
 )
 
-const treeShare = 0.6 // of the detailed log-odds; the first regression has the rest
+// treeShare is the weight of the trees when their log-odds are averaged with the first
+// regression's.
+const treeShare = 0.6
 
-// Model scores the accounts of any month. It discloses who is reported, so it is as confidential as
-// the labels.
+// Model scores the accounts of any month, using boosted trees and two logistic regressions. It
+// reveals which accounts were reported, so it is as confidential as the labels.
 type Model struct {
 	header
 	Seed       uint64         `json:"seed"`
-	Reported   int            `json:"reported"` // accounts that trained; 0 if there is only experience
-	Trained    map[string]int `json:"trained"`  // the same by label
-	Quality    Quality        `json:"quality"`  // without the experience
+	Reported   int            `json:"reported"` // number of reports trained on; 0 if only Experience is used
+	Trained    map[string]int `json:"trained"`  // number of reports trained on, per label
+	Quality    Quality        `json:"quality"`  // measured without other banks' experience
 	Importance []Importance   `json:"importance"`
-	Experience []*Experience  `json:"experience"` // of other banks, as far as it is used
-	Checked    bool           `json:"checked"`    // whether the experience was checked on reports
+	Experience []*Experience  `json:"experience"` // other banks' experience files in use
+	Checked    bool           `json:"checked"`    // whether Experience was validated on the bank's reports
 
 	repeats []repeat // empty if Reported is 0
 }
 
-// repeat is one cross-validation.
+// repeat is one repetition of cross-validation, with one model per fold.
 type repeat struct {
-	Salt    uint64        `json:"salt"` // deals the accounts to the folds
+	Salt    uint64        `json:"salt"` // seeds the assignment of accounts to folds
 	Members [folds]member `json:"members"`
 }
 
-// member is trained on the accounts outside its fold, and scores those in it.
+// member is one model of the ensemble. It is trained on accounts outside its fold and scores the
+// accounts inside it.
 type member struct {
-	Prior   float64   `json:"prior"` // log-odds, to which each part adds
+	Prior   float64   `json:"prior"` // baseline log-odds, added to each submodel's output
 	Trees   forest    `json:"trees"`
-	Linear  []float64 `json:"linear"`  // weights of the first regression
-	Profile []float64 `json:"profile"` // of the second
+	Linear  []float64 `json:"linear"`  // weights of the first regression, on standardized features
+	Profile []float64 `json:"profile"` // weights of the second regression, on profiles
 }
 
-// Score scores the accounts of a month, given the ids of those that are reported, if any.
+// Score scores the accounts in f. reported lists the ids of any reported accounts.
 func (m *Model) Score(f *Features, reported []string) (*Result, error) {
 	sent, err := m.scores(f, 0)
 	if err != nil {
@@ -57,7 +60,8 @@ func (m *Model) Score(f *Features, reported []string) (*Result, error) {
 	return r, nil
 }
 
-// scores returns those of a month, scaled to a mean unless that is 0.
+// scores returns the scores of f's accounts, scaled to the given mean. A mean of 0 disables
+// scaling.
 func (m *Model) scores(f *Features, mean float64) (scores []float64, err error) {
 	if err := m.fits(f); err != nil {
 		return nil, err
@@ -73,9 +77,9 @@ func (m *Model) logOddsOf(list []example) []float64 {
 	return m.logOdds(len(list), func(i int) example { return list[i] })
 }
 
-// logOdds returns the log-odds of a report for n examples. The second regressions of all banks
-// are averaged by their numbers of reports. Trees and first regression get half of the whole if
-// all reports are the bank's own, and a quarter if hardly any is.
+// logOdds returns the log-odds of being reported for n examples. It averages all banks' second
+// regressions, weighted by report count. The trees and first regression together get a weight
+// between 1/4 and 1/2, rising with this bank's fraction of the reports, or 0 if it has none.
 func (m *Model) logOdds(n int, at func(i int) example) []float64 {
 	total, pooled := float64(m.Reported), make([]float64, m.profileWidth())
 	for _, x := range m.Experience {
@@ -101,8 +105,8 @@ func (m *Model) logOdds(n int, at func(i int) example) []float64 {
 	return z
 }
 
-// ownLogOdds returns the means of the members that were trained without an account: of trees and
-// first regression, and of the second regression.
+// ownLogOdds averages the log-odds of the ensemble members that were trained without e's account.
+// detailed combines the trees and the first regression; second comes from the second regression.
 func (m *Model) ownLogOdds(e example, standardised, profile []float64) (detailed, second float64) {
 	for r := range m.repeats {
 		unseen := &m.repeats[r].Members[e.hash.fold(m.repeats[r].Salt)]
@@ -113,9 +117,9 @@ func (m *Model) ownLogOdds(e example, standardised, profile []float64) (detailed
 	return detailed / repeats, second / repeats
 }
 
-// score turns the log-odds of a report into a score below 1. The odds are the probability of
-// laundering if a bank misses as many launderers as it reports. Tanh bends where a cap would make
-// ties.
+// score converts the log-odds of being reported to a score below 1. The odds equal the probability
+// of laundering if a bank misses as many launderers as it reports. Tanh limits them smoothly,
+// whereas a hard cap would create ties.
 func score(logOdds float64) float64 {
 	return min(math.Round(1e6*math.Tanh(math.Exp(logOdds))), 1e6-1) / 1e6
 }

@@ -9,25 +9,27 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Pipeline gives the last month of a history its initial scores. The commands learn, monthly and
-// evaluate differ only in its options. It is exported for riskprop's own commands.
+// Pipeline computes the initial scores for the last month of a history. The learn, monthly and
+// evaluate commands all use it, with different options.
 type Pipeline struct {
 	Seed       uint64
-	Model      *Model // used instead of training
+	Model      *Model // if non-nil, used instead of training a new model
 	Experience []*Experience
 
-	// Judge measures the [Quality] of a new model, which scores every account of the history.
+	// Judge enables measuring the [Quality] of a new model, which requires scoring all training
+	// examples.
 	Judge bool
-	// Fallback uses the accounts' own scores if there is too little to learn from. Otherwise that is
-	// an error, which wraps [ErrTooFew].
+	// Fallback makes Run use the accounts' existing scores if there are too few labels to train on.
+	// Without it, Run returns an error wrapping [ErrTooFew].
 	Fallback bool
-	// HideReports keeps the score 1 of a reported account in the bank.
+	// HideReports makes a reported account send its ordinary score to other banks, instead of 1.
 	HideReports bool
-	// MeanScore is the mean to which the scores are scaled. Only a report about the scored month then
-	// gives the score 1. If it is 0, nothing is scaled, and any report gives 1.
+	// MeanScore is the mean to which the scores are scaled. If it is set, only accounts reported
+	// for the scored month get a score of 1. If it is 0, nothing is scaled and report dates do not
+	// affect which accounts get a 1.
 	MeanScore float64
 
-	// Progress, if set, is told what is being done, with its steps if they are known.
+	// Progress, if non-nil, is called with the current activity. step and steps are 0 if unknown.
 	Progress func(activity string, step, steps int)
 }
 
@@ -37,18 +39,21 @@ func (p Pipeline) show(activity string, step, steps int) {
 	}
 }
 
-// Scoring is the result of a [Pipeline]. It is exported for riskprop's own commands.
+// Scoring is the result of a [Pipeline].
 type Scoring struct {
-	Model  *Model // nil after a fallback
-	TooFew error  // the reason for a fallback
+	Model  *Model // nil if the pipeline fell back to the existing scores
+	TooFew error  // reason for the fallback, if any
 
-	// Scores count in the bank, and Sent at the others. Both are in the order of Ledger.Accounts.
+	// Scores is used within the bank, and Sent is propagated to other banks. Both are in
+	// Ledger.Accounts order.
 	Scores, Sent []float64
-	Reported     []string // the accounts to which a report has given the score 1
-	Undated      bool     // with a mean, such a report has no date, and may be older
+	Reported     []string // ids of the accounts that score 1 because of a report
+	// Undated is true if MeanScore is set and an account in Reported has an undated report, which
+	// may really concern an earlier month.
+	Undated bool
 
 	features *Features
-	unmarked []float64 // the scores that would be sent without those reports
+	unmarked []float64 // value of Sent before any reported account is set to 1
 }
 
 // Run trains a model, adds the experience of other banks, and scores the month.
@@ -82,7 +87,7 @@ func (p Pipeline) Run(ctx context.Context, h *History) (*Scoring, error) {
 	}
 	s.Sent = slices.Clone(s.unmarked)
 	for _, id := range s.Reported {
-		i, _ := month.Ledger.Index(id) // both lists have only accounts of the month
+		i, _ := month.Ledger.Index(id) // cannot fail: s.Reported lists only this month's accounts
 		s.Scores[i] = 1
 		if !p.HideReports {
 			s.Sent[i] = 1
@@ -102,8 +107,8 @@ func (p Pipeline) model(ctx context.Context, h *History) (m *Model, err error) {
 	return m, err
 }
 
-// Files returns the month's accounts.csv with the new scores, and reasons.csv, which is nil without
-// a model.
+// Files returns the contents of accounts.csv, updated with the new scores, and of reasons.csv.
+// reasons is nil if there is no model.
 func (s *Scoring) Files(original ledger.Input) (accounts, reasons []byte, err error) {
 	parallel.Do(func() {
 		accounts, err = s.features.Ledger.RescoreSent(original, s.Scores, s.Sent)

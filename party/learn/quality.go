@@ -7,16 +7,15 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// Quality says how well models find reported accounts that they were not trained on. Launderers
-// that are not reported count as false alerts here, so it understates how well launderers are
-// found.
+// Quality measures how well models detect reported accounts that they were not trained on. It
+// treats unreported launderers as false alerts, so it understates how well launderers are detected.
 type Quality struct {
-	BaseRate         float64 `json:"base_rate"` // share of reported accounts: the precision of a guess
+	BaseRate         float64 `json:"base_rate"` // fraction of accounts reported; the precision of random guessing
 	AveragePrecision float64 `json:"average_precision"`
-	AUC              float64 `json:"auc"` // chance that a reported account ranks above another one
+	AUC              float64 `json:"auc"` // probability that a reported account outranks an unreported one
 }
 
-// judge measures a model on the reports.
+// judge computes the cross-validated quality of m on h.
 func (h *History) judge(m *Model, reported []example, p Pipeline) (Quality, error) {
 	r := newRanking(m.logOddsOf(reported))
 	err := h.eachMonth(h.classes[0].positions, func(from, to int, at func(int) example) {
@@ -26,12 +25,14 @@ func (h *History) judge(m *Model, reported []example, p Pipeline) (Quality, erro
 	return r.quality(), err
 }
 
-// ranking counts the accounts at and between the values of the reported ones.
+// ranking is a histogram of log-odds whose bin boundaries are the reported accounts' values.
 type ranking struct {
-	values []float64 // distinct and ascending
-	hits   []float64 // by value: the reported accounts that have it
-	tied   []float64 // by value: the others that have it
-	below  []float64 // by value: the others between it and the one before; last, those above all
+	values []float64 // distinct log-odds of the reported accounts, ascending
+	hits   []float64 // hits[i] counts reported accounts at values[i]
+	tied   []float64 // tied[i] counts unreported accounts at values[i]
+	// below[i] counts unreported accounts strictly between values[i-1] and values[i]. The first and
+	// last bins are open-ended.
+	below []float64
 }
 
 func newRanking(reported []float64) *ranking {
@@ -55,7 +56,7 @@ func (r *ranking) addOthers(values []float64) {
 	}
 }
 
-// quality measures the ranking. Accounts with equal values enter it together.
+// quality computes the ranking's metrics. Accounts with equal values share a rank.
 func (r *ranking) quality() (q Quality) {
 	hits, misses := 0.0, r.below[len(r.values)]
 	for at, tiedHits := range slices.Backward(r.hits) {
@@ -70,11 +71,11 @@ func (r *ranking) quality() (q Quality) {
 		AUC: q.AUC / (hits * misses)}
 }
 
-// Importance says how much a feature matters.
+// Importance measures how much a feature contributes to the model's trees.
 type Importance struct {
 	Feature string  `json:"feature"`
-	Share   float64 `json:"share"`  // of the gain of all splits of the trees
-	Higher  bool    `json:"higher"` // its mean is higher for reported accounts than for the others
+	Share   float64 `json:"share"`  // feature's fraction of the total gain over all tree splits
+	Higher  bool    `json:"higher"` // whether reported accounts have a higher mean than the others
 }
 
 func importance(names []string, byMember [][]float64, reported []example) []Importance {
@@ -83,7 +84,9 @@ func importance(names []string, byMember [][]float64, reported []example) []Impo
 		floats.Add(gains, member)
 	}
 	total, lead := floats.Sum(gains), make([]float64, len(gains)+1)
-	for _, e := range reported { // what lies above the mean of all accounts lies above that of the others
+	// If the reported accounts' mean exceeds the overall mean, it also exceeds the unreported
+	// accounts' mean.
+	for _, e := range reported {
 		floats.Add(lead, e.standardised())
 	}
 	list := []Importance{}
