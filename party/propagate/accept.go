@@ -10,9 +10,10 @@ import (
 	"riskprop/schema"
 )
 
-// accept is the round, from protocol 5 on, in which each member accepts the result of the matching by
-// signing a head without parts, or aborts; PROTOCOL.md, section 3.1. A mismatch is visible only to
-// the two banks concerned, so without this barrier the others would already be sending scores.
+// accept is the round, from protocol 5 on, in which each member either aborts or accepts the
+// matching result by signing an empty head; see PROTOCOL.md, section 3.1. A mismatch is visible
+// only to the two banks concerned, so without this barrier the others would already be sending
+// scores.
 type accept struct{ *agreed }
 
 func (r *accept) Plan() party.Plan {
@@ -31,7 +32,7 @@ func (r *accept) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// Verify panics: the plan has no messages.
+// Verify panics, because this round has no messages to verify.
 func (r *accept) Verify(party.Message, []byte) error { panic("propagate: accept has no messages") }
 
 func (r *accept) Next(party.Inbox) (party.Round, error) {
@@ -41,8 +42,8 @@ func (r *accept) Next(party.Inbox) (party.Round, error) {
 	return &scores{agreed: r.agreed}, nil
 }
 
-// Unaccepted returns a member's matching if its machine has stopped in the round accept, where a
-// session of protocol 5 ends when the banks' data differ too much.
+// Unaccepted returns the matching result and true if m is a member's machine in the accept round.
+// From protocol 5 on, sessions stop there when the banks' data differ too much.
 func Unaccepted(m *party.Machine) (ledger.Matching, bool) {
 	if r, ok := m.Round().(*accept); ok && r.self >= 0 {
 		return r.report.Matching, true
@@ -50,7 +51,8 @@ func Unaccepted(m *party.Machine) (ledger.Matching, bool) {
 	return ledger.Matching{}, false
 }
 
-// refusal applies the policies of the manifest to the result of the matching.
+// checkPolicies returns a [party.Refusal] if the matching result violates the manifest's mismatch
+// or disclosure limits.
 func (a *agreed) refusal() error {
 	m := a.Manifest
 	for i, p := range a.report.Matching.Peers {
@@ -75,8 +77,9 @@ func (a *agreed) refusal() error {
 	return nil
 }
 
-// ExceedsUnmatched reports whether the unmatched share of edges or of money is above the limit of
-// the manifest. The comparison is exact, so that a replay decides alike on every processor.
+// ExceedsUnmatched reports whether the unmatched fraction of edges or money in p exceeds m's
+// max_unmatched. It uses exact arithmetic, so that a replay gives the same answer on every
+// processor.
 func ExceedsUnmatched(m schema.PropagateManifest, p ledger.PeerMatch) bool {
 	limit := big.NewRat(int64(m.MaxUnmatched), schema.ShareUnit)
 	above := func(part, whole *big.Int) bool {

@@ -11,16 +11,18 @@ import (
 	"riskprop/schema"
 )
 
-// agree is the round in which every member broadcasts its manifest, the number of its
-// accounts, and a commitment to its input; PROTOCOL.md, section 3.1. Before protocol 6 it includes
-// the round match. A party sends the digest of its input and its own tags to itself. If it is
-// restarted with other input, it refuses to go on. With another hub limit, it keeps the first.
+// agree is the round in which every member broadcasts its manifest, its account count and a
+// commitment to its input; see PROTOCOL.md, section 3.1. Before protocol 6 it also includes the
+// match round.
+//
+// Each party sends itself its input digest, hub limit and tags. After a restart it refuses to
+// continue with different input, and keeps the original hub limit.
 type agree struct{ *setup }
 
 const maxAnnouncement = 16 << 10 // bytes
 
-// ErrOtherData is wrapped, beside [party.ErrInput], if a party resumes a session with other data than
-// it began with.
+// ErrOtherData indicates that a party resumed a session after its input data changed. Errors that
+// wrap it also wrap [party.ErrInput].
 var ErrOtherData = errors.New("changed after this session started")
 
 func (r *agree) Plan() party.Plan {
@@ -89,7 +91,7 @@ func (r *agree) Verify(message party.Message, data []byte) error {
 	if message.To == message.From {
 		return nil
 	}
-	if message.To != party.Everybody { // only for a caller that does without the collector
+	if message.To != party.Everybody { // tags; reached only if the caller bypasses the collector
 		return r.checkTags([]tagPart{{tags: data}})
 	}
 	theirs, err := schema.Decode[schema.Announcement](data, maxAnnouncement)
@@ -135,8 +137,9 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 	return next.Next(in)
 }
 
-// checkCeilings refuses to go on with a member above its ceiling. That is no blame: the manifest
-// lacks the ceilings, so the member may have other ones, and a replay may have none.
+// checkCeilings returns a refusal if a member announced more accounts than its ceiling. The member
+// is not blamed: ceilings are not in the manifest, so it may have been given different ones, and a
+// replay may have none.
 func (r *agree) checkCeilings(announced []int) error {
 	for member, name := range r.Roster.Names() {
 		if r.Ceilings != nil && announced[member] > r.Ceilings[name] {

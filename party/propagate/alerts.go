@@ -15,30 +15,30 @@ import (
 	"riskprop/schema"
 )
 
-// This file has what an owner does alone with alert_share: it turns its final values into alert
-// values, shuffles them, and reads its alerts; PROTOCOL.md, section 4.3.
+// This file implements a bank's local steps when alert_share is set: converting its final values to
+// alert values, shuffling them and decoding its alerts. See PROTOCOL.md, section 4.3.
 
 const (
-	factorBits = 40 // fractional bits of a factor
-	limitBits  = 20 // a factor and a base are at most 2^limitBits, which bounds an alert value
-	maskBits   = 84 // by which a packed plaintext is shorter than N: 80 of security, and 4 for t ≤ 15
+	factorBits = 40 // fractional bits of scale.factor
+	limitBits  = 20 // factor and base are capped at 2^limitBits to bound alert values
+	maskBits   = 84 // plaintext bits reserved for masking: 80 for security, 4 for up to 15 masks
 )
 
-// alerting reports whether only alerts are opened.
+// opensOnlyAlerts reports whether m sets alert_share.
 func alerting(m schema.PropagateManifest) bool { return m.AlertShare > 0 }
 
-// bits returns the number of bits of an alert value.
+// alertValueBits returns the width of an alert value, including its fractional bits.
 func (s *setup) bits() int { return Rules(s.Manifest).AlertBits() + ladder.Fraction }
 
-// scale turns the encrypted value y of an account into its alert value, base + factor·y. It is zero
-// for an account that must not become an alert.
+// scale holds the coefficients that map an account's encrypted value y to its alert value, base +
+// factor·y. The zero scale prevents an account from becoming an alert.
 type scale struct {
 	base   uint64  // in units of 2^-ladder.Fraction
-	factor uint64  // in units of 2^-factorBits; 1 for flow
-	slope  float64 // factor·y is slope times the account's joint value
+	factor uint64  // in units of 2^-factorBits; represents 1 for the flow method
+	slope  float64 // multiplier of the unscaled joint value: slope·joint = factor·y
 }
 
-// scaleOf returns the scale of an own account.
+// scaleOf returns the alert value coefficients for one of this party's accounts.
 func (a *agreed) scaleOf(account int) scale {
 	if a.withheld[account] {
 		return scale{}
@@ -54,7 +54,8 @@ func (a *agreed) scaleOf(account int) scale {
 	return scale{uint64(math.Ldexp(base, ladder.Fraction)), factor.Uint64(), slope}
 }
 
-// addBases completes the alert values at the positions from first on.
+// addBases homomorphically adds each account's scale.base to v, producing alert values. Element i
+// of v belongs to position first+i.
 func (a *agreed) addBases(v *modular.Vector, first int) *modular.Vector {
 	bases := make([]*big.Int, v.Len())
 	for i := range bases {
@@ -64,18 +65,19 @@ func (a *agreed) addBases(v *modular.Vector, first int) *modular.Vector {
 	return v.Mul(a.Key.Embed(bases))
 }
 
-// orderLabel names the session stream of the seed of an owner's permutation.
+// orderLabel labels the random stream that seeds the shuffle of a bank's accounts.
 const orderLabel = "order"
 
-// readSeed returns the first bytes of a stream.
+// readSeed returns the next 32 bytes of stream.
 func readSeed(stream io.Reader) (seed [32]byte) {
 	if _, err := io.ReadFull(stream, seed[:]); err != nil {
-		panic("propagate: " + err.Error()) // a key stream does not end
+		panic("propagate: " + err.Error()) // unreachable: key streams are infinite
 	}
 	return seed
 }
 
-// shuffled returns a copy in which the own accounts have the positions of a uniform permutation.
+// shuffled returns a copy of a that packs this party's accounts in a uniformly random order derived
+// from seed.
 func (a *agreed) shuffled(seed [32]byte) *agreed {
 	order, stream := make([]int, a.accounts()), sample.Stream(seed)
 	for account := range order {
@@ -88,8 +90,8 @@ func (a *agreed) shuffled(seed [32]byte) *agreed {
 	return &copied
 }
 
-// windows returns the highest bits of the first count slots of some integers. In the packed
-// plaintexts these are the alert values.
+// windows returns the window (the top alertValueBits bits) of each of the first count slots in
+// packed(0), packed(1), and so on. In an unmasked plaintext, the windows are the alert values.
 func (s *setup) windows(count int, packed func(i int) *big.Int) []uint64 {
 	numbers := make([]uint64, count)
 	bits := s.bits()
@@ -106,14 +108,15 @@ func (s *setup) windows(count int, packed func(i int) *big.Int) []uint64 {
 	return numbers
 }
 
-// alertsOf returns the scores of all own accounts, given the alert values that a descent has chosen.
-// If one is out of range or contradicts its flags, it returns an error that names the account's row.
+// alertsOf returns the scores of all this party's accounts, where numbers[i] is the alert value at
+// descent.Chosen[i]. If a value is out of range or contradicts the opened comparison flags, the
+// error names the account's row.
 func (a *agreed) alertsOf(descent ladder.Descent, numbers []uint64) ([]ledger.Score, error) {
 	out := slices.Clone(a.selection.closed)
 	for i, position := range descent.Chosen {
 		at := a.selection.account(int(position))
 		s := a.scaleOf(at)
-		joint := numbers[i] - s.base // wraps around if the number is too low
+		joint := numbers[i] - s.base // underflow fails the range check below
 		if s.slope == 0 || joint > uint64(a.highest())*s.factor>>(factorBits-ladder.Fraction)+uint64(a.Key.Threshold) {
 			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range", at+1))
 		}

@@ -5,17 +5,17 @@ import (
 	"riskprop/party"
 )
 
-// sourceCollector takes over the ciphertexts of a round of scores. It puts each of them where the
-// next step needs it, in the order of flows. So a party holds them only once.
+// sourceCollector collects the ciphertexts of a scores round. It stores each directly at its source
+// index (see flows), so that the next step needs no second copy.
 type sourceCollector struct {
 	*setup
-	first   []int           // by member: the number of its first source
-	count   []int           // by member
-	sources *modular.Buffer // begins with the scores of the party's own accounts, except in step 0
+	first   []int           // index in sources of each member's first ciphertext
+	count   []int           // number of ciphertexts to store from each member
+	sources *modular.Buffer // this party's scores (omitted in step 0), then the peers' scores
 }
 
-// newSourceCollector makes room for the scores that each member sends in a step. The party's own
-// need none in step 0, where it has them in the clear.
+// newSourceCollector allocates a collector for receive[i] scores from each peer i, plus this
+// party's own. In step 0 its own are omitted, because it has them in plaintext.
 func newSourceCollector(s *setup, step int, receive []int) *sourceCollector {
 	c := &sourceCollector{setup: s, first: make([]int, s.n), count: make([]int, s.n)}
 	if step > 0 {
@@ -45,8 +45,9 @@ func (c *sourceCollector) Add(message party.Message, first int, data []byte) err
 	return nil
 }
 
-// checked returns the sources, after checking that those of other members are units. The party's
-// own are products of units. All of them must have been added.
+// checkedSources returns the collected ciphertexts after checking that the peers' are units
+// (invertible modulo N²). This party's own are products of units and need no check. All parts must
+// have been added.
 func (c *sourceCollector) checked() (*modular.Vector, error) {
 	sources := c.sources.Vector()
 	for member, first := range c.first {

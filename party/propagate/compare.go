@@ -9,24 +9,25 @@ import (
 	"riskprop/party"
 )
 
-// contest is what the rounds from deal on have in common. The positions of all owners form one list,
-// in the order of the roster.
+// alertState is the state shared by the rounds that select alerts, from deal to release. Their
+// secret-shared vectors concatenate all owners' positions in roster order.
 type contest struct {
 	*agreed
 	sharing ladder.Sharing
-	starts  []int    // by owner, and one more: the byte of a plane at which its positions begin
-	masked  []uint64 // by own position: the window of the masked plaintext; nil for an auditor
+	starts  []int    // owner i occupies bytes starts[i]:starts[i+1] of each bit plane
+	masked  []uint64 // this party's masked alert values, by position; nil for an auditor
 }
 
-// size returns the number of bytes of an owner's positions in a plane.
+// size returns the number of bytes that owner's positions occupy in a bit plane.
 func (c *contest) size(owner int) int { return c.starts[owner+1] - c.starts[owner] }
 
-// of returns an owner's positions of a vector.
+// ownerSlice returns the section of v that holds owner's positions.
 func (c *contest) of(owner int, v ladder.Vector) ladder.Vector {
 	return v.Slice(c.starts[owner], c.starts[owner+1])
 }
 
-// dealing returns the plan of a round in which the first dealers each share a vector of some size.
+// dealingPlan returns the plan of a round in which each member i < dealers secret-shares a vector
+// of size(i) bytes per bit plane.
 func (c *contest) dealing(name string, about party.About, dealers int, size func(dealer int) int) party.Plan {
 	plan := party.Plan{Name: name, About: about, Phase: Comparison, Rest: c.roundsAfter(name)}
 	for from := range dealers {
@@ -38,7 +39,7 @@ func (c *contest) dealing(name string, about party.About, dealers int, size func
 	return plan
 }
 
-// share yields the party's messages in such a round.
+// share splits secret into shares and yields one message for each member.
 func (c *contest) share(s *party.Secrets, secret ladder.Vector, yield func(party.Chunk, error) bool) {
 	for to, message := range c.sharing.Deal(c.self, secret, s.Stream("seeds")) {
 		if !yield(party.Chunk{To: to, Data: message}, nil) {
@@ -47,18 +48,18 @@ func (c *contest) share(s *party.Secrets, secret ladder.Vector, yield func(party
 	}
 }
 
-// Verify accepts all bytes: each is part of some share.
+// Verify accepts any data, because every byte string of the planned length is a valid share.
 func (c *contest) Verify(party.Message, []byte) error { return nil }
 
-// deal is the round in which the terms of each alert value are shared bit by bit; PROTOCOL.md,
-// section 4.5. A member deals term 0 of its own positions, the window of the masked plaintext, and
-// term j of those whose helper number j it is, minus the window of its mask.
+// deal is the round that secret-shares, bit by bit, the t+1 terms that sum to each alert value; see
+// PROTOCOL.md, section 4.5. The owner shares term 0, the masked value. Its j-th helper shares term
+// j, the negation of the corresponding bits of its mask.
 type deal struct {
 	*contest
-	transcript [32]byte // before the round mask
+	transcript [32]byte // transcript hash before the mask round, used to rederive the masks
 }
 
-// newDeal returns the round after the masked plaintexts have been opened.
+// newDeal returns the deal round, given this party's decrypted but still masked plaintexts.
 func newDeal(masks *decryption, plaintexts []*big.Int) *deal {
 	c := &contest{agreed: masks.agreed, starts: make([]int, masks.n+1)}
 	c.sharing = ladder.Sharing{Parties: c.n, Threshold: c.Key.Threshold}
@@ -71,7 +72,7 @@ func newDeal(masks *decryption, plaintexts []*big.Int) *deal {
 	return &deal{c, masks.transcript}
 }
 
-// termsSize returns the size of the first terms that a member deals.
+// termsSize returns the combined size, in bytes per bit plane, of dealer's terms 0 to terms-1.
 func (r *deal) termsSize(dealer, terms int) (size int) {
 	for j := range terms {
 		size += r.bits() * r.size(r.helped(dealer, j))
@@ -129,8 +130,8 @@ func (r *deal) Next(in party.Inbox) (party.Round, error) {
 	return &add{contest: r.contest, circuit: ladder.NewCircuit(terms)}, nil
 }
 
-// add is the round of one bit of the circuit, in which the first 2t+1 members share the products of
-// their shares; PROTOCOL.md, section 4.5.
+// add is the round that evaluates one bit of the adder circuit. The first 2t+1 members multiply
+// their shares and reshare the products; see PROTOCOL.md, section 4.5.
 type add struct {
 	*contest
 	bit     int

@@ -10,25 +10,25 @@ import (
 	"riskprop/party/parallel"
 )
 
-// comparison collects the tags that other members send in agree, and compares them with the party's
-// own. It frees them as it goes: a party's memory is at its peak here.
+// comparison collects the peers' tags and compares them with this party's own. Memory use peaks
+// here, so each peer's tags are freed as soon as they have been compared.
 type comparison struct {
-	parts [][]tagPart // by member, ascending; nil once they have been compared
+	parts [][]tagPart // each member's tags, sorted by offset; nil after the comparison
 
-	// The result.
-	status []ledger.Status    // by entry
-	rests  []ledger.PeerMatch // for each peer, the counts of what only it lists
-	orders [][]uint32         // by member: the entries with it, in the order of their tags
+	// Results, set by compare.
+	status []ledger.Status    // match status of each ledger entry
+	rests  []ledger.PeerMatch // per-peer counts of the edges that only the peer lists
+	orders [][]uint32         // ledger entries shared with each member, in tag order
 }
 
-// tagPart is a part of a member's tags.
+// tagPart is a chunk of a member's tag message, starting at element index first.
 type tagPart struct {
 	first int
 	tags
 }
 
-// comparisonOf returns the collector of an inbox, or makes one if the caller has brought the tags as
-// whole messages.
+// comparisonOf returns the inbox's collector. If the caller delivered the tags as whole messages
+// instead, it builds a collector from them.
 func comparisonOf(in party.Inbox) *comparison {
 	if c, ok := in.Collected.(*comparison); ok {
 		return c
@@ -56,7 +56,8 @@ func (c *comparison) Add(message party.Message, first int, data []byte) error {
 	return nil
 }
 
-// compare computes the result, unless it is there. All parts must have been added.
+// compare matches the collected tags against own and stores the results in c. All parts must have
+// been added. Once it succeeds, further calls do nothing.
 func (c *comparison) compare(s *setup, own tags) error {
 	if c.parts == nil {
 		return nil
@@ -86,7 +87,8 @@ func (c *comparison) compare(s *setup, own tags) error {
 	return nil
 }
 
-// checkTags checks the tags that a member has sent to another.
+// checkTags checks that a peer's tags are strictly ascending, and mark edges as excluded only if
+// the session has an exclusion rule.
 func (s *setup) checkTags(parts []tagPart) error {
 	var last []byte
 	for _, part := range parts {
@@ -103,8 +105,8 @@ func (s *setup) checkTags(parts []tagPart) error {
 	return nil
 }
 
-// intersect merges the party's own tags with those of a peer, and sets the status of each entry in
-// the group. Both are sorted. It returns the counts of what only the peer lists.
+// intersect compares this party's entries in group with a peer's tags and records the outcomes in
+// status. Both must be sorted by tag. It returns counts of the edges that only the peer lists.
 func (s *setup) intersect(own tags, theirs []tagPart, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
 	for _, one := range group {
 		status[one.entry] = ledger.Unlisted
@@ -119,12 +121,13 @@ func (s *setup) intersect(own tags, theirs []tagPart, group []listed, status []l
 	return rest
 }
 
-// comparePair compares the tag of an entry's pair with another one.
+// comparePair compares an entry's pair tag (its first 16 tag bytes) with pair.
 func (t tags) comparePair(one listed, pair []byte) int {
 	return bytes.Compare(t.at(int(one.tag))[:16], pair)
 }
 
-// merge is intersect for a part of the peer's tags. It sets the status only of entries among them.
+// merge implements intersect for one chunk of the peer's tags. It updates status only for entries
+// found in that chunk.
 func (s *setup) merge(own, theirs tags, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
 	for both := range slices.Chunk(theirs, tagWidth) {
 		pair, amount := both[:16], [16]byte(both[16:])

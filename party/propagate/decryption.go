@@ -6,23 +6,23 @@ import (
 	"riskprop/party"
 )
 
-// decryption says which partial decryptions of the packed scores have been made. All parties know
-// it, and none changes it.
+// decryption tracks which members have partially decrypted which packed scores. This information is
+// public, and each round derives a new value instead of modifying it.
 //
-// Beside its own, an owner needs t partial decryptions of each of its ciphertexts [TNO19]. Its list
-// is cut into n-1 blocks of almost equal length. Block b is assigned to t members in the order of
-// the roster, from the owner's neighbour number b+1 on; the owner is skipped. If one of them is
-// excluded, the next one in the same order replaces it. So everybody decrypts t/(n-1) of the
-// ciphertexts of every other member. See PROTOCOL.md, section 3.4.
+// For each ciphertext, its owner needs t partial decryptions in addition to its own [TNO19]. The
+// owner's list is split into n-1 nearly equal blocks. Block b is assigned to t consecutive members
+// in cyclic roster order, starting b+1 places after the owner and skipping the owner. An excluded
+// member is replaced by the next in that order. Each member thus normally decrypts t/(n-1) of every
+// peer's ciphertexts. See PROTOCOL.md, section 3.4.
 type decryption struct {
 	*agreed
-	transcript  [32]byte      // before the round final, or mask; the proofs are bound to it
-	packed      [][]byte      // by owner: its packed scores modulo N, encoded
-	decryptedBy [][]party.Set // by owner and block: the members that have decrypted it partially
-	absent      party.Set     // members that are excluded
+	transcript  [32]byte      // transcript hash before the final or mask round; proofs are bound to it
+	packed      [][]byte      // each owner's packed ciphertexts modulo N, encoded
+	decryptedBy [][]party.Set // members that have sent partial decryptions, indexed by owner and block
+	absent      party.Set     // members excluded from the session
 }
 
-// newDecryption returns the state before the round open, without the packed scores.
+// newDecryption returns the initial state for the open round. The caller fills in packed.
 func newDecryption(a *agreed, transcript [32]byte) *decryption {
 	o := &decryption{agreed: a, transcript: transcript, packed: make([][]byte, a.n),
 		decryptedBy: make([][]party.Set, a.n)}
@@ -32,19 +32,19 @@ func newDecryption(a *agreed, transcript [32]byte) *decryption {
 	return o
 }
 
-// length returns the number of an owner's packed scores.
+// length returns the number of packed ciphertexts that owner has.
 func (o *decryption) length(owner int) int { return len(o.packed[owner]) / o.residueWidth() }
 
-// block returns the range from ≤ i < to of an owner's list that block b covers.
+// block returns the range [from, to) of owner's ciphertexts in block b.
 func (o *decryption) block(owner, b int) (from, to int) {
 	length := o.length(owner)
-	if alerting(o.Manifest) { // block 0 is the whole list, so the helpers decrypt what they have masked
+	if alerting(o.Manifest) { // use a single block, so that the helpers that masked it also decrypt it
 		return min(b, 1) * length, length
 	}
 	return b * length / (o.n - 1), (b + 1) * length / (o.n - 1)
 }
 
-// assigned returns the members that have yet to decrypt a block.
+// assigned returns the members that must still decrypt owner's block b.
 func (o *decryption) assigned(owner, b int) party.Set {
 	var set party.Set
 	made := o.decryptedBy[owner][b]
@@ -58,7 +58,7 @@ func (o *decryption) assigned(owner, b int) party.Set {
 	return set
 }
 
-// filled returns the blocks of an owner that are not empty and meet a condition.
+// nonEmptyBlocks returns owner's non-empty blocks for which include returns true.
 func (o *decryption) filled(owner int, meets func(b int) bool) []int {
 	var list []int
 	for b := range o.n - 1 {
@@ -69,12 +69,12 @@ func (o *decryption) filled(owner int, meets func(b int) bool) []int {
 	return list
 }
 
-// blocks returns the blocks of an owner that are assigned to a member.
+// blocks returns owner's non-empty blocks that member must still decrypt.
 func (o *decryption) blocks(owner, member int) []int {
 	return o.filled(owner, func(b int) bool { return o.assigned(owner, b).Has(member) })
 }
 
-// count returns the number of ciphertexts in some blocks of an owner.
+// count returns the number of owner's ciphertexts in the given blocks.
 func (o *decryption) count(owner int, blocks []int) int {
 	sum := 0
 	for _, b := range blocks {
@@ -84,8 +84,7 @@ func (o *decryption) count(owner int, blocks []int) int {
 	return sum
 }
 
-// after returns the state after a round in which all members but the absent ones have decrypted the
-// blocks that are assigned to them.
+// after returns the state after every member not in absent has decrypted its assigned blocks.
 func (o *decryption) after(absent party.Set) *decryption {
 	next := *o
 	next.absent = absent
@@ -99,7 +98,7 @@ func (o *decryption) after(absent party.Set) *decryption {
 	return &next
 }
 
-// complete reports whether no block has to be decrypted any more.
+// complete reports whether no partial decryptions are outstanding.
 func (o *decryption) complete() bool {
 	for owner := range o.n {
 		if o.filled(owner, func(b int) bool { return o.assigned(owner, b) != 0 }) != nil {

@@ -9,16 +9,16 @@ import (
 	"riskprop/party/parallel"
 )
 
-// final is the round in which every party packs its final scores, several into one ciphertext c,
-// and publishes c mod N; PROTOCOL.md, section 3.3. This residue is all that the others need to help
-// with the decryption, and it does not depend on the scores. The party sends c itself to nobody but
-// itself, sealed. After a restart it makes the residues from that copy.
+// final is the round in which every party packs several final scores into each ciphertext c and
+// publishes c mod N; see PROTOCOL.md, section 3.3. This residue is independent of the scores, yet
+// suffices for partial decryption. The party sends c only to itself, sealed, and recomputes the
+// residues from that copy after a restart.
 //
-// Workers compute the packs, but never their randomizers: whoever has c needs only the log and one
-// more share of the key to decrypt it.
+// Workers may do the packing but never compute the randomizers, because anyone who has c can
+// decrypt it with just the log and one more key share.
 type final struct {
 	*agreed
-	previous *encrypted // nil for an auditor, and as soon as this party has sent its messages
+	previous *encrypted // input to the last update; nil for an auditor and after Release
 }
 
 func (r *final) Plan() party.Plan {
@@ -43,7 +43,7 @@ func (r *final) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		if alerting(r.Manifest) {
 			a = a.shuffled(readSeed(s.SessionStream(orderLabel)))
 		}
-		pack := func(p part) []byte { // p counts packed ciphertexts
+		pack := func(p part) []byte { // p is a range of packed ciphertexts, not accounts
 			first := p.first * r.perCiphertext
 			updated := r.lift(a.update(r.previous, first, min(p.end*r.perCiphertext, r.opened())))
 			if alerting(r.Manifest) {
@@ -71,10 +71,10 @@ func (s *setup) pack(v *modular.Vector) *modular.Vector {
 	return v.Horner(s.perCiphertext, s.slotBits)
 }
 
-// Release drops the scores of the last step.
+// Release returns the round without the previous step's scores, so that they can be freed.
 func (r *final) Release() party.Round { return &final{agreed: r.agreed} }
 
-// Verify checks that the values are units.
+// Verify checks that the ciphertexts or residues in data are invertible.
 func (r *final) Verify(message party.Message, data []byte) error {
 	if message.To != party.Everybody {
 		v, err := r.decode(data)

@@ -9,46 +9,46 @@ import (
 	"riskprop/party/parallel"
 )
 
-// agreed is what the rounds after agree have in common.
+// agreed is the state shared by all rounds after transaction matching.
 type agreed struct {
 	*setup
-	announced []int   // accounts of each member
-	flows     []flows // by period; nil for an auditor
-	withheld  []bool  // by own account: its final score stays closed; see min_sources
+	announced []int   // number of accounts announced by each member
+	flows     []flows // this party's network in each period; nil for an auditor
+	withheld  []bool  // whether min_sources suppresses each local account's final score
 	selection selection
 	report    Report
 }
 
-// flows is the part of the network that this party needs in one period: its agreed edges. Sources
-// are numbered: first the party's own accounts, then the accounts whose scores each member sends,
-// in the order of the roster.
+// flows is this party's view of the matched network in one period. Source indexes cover the party's
+// own accounts first, then the accounts whose scores each peer sends, in roster order.
 type flows struct {
-	send    [][]int // by member: own accounts whose ciphertexts it gets, in the agreed order
-	receive []int   // by member: number of ciphertexts that it sends
-	offsets []int   // the income of own account a is incomes[offsets[a]:offsets[a+1]]
+	send    [][]int // local accounts whose scores go to each member, in the agreed order
+	receive []int   // number of ciphertexts expected from each member
+	offsets []int   // the income of local account a is incomes[offsets[a]:offsets[a+1]]
 	incomes []income
 }
 
 type income struct {
 	account uint32
-	source  uint32       // number of the source, or outside
-	amount  fixed.Amount // see setup.weight
+	source  uint32       // source index, or the constant outside
+	amount  fixed.Amount // amount converted to a weight by setup.weight
 }
 
-// of returns the income of an own account.
+// incomesOf returns the incomes of a local account.
 func (f *flows) of(account int) []income { return f.incomes[f.offsets[account]:f.offsets[account+1]] }
 
-// outside is the source of unconfirmed income and of income from non-members. Its score is 0.
+// outside is the placeholder source for unconfirmed income and income from non-members. Its score
+// is 0.
 const outside = math.MaxUint32
 
-// sortFlows sorts the edges into periods. Orders has, by member, the entries with it in the order of
-// their tags.
+// buildFlows returns the flows of each period. orders[i] lists the ledger entries shared with
+// member i, in tag order.
 func (s *setup) sortFlows(m ledger.Matching, orders [][]uint32) []flows {
 	periods, lists := make([]flows, s.Manifest.Periods), make([][][]uint32, s.n)
 	for peer, entries := range orders {
 		lists[peer] = s.sourcesOf(entries, m)
 	}
-	numbers := make([]uint32, s.Ledger.Endpoints()) // of the sources in flows, by their number in the ledger
+	numbers := make([]uint32, s.Ledger.Endpoints()) // maps ledger account numbers to source indexes
 	for z := range periods {
 		f := &periods[z]
 		f.send, f.receive = make([][]int, s.n), make([]int, s.n)
@@ -65,8 +65,8 @@ func (s *setup) sortFlows(m ledger.Matching, orders [][]uint32) []flows {
 			}
 		}
 		f.incomes = s.incomes(m, z)
-		// The order of an account's terms decides which of equal weights are rounded up. In protocol 4
-		// it is that of the session's tags, and in protocol 5 that of the ledger.
+		// The order of an account's terms breaks ties when weights are rounded. Protocol 4 uses the
+		// session's tag order; later protocols use ledger order.
 		if reconciles(s.Manifest) {
 			f.arrange(s.accounts())
 			f.renumber(s.accounts(), numbers)
@@ -78,9 +78,9 @@ func (s *setup) sortFlows(m ledger.Matching, orders [][]uint32) []flows {
 	return periods
 }
 
-// sourcesOf returns, by period, the accounts whose scores the party and a peer send each other, as
-// numbers of the ledger. Both go through their agreed edges in the order of the tags, and an account
-// has the position of its first edge.
+// sourcesOf returns, for each period, the ledger numbers of the accounts whose scores this party
+// and a peer exchange. Both banks derive the same order, by scanning their matched edges in tag
+// order and listing each account when it first appears.
 func (s *setup) sourcesOf(entries []uint32, m ledger.Matching) [][]uint32 {
 	type use struct{ period, source uint32 }
 	byPeriod := make([][]uint32, s.Manifest.Periods)
@@ -99,7 +99,7 @@ func (s *setup) sourcesOf(entries []uint32, m ledger.Matching) [][]uint32 {
 			byPeriod[u.period] = append(byPeriod[u.period], u.source)
 		}
 	}
-	after := make([]uint16, s.Ledger.Endpoints()) // the period after the last in which an account has occurred
+	after := make([]uint16, s.Ledger.Endpoints()) // 1 + the last period in which each account was seen
 	for z, sources := range byPeriod {
 		byPeriod[z] = nil
 		for _, source := range sources {
@@ -112,7 +112,7 @@ func (s *setup) sourcesOf(entries []uint32, m ledger.Matching) [][]uint32 {
 	return byPeriod
 }
 
-// incomes returns those of a period, with the sources numbered as in the ledger.
+// incomes returns the local accounts' incomes in period, with sources numbered as in the ledger.
 func (s *setup) incomes(m ledger.Matching, period int) []income {
 	first, end := s.Ledger.Period(period)
 	incomes := parallel.Collect(end-first, stride, func(from, to int, add func(income)) {
@@ -134,7 +134,7 @@ func (s *setup) incomes(m ledger.Matching, period int) []income {
 	return incomes
 }
 
-// renumber gives the sources at other banks their numbers in flows.
+// renumber replaces the ledger number i of each foreign source with its source index, numbers[i].
 func (f *flows) renumber(accounts int, numbers []uint32) {
 	parallel.Ranges(len(f.incomes), stride, func(from, to int) {
 		for i, one := range f.incomes[from:to] {
@@ -145,7 +145,7 @@ func (f *flows) renumber(accounts int, numbers []uint32) {
 	})
 }
 
-// arrange sorts the incomes by account and source, and sets the offsets.
+// arrange sorts f.incomes by account and source, merges duplicates and computes f.offsets.
 func (f *flows) arrange(accounts int) {
 	parallel.Sort(f.incomes, func(a, b income) int {
 		if x, y := uint64(a.account)<<32|uint64(a.source), uint64(b.account)<<32|uint64(b.source); x != y {
@@ -158,7 +158,7 @@ func (f *flows) arrange(accounts int) {
 	for _, one := range f.incomes {
 		at := len(merged) - 1
 		if at >= 0 && one.source != outside && one.account == merged[at].account && one.source == merged[at].source {
-			merged[at].amount = merged[at].amount.Add(one.amount) // accounts that have paid each other are one term
+			merged[at].amount = merged[at].amount.Add(one.amount) // payments in both directions form one term
 			continue
 		}
 		f.offsets[one.account+1]++

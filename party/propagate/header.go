@@ -7,19 +7,19 @@ import (
 	"riskprop/party/ledger"
 )
 
-// A party's message to itself in the round agree begins with a header: the digest of its data, with
-// its hub limit XORed into the last four bytes; PROTOCOL.md, section 3.1. So a restart or a replay
-// finds the limit on the log, and no size tells the other members whether there is one.
+// In the agree round, a party's message to itself begins with a header: its ledger digest, with its
+// hub limit XORed into the last four bytes (PROTOCOL.md, section 3.1). A restart or replay can thus
+// recover the limit from the log, while the message size does not reveal whether a limit is set.
 
 const limitOffset = tagWidth - 4
 
-// newHeader returns the header for the digest of a ledger and a hub limit.
+// newHeader encodes a ledger digest and a hub limit as a header.
 func newHeader(digest [32]byte, limit uint32) []byte {
 	return binary.BigEndian.AppendUint32(digest[:limitOffset], binary.BigEndian.Uint32(digest[limitOffset:])^limit)
 }
 
-// readHeader returns the hub limit in a party's message to itself. It returns false unless the
-// message is about the data with this digest.
+// readHeader extracts the hub limit from a party's message to itself. It returns false if the
+// header is missing or does not match digest.
 func readHeader(message []byte, digest [32]byte) (limit uint32, ok bool) {
 	if len(message) < tagWidth || !bytes.HasPrefix(message, digest[:limitOffset]) {
 		return 0, false
@@ -27,7 +27,7 @@ func readHeader(message []byte, digest [32]byte) (limit uint32, ok bool) {
 	return binary.BigEndian.Uint32(message[limitOffset:]) ^ binary.BigEndian.Uint32(digest[limitOffset:]), true
 }
 
-// withRules returns a copy whose ledger has other rules.
+// withRules returns a copy of s whose ledger uses rules.
 func (s *setup) withRules(rules ledger.Rules) *setup {
 	copied := *s
 	copied.Ledger = new(*s.Ledger)

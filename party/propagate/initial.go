@@ -11,10 +11,11 @@ import (
 	"riskprop/schema"
 )
 
-// initialWidth is the size of a score in a party's first message of scores to itself, in protocol 5.
+// initialWidth is the size in bytes of an initial score in a party's message to itself, from
+// protocol 5 on.
 const initialWidth = 8
 
-// initialScores returns the plaintexts of the party's own accounts in step 0.
+// initialScores returns the fixed-point plaintext scores of this party's accounts for step 0.
 func (a *agreed) initialScores() []uint64 {
 	initial := make([]uint64, a.accounts())
 	parallel.Each(len(initial), stride, func(account int) {
@@ -24,7 +25,8 @@ func (a *agreed) initialScores() []uint64 {
 	return initial
 }
 
-// encodeInitial returns initial scores as a party sends them to itself; PROTOCOL.md, section 3.2.
+// encodeInitial encodes initial scores for the party's message to itself; see PROTOCOL.md, section
+// 3.2.
 func (s *setup) encodeInitial(initial []uint64) []byte {
 	if !schema.VersionFeatures(s.Manifest.Version).PlainInitial {
 		return s.embed(len(initial), func(i int) uint64 { return initial[i] }).Append(nil)
@@ -36,7 +38,7 @@ func (s *setup) encodeInitial(initial []uint64) []byte {
 	return data
 }
 
-// embed returns ciphertexts without randomness.
+// embed encodes count plaintexts as unrandomized ciphertexts, which provide no secrecy.
 func (s *setup) embed(count int, plaintext func(i int) uint64) *modular.Vector {
 	plaintexts := make([]*big.Int, count)
 	for i := range plaintexts {
@@ -45,13 +47,13 @@ func (s *setup) embed(count int, plaintext func(i int) uint64) *modular.Vector {
 	return s.Key.Embed(plaintexts)
 }
 
-// splitSums adds up the terms over the party's own accounts in step 0, whose ciphertexts have no
-// randomness: ∏ (1 + m·N)^w = 1 + (Σ w·m)·N mod N². It also returns the other terms, with their
-// sources numbered from 0.
+// splitSums splits the weighted sums of step 0 into local and foreign terms. Local ciphertexts are
+// still unrandomized, so their terms are summed in plaintext: ∏ (1 + m·N)^w = 1 + (Σ w·m)·N mod N².
+// Foreign terms are returned with their sources renumbered from 0.
 func splitSums(sums modular.Sums, initial []uint64) (own []*big.Int, foreign modular.Sums) {
 	foreign.Offsets = []int{0}
 	for row := range sums.Rows() {
-		var high, low uint64 // scores have at most 53 bits, and the weights of a row add up to at most 65
+		var high, low uint64 // cannot overflow: scores fit in 53 bits and a row's total weight in 65
 		for i := sums.Offsets[row]; i < sums.Offsets[row+1]; i++ {
 			source, weight := sums.Index[i], sums.Weights[i]
 			if int(source) >= len(initial) {

@@ -26,7 +26,7 @@ func (c Config) checkSizes() error {
 	return nil
 }
 
-// shared returns, by member, the number of entries that have tags for it.
+// sharedCounts returns the number of ledger entries to be matched with each member.
 func (c Config) shared() []int {
 	totals := make([]int, c.Roster.Len())
 	for _, counts := range parallel.Map(c.Ledger.Entries(), stride, func(from, to int) []int {
@@ -45,15 +45,15 @@ func (c Config) shared() []int {
 	return totals
 }
 
-// withoutEdges returns a copy without the edges of the ledger. The rounds after agree have them as
-// flows.
+// withoutEdges returns a copy of s whose ledger has no edges. Rounds after the matching use flows
+// instead.
 func (s *setup) withoutEdges() *setup {
 	copied := *s
 	copied.Ledger = &ledger.Ledger{Bank: s.Ledger.Bank, Rules: s.Ledger.Rules, Accounts: s.Ledger.Accounts}
 	return &copied
 }
 
-// Input returns the digest of everything that the party brings, as [party.NewMachine] needs it.
+// Input returns the digest of the party's manifest and ledger, for [party.NewMachine].
 func (c Config) Input() [32]byte {
 	manifest := schema.Encode(c.Manifest)
 	if c.Ledger == nil {

@@ -11,17 +11,17 @@ import (
 	"riskprop/party/parallel"
 )
 
-// mask is the round in which the t members after each owner, its helpers, encrypt a mask for each of
-// its packed ciphertexts; PROTOCOL.md, section 4.4. Everybody gets the residue M mod N of such a
-// ciphertext M, and the owner also the rest, ⌊M/N⌋. The round open then decrypts only the masked sums.
-// An owner sends itself the seed of its permutation.
+// mask is the round in which an owner's helpers, the next t members in the roster, encrypt a random
+// mask for each of its packed ciphertexts; see PROTOCOL.md, section 4.4. For each encrypted mask M,
+// the helper broadcasts the residue M mod N and sends the owner the quotient ⌊M/N⌋. The open round
+// then decrypts only masked sums. Each owner also sends itself its shuffle seed.
 type mask struct{ *open }
 
-// helped returns the owner whose helper number j a member is, for j from 1 to t.
+// helpedOwner returns the owner whose j-th helper is member, or member itself if j is 0.
 func (s *setup) helped(member, j int) int { return (member + s.n - j) % s.n }
 
-// maskOf returns the party's mask for a packed ciphertext of an owner. Through the transcript it
-// depends on that ciphertext, so no mask meets two plaintexts.
+// maskOf derives this party's mask for owner's i-th packed ciphertext. The transcript binds the
+// mask to that ciphertext, so it is never reused for a different plaintext.
 func (a *agreed) maskOf(s *party.Secrets, transcript [32]byte, owner, i int) *big.Int {
 	bound := new(big.Int).Quo(a.Key.N, big.NewInt(int64(a.Key.Threshold)))
 	return sample.Below(s.SessionStream(fmt.Sprintf("mask %x %d %d", transcript, owner, i)), bound)
@@ -69,7 +69,8 @@ func (r *mask) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// encrypt returns the residues of the masks of a part, and then their rests. No worker sees them.
+// encrypt encrypts the masks for p and returns their residues modulo N followed by their quotients.
+// It runs locally, so workers never see the masks.
 func (r *mask) encrypt(s *party.Secrets, p part) []byte {
 	masks := make([]*big.Int, p.end-p.first)
 	for i := range masks {
@@ -84,7 +85,7 @@ func (r *mask) encrypt(s *party.Secrets, p part) []byte {
 	return r.Key.ResidueRing().Vector(rests).Append(r.Key.Residues(ciphertexts).Append(nil))
 }
 
-// Verify checks that the residues are units, and that the rests are below N.
+// Verify checks that residues are invertible and quotients are less than N.
 func (r *mask) Verify(message party.Message, data []byte) (err error) {
 	switch message.To {
 	case party.Everybody:
@@ -116,7 +117,7 @@ func (r *mask) Next(in party.Inbox) (party.Round, error) {
 	return next, nil
 }
 
-// join returns the ciphertexts with these residues and rests.
+// join reconstructs each ciphertext as quotient·N + residue.
 func (r *mask) join(residues, rests *modular.Vector) *modular.Vector {
 	ciphertexts := rests.Ints()
 	for i, residue := range residues.Ints() {

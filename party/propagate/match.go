@@ -9,16 +9,17 @@ import (
 	"riskprop/schema"
 )
 
-// match is the round in which every two members exchange the tags of the transactions between them,
-// and find those that both list; PROTOCOL.md, section 3.1. It is part of agree, except in protocol 6,
-// where it waits for the hybrid seals.
+// match is the round in which each pair of members exchanges tags to find the transactions that
+// both list; see PROTOCOL.md, section 3.1. Protocol 6 runs it once hybrid encryption is set up.
+// Earlier protocols include it in the agree round.
 type match struct {
 	*setup
-	announced []int // accounts of each member
-	own       tags  // nil for an auditor
+	announced []int // number of accounts announced by each member
+	own       tags  // this party's tags; nil for an auditor
 }
 
-// tagMessages returns the plan's messages with tags for other members, and their collector.
+// tagMessages returns the planned tag messages between all members, and a constructor for their
+// collector.
 func (s *setup) tagMessages() ([]party.Message, func() party.Collector) {
 	var messages []party.Message
 	for from := range s.n {
@@ -29,7 +30,7 @@ func (s *setup) tagMessages() ([]party.Message, func() party.Collector) {
 			}
 		}
 	}
-	members := s.n // so that the plan does not keep the ledger alive
+	members := s.n // avoid capturing s, which would keep the ledger in memory
 	return messages, func() party.Collector { return &comparison{parts: make([][]tagPart, members)} }
 }
 
@@ -58,7 +59,7 @@ func (r *match) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// send yields the tags for a peer, and reports whether the caller wants more.
+// send yields the tags for peer in sorted order. It returns false if yield does.
 func (t tags) send(peer int, all shared, yield func(party.Chunk, error) bool) bool {
 	for part := range slices.Chunk(t.sortedFor(peer, all), schema.PerPart(tagWidth)) {
 		if !yield(party.Chunk{To: peer, Data: t.of(part)}, nil) {
@@ -68,7 +69,7 @@ func (t tags) send(peer int, all shared, yield func(party.Chunk, error) bool) bo
 	return true
 }
 
-// Verify is called only by a caller that does without the collector.
+// Verify checks a peer's tags. It is used only if the caller bypasses the collector.
 func (r *match) Verify(_ party.Message, data []byte) error {
 	return r.checkTags([]tagPart{{tags: data}})
 }
@@ -76,7 +77,7 @@ func (r *match) Verify(_ party.Message, data []byte) error {
 func (r *match) Next(in party.Inbox) (party.Round, error) {
 	next := &agreed{setup: r.setup, announced: r.announced}
 	if in.Self >= 0 {
-		compact := *r.setup // a compact ledger has the numbers that flows need
+		compact := *r.setup // buildFlows needs a compact ledger's account numbering
 		compact.Ledger = r.Ledger.Compact()
 		if err := compact.match(next, comparisonOf(in), r.own); err != nil {
 			return nil, err
@@ -92,7 +93,8 @@ func (r *match) Next(in party.Inbox) (party.Round, error) {
 	return &scores{agreed: next}, nil
 }
 
-// match finds the edges that both sides list, and computes all that needs the ledger's edges.
+// match finds the edges that both banks list, and fills in the fields of next that depend on the
+// ledger's edges.
 func (s *setup) match(next *agreed, c *comparison, own tags) error {
 	if err := c.compare(s, own); err != nil {
 		return err

@@ -7,12 +7,12 @@ import (
 	"riskprop/crypto/modular"
 )
 
-// This file has all that the two methods do differently, apart from the direction of the arcs;
-// PROTOCOL.md, sections 3.6 and 3.7. Both compute new = keep·old + take·(a weighted mean of the
-// sources) in each step. The neighbourhood method does so on y = x/√d, where d is the account's
-// degree: the sum of its weights.
+// This file implements the update rules of the flow and neighbourhood methods; see PROTOCOL.md,
+// sections 3.6 and 3.7. Each step computes new = keep·old + take·(weighted mean of the sources).
+// The neighbourhood method follows edges in both directions and operates on y = x/√d, where x is
+// the account's value and d its degree (the sum of its weights).
 
-// weight returns what the amount of an arc weighs in the mean.
+// weight converts an arc's amount to its weight in the mean.
 func (s *setup) weight(amount fixed.Amount) fixed.Amount {
 	if s.Manifest.Neighbourhood {
 		return amount.Sqrt()
@@ -20,13 +20,14 @@ func (s *setup) weight(amount fixed.Amount) fixed.Amount {
 	return amount
 }
 
-// coefficients returns keep and take of an account in a step, in units of 2^-weight_bits.
+// coefficients returns the weights of an account's old score (keep) and of its sources' mean (take)
+// in step, in units of 2^-weight_bits.
 func (s *setup) coefficients(step int, hasIncome bool) (keep, take uint64) {
 	m, one := &s.Manifest, uint64(1)<<s.Manifest.WeightBits
 	switch {
-	case m.Neighbourhood && step == 0: // q + Uq
+	case m.Neighbourhood && step == 0: // q + Uq: the initial score plus the neighbours' mean
 		return one, one - 1
-	case m.Neighbourhood: // U of that
+	case m.Neighbourhood: // U(q + Uq): the neighbours' mean of the step 0 results
 		return 0, one - 1
 	case m.OwnFunds && !hasIncome:
 		return one, 0
@@ -35,7 +36,7 @@ func (s *setup) coefficients(step int, hasIncome bool) (keep, take uint64) {
 	return one - delta, delta
 }
 
-// highest returns the bound of all encrypted values, without noise.
+// maxValue returns the upper bound on propagated values, ignoring noise.
 func (s *setup) highest() uint16 {
 	if s.Manifest.Neighbourhood {
 		return 2
@@ -43,7 +44,8 @@ func (s *setup) highest() uint16 {
 	return 1
 }
 
-// scaled converts a value of an account to what is encrypted, without increasing its size.
+// scaled converts account's value x to the form that is encrypted: x/√degree for the neighbourhood
+// method, otherwise x. The magnitude never increases.
 func (a *agreed) scaled(account int, x *big.Int) *big.Int {
 	if a.Manifest.Neighbourhood {
 		return a.root(account).Divide(x)
@@ -67,9 +69,9 @@ func (a *agreed) root(account int) fixed.Root {
 	return fixed.RootOf(degree)
 }
 
-// sums returns the weighted sums of a step for the own accounts from ≤ a < to. In the last step the
-// range counts only the accounts that are opened, and the sum of an account whose final score is
-// withheld is empty, which gives 0.
+// sums returns step's weighted sums for the local accounts in [from, to). In the last step, the
+// range indexes the accounts selected for opening, and withheld accounts get an empty sum, which
+// evaluates to 0.
 func (a *agreed) sums(step, from, to int) modular.Sums {
 	sums := modular.Sums{Offsets: make([]int, 1, to-from+1)}
 	last := step+1 == a.packing.Steps
@@ -84,8 +86,8 @@ func (a *agreed) sums(step, from, to int) modular.Sums {
 	return sums
 }
 
-// addSum adds the terms of one account: its old score and its sources. With alert_share, the last
-// step includes the account's factor.
+// addSum appends the terms for account's old score and its sources to sums. With alert_share, the
+// last step also applies the account's scale.factor.
 func (a *agreed) addSum(sums *modular.Sums, step, account int) {
 	incomes := a.flows[step/a.Manifest.Iterations()].of(account)
 	keep, take := a.coefficients(step, len(incomes) > 0)

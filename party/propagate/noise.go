@@ -11,21 +11,22 @@ import (
 	"riskprop/schema"
 )
 
-// terms is the number of uniform variables, each of width σ, that add up to one draw of noise;
-// PROTOCOL.md, section 3.8. The sum of twelve has the deviation σ, is close to normal, and never
-// exceeds 6σ. It needs integers only.
+// noiseTerms is the number of uniform variables of width σ that are summed for one noise sample;
+// see PROTOCOL.md, section 3.8. The centred sum of twelve is nearly normal, has standard deviation
+// σ, stays within ±6σ and needs only integer arithmetic.
 const terms = 12
 
-// blur adds noise to the ciphertexts that leave the bank in a step. Ciphertext i is of account(i).
+// addNoise adds noise to the outgoing ciphertexts v, where element i belongs to account(i).
 //
-// An account's common draw is the same in all steps, so that the steps do not average it away. Its
-// fresh draw differs, so that a chain of accounts which separates the steps cannot cancel the
-// noise.
+// Each account's noise is the sum of two samples. One is fixed for the session, so it does not
+// average out over the steps. The other is fresh in each step, so an observer who isolates the
+// steps with a chain of accounts cannot cancel the noise.
 func (a *agreed) blur(s *party.Secrets, step int, v *modular.Vector, account func(i int) int) *modular.Vector {
 	if a.Manifest.Noise == 0 {
 		return v
 	}
-	// Noise is drawn at the finest scale that is sent, so it fills every low bit in each step.
+	// Sample at the highest precision sent in any step, so that the noise always covers the
+	// low-order bits.
 	steps := a.packing.Steps
 	sigma := new(big.Int).Lsh(big.NewInt(int64(a.Manifest.Noise)), uint(a.packing.ScaleBits()-a.packing.WeightBits))
 	sigma.Quo(sigma, big.NewInt(schema.ShareUnit))
@@ -40,7 +41,7 @@ func (a *agreed) blur(s *party.Secrets, step int, v *modular.Vector, account fun
 	return v.Mul(a.Key.Embed(noise))
 }
 
-// draw returns an integer from -6σ to 6σ.
+// sampleNoise returns an approximately normal random integer in [-6σ, 6σ].
 func draw(r io.Reader, sigma *big.Int) *big.Int {
 	x, bound := new(big.Int).Mul(sigma, big.NewInt(-terms/2)), new(big.Int).Add(sigma, big.NewInt(1))
 	for range terms {
@@ -49,20 +50,19 @@ func draw(r io.Reader, sigma *big.Int) *big.Int {
 	return x
 }
 
-// offset returns the integer that is added to every final value, so that no slot is negative. Each
-// step takes a weighted mean of values with noise of at most 12σ, so a final value is within the
-// offset of its range without noise. σ is at most 1, and no key has room for 512 steps, so a slot
-// stays below 2^14.
+// offset returns the integer added to every final value so that noise cannot make it negative. Each
+// step averages values with at most 12σ of added noise, so the total is at most 12σ·steps. Since σ
+// ≤ 1 and no key is large enough for 512 steps, a slot's value stays below 2^14.
 func (s *setup) offset() uint16 {
 	return uint16((terms*int64(s.Manifest.Noise)*int64(s.packing.Steps) + schema.ShareUnit - 1) / schema.ShareUnit)
 }
 
-// scaledOffset returns the offset at the scale of the final values.
+// scaledOffset returns the noise offset in the fixed-point format of the final values.
 func (s *setup) scaledOffset() *big.Int {
 	return new(big.Int).Lsh(big.NewInt(int64(s.offset())), uint(s.packing.ScaleBits()))
 }
 
-// lift adds the offset to final values.
+// addOffset homomorphically adds the noise offset to the final values in v.
 func (s *setup) lift(v *modular.Vector) *modular.Vector {
 	if s.offset() == 0 {
 		return v

@@ -17,21 +17,20 @@ import (
 	"riskprop/party/parallel"
 )
 
-// ErrNoShare is wrapped if a replay without the share of the key cannot open the party's scores.
+// ErrNoShare indicates that a replay cannot decrypt the party's scores without its key share.
 var ErrNoShare = errors.New("the bank was excluded before it had decrypted its own scores, " +
 	"so its key share is required")
 
-// open is the round in which every party decrypts partially the blocks of the others' packed scores
-// that are assigned to it, and broadcasts the results with one proof for all of them; PROTOCOL.md,
-// section 3.4. It sends the partial decryptions of its own scores to itself. If members are
-// excluded meanwhile, because they are missing or their proof is wrong, the others repeat the round
-// in their place until every block is decrypted.
+// open is the round in which every party partially decrypts its assigned blocks of the others'
+// packed scores, and broadcasts the results with a single proof; see PROTOCOL.md, section 3.4. It
+// sends the partial decryptions of its own scores to itself. If members are excluded for absence or
+// an invalid proof, the others repeat the round in their place until every block is decrypted.
 type open struct {
 	*decryption
 	ciphertexts *modular.Vector     // this party's packed scores; nil for an auditor
-	attempt     int                 // number of repetitions so far
+	attempt     int                 // 0 for the open round, k for stand-in.k
 	own         *modular.Vector     // this party's partial decryptions of its own scores; nil if it was excluded
-	received    [][]*modular.Vector // those of other members, by block and member
+	received    [][]*modular.Vector // peers' partial decryptions for this party, indexed by block and member
 }
 
 func (r *open) Plan() party.Plan {
@@ -42,7 +41,7 @@ func (r *open) Plan() party.Plan {
 		Own:     "its own decryption shares",
 	}
 	plan := party.Plan{Name: "open", About: about, Phase: Opening, Rest: r.roundsAfter("open"), Majority: true}
-	if alerting(r.Manifest) { // the plaintexts are masked, and no output yet
+	if alerting(r.Manifest) { // opens only masked values, not results, so all members are required
 		plan.Phase, plan.Majority = Comparison, false
 	}
 	if r.attempt > 0 {
@@ -62,8 +61,8 @@ func (r *open) Plan() party.Plan {
 	return plan
 }
 
-// assignedTo returns the residues that a member decrypts partially in this round, by owner and
-// block.
+// assignedTo returns the residues that member must partially decrypt in this round, ordered by
+// owner and then block.
 func (r *open) assignedTo(member int) []byte {
 	var lists [][]byte
 	for owner := range r.n {
@@ -78,7 +77,7 @@ func (r *open) assignedTo(member int) []byte {
 	return slices.Concat(lists...)
 }
 
-// assignedCount returns how many of the residues assigned to a member are of the first owners.
+// assignedCount returns the number of residues that member must decrypt for members 0 to owners-1.
 func (r *open) assignedCount(member, owners int) int {
 	count := 0
 	for owner := range owners {
@@ -89,12 +88,13 @@ func (r *open) assignedCount(member, owners int) int {
 	return count
 }
 
-// proofElements returns the number of elements that a proof takes at the end of a message.
+// proofElements returns the number of residue-sized elements that the proof occupies at the end of
+// a message.
 func (r *open) proofElements() int {
 	return (r.Key.ProofSize() + r.residueWidth() - 1) / r.residueWidth()
 }
 
-// statement returns what a member's proof is about.
+// statement returns the statement that member must prove about its partial decryptions.
 func (r *open) statement(member int, partials []byte) paillier.Statement {
 	return paillier.Statement{Context: r.transcript[:], Party: member + 1,
 		Residues: r.assignedTo(member), Partials: partials}
@@ -109,7 +109,8 @@ func (r *open) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		}
 		parts := append(split(r.self, s.Restored(r.self), len(residues[r.self])/width, width),
 			split(party.Everybody, nil, len(assigned)/width, width)...)
-		// Both messages advance together. The others see only the broadcast, and wait while it grows.
+		// Interleave the two messages. Peers see only the broadcast, and keep waiting as long as it
+		// makes progress.
 		slices.SortStableFunc(parts, func(a, b part) int {
 			return cmp.Compare(a.first*len(residues[b.to]), b.first*len(residues[a.to]))
 		})
@@ -138,9 +139,9 @@ func (r *open) partials(residues []byte) *modular.Vector {
 	return r.Key.PartialDecrypt(r.Share, r.residues(residues))
 }
 
-// nonceStream returns the randomness of a proof. It depends on the share of the key: whoever knows
-// it can compute the share from the proof, and the party grants everything else that is secret in
-// the session to those who audit it.
+// nonceStream returns the randomness for a proof. Anyone who knows it can recover the key share
+// from the proof. It therefore also depends on the share itself, because an audit grant discloses
+// the party's other session secrets.
 func nonceStream(s *party.Secrets, share *big.Int, statement [32]byte) io.Reader {
 	seed := readSeed(s.Stream(fmt.Sprintf("nonce %x", statement)))
 	return sample.Stream(seal.Derive(share.Bytes(), "riskprop/v1 nonce", seed[:]))
@@ -181,7 +182,8 @@ func (r *open) Next(in party.Inbox) (party.Round, error) {
 	return next.done(in)
 }
 
-// sortReceived sorts the partial decryptions of this party's scores into the blocks of its list.
+// mergeReceived returns a copy of r.received extended with this round's partial decryptions of the
+// party's scores.
 func (r *open) sortReceived(in party.Inbox) ([][]*modular.Vector, error) {
 	received := make([][]*modular.Vector, r.n-1)
 	for b := range received {
@@ -194,7 +196,7 @@ func (r *open) sortReceived(in party.Inbox) ([][]*modular.Vector, error) {
 		if member == r.self || in.Absent.Has(member) || data == nil {
 			continue
 		}
-		at := r.assignedCount(member, r.self) // the number of its first element for this party
+		at := r.assignedCount(member, r.self) // index of the first element intended for this party
 		for _, b := range r.blocks(r.self, member) {
 			from, to := r.block(r.self, b)
 			v, err := r.Key.ResidueRing().Decode(data[at*r.residueWidth() : (at+to-from)*r.residueWidth()])
@@ -208,7 +210,8 @@ func (r *open) sortReceived(in party.Inbox) ([][]*modular.Vector, error) {
 	return received, nil
 }
 
-// done returns what follows when every block is decrypted.
+// done combines the partial decryptions and returns the next round: deal with alert_share,
+// otherwise [Done].
 func (r *open) done(in party.Inbox) (party.Round, error) {
 	var plaintexts []*big.Int
 	var err error
@@ -231,14 +234,14 @@ func (r *open) done(in party.Inbox) (party.Round, error) {
 	return done, nil
 }
 
-// decrypt decrypts the party's packed scores with its own partial decryptions and, for each block,
-// those of the t members that have helped.
+// decrypt recovers the party's packed plaintexts by combining its own partial decryptions with
+// those of t peers for each block.
 func (r *open) decrypt() ([]*big.Int, error) {
 	own := r.own
 	if own == nil && r.Share == nil {
 		return nil, ErrNoShare
 	}
-	if own == nil { // this party was excluded before it could send them to itself
+	if own == nil { // this party was excluded before it logged its partial decryptions
 		own = r.partials(r.packed[r.self])
 	}
 	var plaintexts []*big.Int

@@ -9,24 +9,24 @@ import (
 	"riskprop/schema"
 )
 
-// outgoing makes the messages to the other members in a round of scores. An account is
-// re-randomized once, for the first part that has it, and later parts get the same bytes. So a
-// part can be computed while those before it are still under way.
+// outgoing builds the messages to peers in a scores round. Each score is re-randomized once, for
+// the first part that contains it, and later parts reuse those bytes. This lets a part be computed
+// while earlier ones are still in progress.
 type outgoing struct {
 	*agreed
 	step   int
-	send   [][]int // by member: accounts
-	slots  []slot  // by account
-	scores []byte  // encoded; as computed until they are first sent, and then as they were sent
+	send   [][]int // local accounts whose scores go to each member
+	slots  []slot  // location of each account's score
+	scores []byte  // encoded ciphertexts; each is replaced by its re-randomized form when first sent
 }
 
-// slot says where the score of an account is kept.
+// slot records where an account's score is stored and when it is first sent.
 type slot struct {
-	position int32 // in scores
-	first    int32 // the turn of the first part that has it, or -1 if nobody needs it
+	position int32 // ciphertext index in outgoing.scores
+	first    int32 // send order of the first part containing the score, or -1 if it is never sent
 }
 
-// newOutgoing makes room for the accounts that send lists by member.
+// newOutgoing allocates storage for each distinct account in send, which is indexed by recipient.
 func newOutgoing(a *agreed, step int, send [][]int) *outgoing {
 	o := &outgoing{agreed: a, step: step, send: send, slots: make([]slot, a.accounts())}
 	for account := range o.slots {
@@ -47,16 +47,18 @@ func newOutgoing(a *agreed, step int, send [][]int) *outgoing {
 	return o
 }
 
-// turn returns when the part with element i of the message to a member is sent. Members take turns,
-// so that each can download all along, and the upload keeps step with the re-randomizing.
+// sendOrder returns the sort key of the part containing element i of the message to member.
+// Recipients are served round-robin, so that all can download continuously and uploading keeps pace
+// with re-randomization.
 func (o *outgoing) turn(member, i int) int32 { return int32(i/schema.PerPart(o.width())*o.n + member) }
 
-// score returns the memory for the score of an account that some member needs.
+// score returns the slice of o.scores for account, which must appear in o.send.
 func (o *outgoing) score(account int) []byte {
 	return o.scores[int(o.slots[account].position)*o.width():][:o.width()]
 }
 
-// keep takes the encoded scores of accounts first, first+1, …, and keeps those that others need.
+// keep stores the scores in data that peers need. data holds the encoded scores of consecutive
+// accounts, starting at first.
 func (o *outgoing) keep(first int, data []byte) {
 	for i := range len(data) / o.width() {
 		if o.slots[first+i].first >= 0 {
@@ -65,7 +67,7 @@ func (o *outgoing) keep(first int, data []byte) {
 	}
 }
 
-// gather returns the encoded scores of some accounts.
+// gather concatenates the encoded scores of accounts.
 func (o *outgoing) gather(accounts []int) []byte {
 	data := make([]byte, 0, len(accounts)*o.width())
 	for _, account := range accounts {
@@ -74,12 +76,12 @@ func (o *outgoing) gather(accounts []int) []byte {
 	return data
 }
 
-// kept returns the scores of some accounts that have not been sent yet.
+// kept decodes the stored scores of accounts, which must not have been sent yet.
 func (o *outgoing) kept(accounts []int) *modular.Vector {
 	return o.ownCiphertexts(o.gather(accounts))
 }
 
-// unsent returns the accounts of a part that no earlier part has.
+// unsent returns the accounts in p that appear in no earlier part.
 func (o *outgoing) unsent(p part) (accounts []int) {
 	turn := o.turn(p.to, p.first)
 	for _, account := range o.send[p.to][p.first:p.end] {
@@ -90,7 +92,8 @@ func (o *outgoing) unsent(p part) (accounts []int) {
 	return accounts
 }
 
-// sendAll yields the messages to all other members: the current scores with noise, re-randomized.
+// sendAll adds noise to the current scores, re-randomizes them and yields the messages to all
+// peers.
 func (o *outgoing) sendAll(s *party.Secrets, current func(accounts []int) *modular.Vector,
 	yield func(party.Chunk, error) bool) {
 	var parts []part

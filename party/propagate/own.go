@@ -8,30 +8,31 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Change says how the edges with other banks differ from those with which a party has taken part.
+// Change describes how a ledger's interbank edges differ from the ones that the party used in a
+// session.
 type Change int
 
-// The kinds of changes.
+// Possible results of [CompareEdges].
 const (
 	Unchanged Change = iota
-	Added            // an edge was not there then
-	Altered          // an edge had another amount then
-	Removed          // an edge that was there then is missing
+	Added            // an edge is new since the session
+	Altered          // an edge's amount has changed
+	Removed          // an edge used in the session is missing
 )
 
-// CompareEdges compares two messages of a party to itself in agree: the one that follows from a
-// ledger, and the one that the party has sent. It returns the first edge of the ledger that was
-// added or altered. The log has only tags of the edges, so it does not tell which one was removed.
-// An entry of the margin has a zero amount.
+// CompareEdges compares two versions of a party's message to itself in the agree round: now is
+// recomputed from l, and then is the one originally sent. It returns the first added or altered
+// edge; a margin entry has a zero amount. A removed edge cannot be identified, because the log
+// holds only tags.
 func CompareEdges(l *ledger.Ledger, now, then []byte) (Change, ledger.Edge) {
-	now, then = now[tagWidth:], then[min(tagWidth, len(then)):] // without the digests of the data
+	now, then = now[tagWidth:], then[min(tagWidth, len(then)):] // skip the headers
 	known := make(map[[tagWidth / 2]byte][]byte)
 	for at := 0; at+tagWidth <= len(then); at += tagWidth {
 		known[[tagWidth / 2]byte(then[at:])] = then[at : at+tagWidth]
 	}
 	at := 0
 	for _, edge := range l.Shared(ledger.MaxPeriod + 1) {
-		if at == len(now) { // the rest is the margin of periods after the session's last
+		if at == len(now) { // only margin entries for periods after the session remain
 			break
 		}
 		tags := now[at : at+tagWidth]
@@ -50,8 +51,9 @@ func CompareEdges(l *ledger.Ledger, now, then []byte) (Change, ledger.Edge) {
 	return Unchanged, ledger.Edge{}
 }
 
-// InitialScores returns the scores in a party's message to itself in the first round of scores of
-// protocol 4, in units of 2^-score_bits. They are encrypted without randomness, as 1 + N·score.
+// InitialScores decodes own, a party's message to itself in the first scores round of protocol 4.
+// The message holds unrandomized ciphertexts, 1 + N·score. The results are in units of
+// 2^-score_bits.
 func InitialScores(key *paillier.Key, own []byte) []*big.Int {
 	width := key.Ring().Width()
 	scores := make([]*big.Int, len(own)/width)

@@ -7,14 +7,14 @@ import (
 	"riskprop/party/keygen"
 )
 
-// ownKey is a round of the key generation within a session of protocol 6; PROTOCOL.md, section 4.1.
+// ownKey wraps a key generation round within a protocol 6 session; see PROTOCOL.md, section 4.1.
 type ownKey struct {
-	party.Round // of package keygen
+	party.Round // current keygen round
 	agreed      *agreed
 }
 
-// generateKey returns the first round of the key generation. It passes over that protocol's round
-// agree: the members have compared their manifests, and have brought fresh randomness.
+// generateKey returns the first key generation round. It skips keygen's own agree round, because
+// the members have already compared manifests and contributed fresh randomness.
 func (a *agreed) generateKey() (party.Round, error) {
 	agree, err := keygen.Start(a.Manifest.Keygen(), a.Roster)
 	if err != nil {

@@ -7,13 +7,14 @@ import (
 	"riskprop/schema"
 )
 
-// part is the elements first ≤ i < end of the message to a recipient.
+// part identifies the elements [first, end) of the message to one recipient.
 type part struct {
 	to, first, end int
-	restored       []byte // the elements, if the log has them from before a restart
+	restored       []byte // data recovered from the log after a restart, or nil
 }
 
-// split returns the parts of a message of so many elements, whose beginning was restored.
+// split divides a message of count elements, each width bytes long, into parts. restored is the
+// prefix of the message recovered from the log, if any.
 func split(to int, restored []byte, count, width int) (parts []part) {
 	for first, step := 0, schema.PerPart(width); first < count; first += step {
 		p := part{to: to, first: first, end: min(first+step, count)}
@@ -25,8 +26,8 @@ func split(to int, restored []byte, count, width int) (parts []part) {
 	return parts
 }
 
-// computed yields parts in order, with their data. Those that were not restored are computed
-// concurrently, so many ahead of the caller, which seals and sends meanwhile.
+// computeParts yields each part with its data, in order. Parts that were not restored are computed
+// concurrently while the caller seals and sends earlier ones; ahead limits the lookahead.
 func computed(parts []part, ahead int, compute func(part) []byte) iter.Seq2[part, []byte] {
 	return func(yield func(part, []byte) bool) {
 		for i, data := range parallel.Ordered(len(parts), ahead, func(i int) []byte {

@@ -8,19 +8,19 @@ import (
 	"riskprop/schema"
 )
 
-// The phases of a propagation, as the plans of its rounds name them. A party computes the scores of
-// a step at the beginning of the next round. So the first round of scores only encrypts, and the
-// last update belongs to the packing.
+// Phases of a propagation, as used in [party.Plan]. Each step's update is computed at the start of
+// the following round, so the first scores round only encrypts, and the last update falls in
+// Packing.
 const (
 	Setup      = "setup"
 	Encryption = "encryption"
 	Scores     = "scores"
 	Packing    = "packing"
-	Comparison = "comparison" // with alert_share: from mask to the last bit of the circuit
+	Comparison = "comparison" // the mask, open, deal and add rounds, with alert_share only
 	Opening    = "opening"
 )
 
-// PhasePurpose says in plain words what the banks do in a phase, which may be schema.Keygen.
+// PhasePurpose returns a plain-language description of a propagation phase or of [schema.Keygen].
 func PhasePurpose(phase string) string {
 	return map[string]string{
 		Setup:         "the banks agree on terms and match payments",
@@ -33,7 +33,7 @@ func PhasePurpose(phase string) string {
 	}[phase]
 }
 
-// Phases returns the phases of a session in their order.
+// Phases returns the session's phases in order.
 func Phases(m schema.PropagateManifest) []string {
 	switch {
 	case alerting(m):
@@ -44,17 +44,17 @@ func Phases(m schema.PropagateManifest) []string {
 	return []string{Setup, Encryption, Scores, Packing, Opening}
 }
 
-// PackingRound returns the number of the round in which members publish their final scores for
-// opening, in protocols 4 and 5.
+// PackingRound returns the number of the round in which members pack their final scores, in
+// protocols 4 and 5.
 func PackingRound(m schema.PropagateManifest) int {
 	return EncryptionRound(m) + int(m.Periods)*m.Iterations()
 }
 
-// EncryptionRound returns the number of the first round of scores, in protocols 4 and 5. In protocol
-// 6 it depends on how long the search for a key takes.
+// EncryptionRound returns the number of the first scores round in protocols 4 and 5. It does not
+// apply to protocol 6, where key generation takes a variable number of rounds.
 func EncryptionRound(m schema.PropagateManifest) int { return len(firstRounds(m)) }
 
-// firstRounds are the rounds before the first scores in protocols 4 and 5.
+// firstRounds returns the names of the setup rounds in protocols 4 and 5.
 func firstRounds(m schema.PropagateManifest) []string {
 	if reconciles(m) {
 		return []string{"agree", "accept"}
@@ -62,7 +62,7 @@ func firstRounds(m schema.PropagateManifest) []string {
 	return []string{"agree"}
 }
 
-// setupPlan returns the plan of a round before the first scores, without its messages.
+// setupPlan returns the plan of a round in the Setup phase. The caller adds any messages.
 func (s *setup) setupPlan(name string, about party.About) party.Plan {
 	plan := party.Plan{Name: name, About: about, Phase: Setup, Search: s.Manifest.OwnKey(), Rest: s.roundsFrom(0)}
 	if !plan.Search {
@@ -71,13 +71,13 @@ func (s *setup) setupPlan(name string, about party.About) party.Plan {
 	return plan
 }
 
-// exactly returns the plan of a message with a known number of elements.
+// fixedMessage returns the plan of a message with exactly count elements.
 func exactly(from, to, width, count int) party.Message {
 	return party.Message{From: from, To: to, Width: width, Min: count, Max: count}
 }
 
-// lastRounds are the rounds after the last scores, if no member is missing. One round of flags stands
-// for as many as it takes.
+// lastRounds returns the names of the rounds after the last scores round, assuming no member is
+// missing. "flags.1" represents a variable number of flags rounds.
 func (s *setup) lastRounds() []string {
 	if !alerting(s.Manifest) {
 		return []string{"final", "open"}
@@ -89,12 +89,12 @@ func (s *setup) lastRounds() []string {
 	return append(names, "flags.1", "release")
 }
 
-// roundsAfter returns the rounds that follow one of the last.
+// roundsAfter returns the names that follow name in lastRounds.
 func (s *setup) roundsAfter(name string) []string { return after(s.lastRounds(), name) }
 
 func after(names []string, name string) []string { return names[slices.Index(names, name)+1:] }
 
-// roundsFrom returns the rounds of scores from a step on, and those after them.
+// roundsFrom returns the names of all remaining rounds, starting with the scores round for step.
 func (s *setup) roundsFrom(step int) []string {
 	var names []string
 	for iterations := s.Manifest.Iterations(); step < s.packing.Steps; step++ {

@@ -9,35 +9,37 @@ import (
 	"riskprop/party"
 )
 
-// AlertCount is what everybody who reads the log knows about the size of a bank's result.
+// AlertCount holds a bank's alert statistics, which are visible to anyone who can read the log.
 type AlertCount struct {
 	Bank     string `json:"bank"`
-	Accounts int    `json:"accounts"` // that it has announced
-	Budget   int    `json:"budget"`   // alert_share of them
-	Released int    `json:"released"` // scores; at most Budget
-	Crowded  int    `json:"crowded"`  // accounts, released or not, on a last step that did not fit into the budget
-	Tied     int    `json:"tied"`     // closed accounts with about the value of a released one
+	Accounts int    `json:"accounts"` // number of accounts that the bank announced
+	Budget   int    `json:"budget"`   // maximum number of alerts: alert_share of Accounts, rounded up
+	Released int    `json:"released"` // number of scores released, at most Budget
+	Crowded  int    `json:"crowded"`  // accounts, released or not, flagged by the first comparison to exceed Budget
+	Tied     int    `json:"tied"`     // unreleased accounts with nearly the same value as a released one
 }
 
-// flags is a round in which one step of every owner's descent is opened to all; PROTOCOL.md, section
-// 4.6. Everybody computes the descents from the log, so no owner can ask for anything.
+// flags is a round that publicly opens the comparison results for one step of every owner's
+// [ladder.Descent]; see PROTOCOL.md, section 4.6. All parties compute the descents from the log, so
+// an owner cannot choose what is opened.
 //
-// It needs all members. Only the shares of t+1 honest ones expose a false share, and with false
-// shares a member could keep all positions candidates until every bit is opened.
+// The round requires all members, because detecting a forged share takes t+1 honest shares. With
+// forged shares, a member could keep every position a candidate until all its bits were revealed.
 type flags struct {
 	*contest
 	circuit  ladder.Circuit   // zero for an auditor
-	descents []ladder.Descent // by owner
-	step     int              // from 0
+	descents []ladder.Descent // state of each owner's alert search
+	step     int              // current descent step, starting at 0
 }
 
-// opening returns the plan of a round in which all broadcast their shares of a vector of some size.
+// openingPlan returns the plan of a round in which every member broadcasts its share of a vector
+// with size bytes per bit plane.
 func (r *flags) opening(name string, about party.About, size int) party.Plan {
 	messages := party.EachToAll(r.n, ladder.Word, r.sharing.Planes()*size/ladder.Word)
 	return party.Plan{Name: name, About: about, Phase: Opening, Messages: messages}
 }
 
-// broadcast yields the party's shares of some vectors.
+// broadcast yields the concatenated shares as one message to all members.
 func broadcast(shares []ladder.Vector) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		yield(party.Chunk{To: party.Everybody, Data: ladder.Concat(shares...).Bytes()}, nil)
@@ -85,11 +87,12 @@ func (r *flags) Next(in party.Inbox) (party.Round, error) {
 	return &release{next}, nil
 }
 
-// release is the round in which the masks of the chosen positions are opened to all; PROTOCOL.md,
-// section 4.6. Only their owner has the masked values.
+// release is the round that publicly opens the masks of the chosen alerts; see PROTOCOL.md, section
+// 4.6. Only the owner has the masked values, so only it learns the scores.
 type release struct{ *flags }
 
-// masksSize returns the size of the masks of the first owners.
+// masksSize returns the size, in bytes per bit plane, of the masks opened for members 0 to
+// owners-1.
 func (r *release) masksSize(owners int) (size int) {
 	for _, d := range r.descents[:owners] {
 		size += r.bits() * ladder.Size(len(d.Chosen))
@@ -119,8 +122,9 @@ func (r *release) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 }
 
 func (r *release) Next(in party.Inbox) (party.Round, error) {
-	// Votes do not list a member that has left without a head, so they may have counted its share.
-	// Ending here gives a liar nothing that a false share would not.
+	// Votes do not list a member that left without a head, so the voters may have used a share that
+	// is missing here. Aborting gives a malicious party no more power than sending a forged share
+	// would.
 	if in.Lost != 0 {
 		return nil, fmt.Errorf("%w: the log may lack a member's share", party.ErrSplit)
 	}

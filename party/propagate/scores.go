@@ -9,26 +9,26 @@ import (
 	"riskprop/schema"
 )
 
-// scores is the round of one iteration in one period; PROTOCOL.md, section 3.2. In scores.z.i every
-// party sends its scores as they are before iteration i of period z. It computes them and sends
-// them to itself. To every other member it sends re-randomized ciphertexts of the source accounts
-// that the member needs, in the agreed order. What a party receives goes to a sourceCollector,
-// which the plan names, and the next round computes the iteration from it.
+// scores is the round for one step, that is, one iteration of one period; see PROTOCOL.md, section
+// 3.2. In scores.z.i, every party computes the input scores for iteration i of period z and sends
+// them to itself. It also sends each peer re-randomized ciphertexts of the scores that the peer
+// needs, in the agreed order. A sourceCollector gathers the incoming scores, from which the next
+// round computes the iteration.
 type scores struct {
 	*agreed
-	step     int        // from 0; period = step / iterations
-	previous *encrypted // nil in the first round, and as soon as this party has sent its messages
+	step     int        // zero-based iteration across all periods; period = step / iterations
+	previous *encrypted // previous round's scores; nil in step 0, for an auditor and after Release
 }
 
 // encrypted holds the scores that a party has at the end of a round.
 type encrypted struct {
 	step    int
-	initial []uint64        // in step 0: the scores of the party's own accounts, which sources lacks then
-	sources *modular.Vector // first the party's own accounts, then what each member has sent; numbered as in flows
+	initial []uint64        // this party's plaintext scores; set only in step 0, when sources omits them
+	sources *modular.Vector // this party's encrypted scores, then each peer's, ordered as in flows
 }
 
-// update computes the scores of the step after e for a range of accounts, with one
-// multi-exponentiation for each account.
+// update applies one iteration to e and returns the new scores of accounts [from, to), using one
+// multi-exponentiation per account.
 func (a *agreed) update(e *encrypted, from, to int) *modular.Vector {
 	sums := a.sums(e.step, from, to)
 	if e.step > 0 {
@@ -69,7 +69,7 @@ func (r *scores) Plan() party.Plan {
 			plan.Messages = append(plan.Messages, message)
 		}
 	}
-	// so that the plan does not keep r.previous alive
+	// Avoid capturing r, which would keep r.previous in memory.
 	common := r.agreed
 	step := r.step
 	period := r.period()
@@ -87,8 +87,8 @@ func (r *scores) ownWidth() int {
 	return r.width()
 }
 
-// expectedCount returns the limits for the number of ciphertexts from one member to another, as far
-// as this party knows it.
+// expectedCount returns bounds on the number of scores in a message between two members. They are
+// exact if this party is the sender or recipient.
 func (r *scores) expectedCount(from, to int) (low, high int) {
 	switch {
 	case r.self < 0 || (from != r.self && to != r.self):
@@ -127,10 +127,10 @@ func (r *scores) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// Release drops the scores of the step before.
+// Release returns the round without the previous step's scores, so that they can be freed.
 func (r *scores) Release() party.Round { return &scores{agreed: r.agreed, step: r.step} }
 
-// Verify panics: the plan has a collector.
+// Verify panics, because this round's messages go to its collector instead.
 func (r *scores) Verify(party.Message, []byte) error { panic("propagate: the messages were collected") }
 
 func (r *scores) Next(in party.Inbox) (party.Round, error) {

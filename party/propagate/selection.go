@@ -7,16 +7,17 @@ import (
 	"riskprop/party/plain"
 )
 
-// selection says which of the party's accounts are opened; PROTOCOL.md, section 3.3. The zero value
-// opens all.
+// selection specifies which of the party's accounts are opened; see PROTOCOL.md, section 3.3. The
+// zero value opens all accounts.
 type selection struct {
-	opened  []int          // accounts, ascending; with alert_share all, by position
-	closed  []ledger.Score // by account: its result if it is not among them, or no alert
-	private []float64      // by account: what the private parts of scores add to its value; nil if nothing
+	opened  []int          // accounts to open, ascending; with alert_share, all accounts in shuffled order
+	closed  []ledger.Score // each account's fallback score, used if its joint score is not released
+	private []float64      // contribution of private scores to each account's value, or nil if there are none
 	hubs    ledger.Hubs
 }
 
-// selectAccounts computes what the party needs of its values alone. Dropped are the edges that other banks leave out.
+// selectAccounts computes the selection from the party's own data, ignoring the edges in dropped,
+// which the matching removed.
 func (s *setup) selectAccounts(dropped []int) (chosen selection) {
 	l, options := s.Ledger.Without(dropped), plain.Options{Periods: int(s.Manifest.Periods)}
 	for _, d := range s.Manifest.Delta {
@@ -33,7 +34,7 @@ func (s *setup) selectAccounts(dropped []int) (chosen selection) {
 	return chosen
 }
 
-// privateOf returns what the bank adds to the joint value of an account.
+// privateOf returns the amount that the bank's private scores add to account's joint value.
 func (s selection) privateOf(account int) float64 {
 	if s.private == nil {
 		return 0
@@ -41,7 +42,8 @@ func (s selection) privateOf(account int) float64 {
 	return s.private[account]
 }
 
-// account returns the account that is opened in a slot, counted over all packed ciphertexts.
+// account returns the account packed in slot. Slots are numbered consecutively across all packed
+// ciphertexts.
 func (s selection) account(slot int) int {
 	if s.opened == nil {
 		return slot

@@ -18,27 +18,30 @@ import (
 	"riskprop/schema"
 )
 
-// Config is what a party brings to a propagation. In protocol 6 it brings no Key, KeyID and Share.
+// Config holds a party's inputs to a propagation. Key, KeyID and Share must be unset in protocol 6,
+// which generates its own key.
 type Config struct {
 	Manifest schema.PropagateManifest
 	Roster   *schema.Roster
 	Key      *paillier.Key
 	KeyID    [32]byte
-	Share    *big.Int       // this party's share of the decryption key; nil for an auditor, and in a replay without it
+	Share    *big.Int       // this party's decryption key share; nil for an auditor, optional in a replay
 	Ledger   *ledger.Ledger // this party's data; nil for an auditor
 	Workers  job.Runner     // computes randomizers and weighted sums; set by package riskprop, otherwise nil
 
-	// Ceilings has the most accounts that this party accepts from each member, or is nil.
+	// Ceilings maps each member's name to the maximum number of accounts it may announce. A nil map
+	// disables the check.
 	Ceilings map[string]int
 }
 
-// Rules returns the rules of a session, with which every party reads its data.
+// Rules returns the rules that every party must use to read its ledger for the session m.
 func Rules(m schema.PropagateManifest) ledger.Rules {
 	return ledger.Rules{OwnFunds: m.OwnFunds, LeaveOut: m.LeaveOut, Outside: m.Outside, Reconcile: reconciles(m),
 		Neighbourhood: m.Neighbourhood, MinAmount: fixed.Units(m.MinAmount)}
 }
 
-// reconciles reports whether a session has the matching rules and the round accept of protocol 5.
+// reconciles reports whether the session uses the matching rules and accept round introduced in
+// protocol 5.
 func reconciles(m schema.PropagateManifest) bool {
 	return schema.VersionFeatures(m.Version).Reconciles
 }
@@ -109,7 +112,7 @@ func slotBits(m schema.PropagateManifest) int {
 	switch {
 	case !alerting(m):
 		return packing.SlotBits()
-	case m.Neighbourhood: // the factors are the last weights
+	case m.Neighbourhood: // alert factors replace the last step's weights
 		return packing.ScaleBits() - packing.WeightBits + factorBits + Rules(m).AlertBits()
 	}
 	return packing.ScaleBits() + Rules(m).AlertBits()
@@ -137,7 +140,7 @@ func (c Config) keyBits() int {
 	return c.Key.N.BitLen()
 }
 
-// setup holds the parameters of a session. All rounds share it, and none changes it.
+// setup holds the read-only session parameters shared by all rounds.
 type setup struct {
 	Config
 	n             int
@@ -146,12 +149,13 @@ type setup struct {
 	perCiphertext int // scores in one packed ciphertext
 	slotBits      int
 
-	// In protocol 6 these are set, like Key and Share, in a copy after the key generation.
+	// In protocol 6, these fields, Key and Share are set in a copy of the setup after key
+	// generation.
 	generated *keygen.Done
 	signs     *paillier.Signs
 }
 
-// Start returns the first round of a propagation. It returns the error of [Config.Validate].
+// Start checks config with [Config.Validate] and returns the first round of a propagation.
 func Start(config Config) (party.Round, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
@@ -166,8 +170,8 @@ func Start(config Config) (party.Round, error) {
 	return &agree{s}, err
 }
 
-// NewMachine returns the machine of a member in a propagation, or that of an auditor if the
-// identity is nil.
+// NewMachine returns a member's state machine for a propagation, or an auditor's if identity is
+// nil.
 func NewMachine(config Config, identity *party.Identity) (*party.Machine, error) {
 	if identity != nil && config.Share == nil && !config.Manifest.OwnKey() {
 		return nil, errors.New("a member needs its key share")
@@ -183,7 +187,8 @@ func NewMachine(config Config, identity *party.Identity) (*party.Machine, error)
 // accounts returns the number of the party's own accounts.
 func (s *setup) accounts() int { return len(s.Ledger.Accounts) }
 
-// packed returns the number of ciphertexts that are opened for a bank with so many accounts.
+// packedCount returns the number of packed ciphertexts for a bank with the given number of
+// accounts.
 func (s *setup) packed(accounts int) int {
 	return (s.Manifest.Opened(accounts) + s.perCiphertext - 1) / s.perCiphertext
 }
@@ -191,7 +196,7 @@ func (s *setup) packed(accounts int) int {
 // width returns the size of a ciphertext in bytes.
 func (s *setup) width() int { return s.Key.Ring().Width() }
 
-// ahead returns how many parts of scores are computed at once.
+// ahead returns the number of parts to compute concurrently in a scores round.
 func (s *setup) ahead() int {
 	if s.Workers == nil {
 		return parallel.Ahead()
@@ -199,14 +204,15 @@ func (s *setup) ahead() int {
 	return max(parallel.Ahead(), s.Workers.Capacity())
 }
 
-// randomizerStreams returns the randomness for re-randomizing. The stream of ciphertext i depends
-// on name(i), which no other ciphertext of the round may have. So a part can be computed without
-// the parts before it.
+// randomizerStreams returns a separate re-randomization stream for each ciphertext, so that parts
+// can be computed independently. Stream i is derived from name(i), which must be unique within the
+// round.
 func randomizerStreams(secrets *party.Secrets, name func(i int) int) func(i int) io.Reader {
 	return func(i int) io.Reader { return secrets.Stream(fmt.Sprintf("randomizer %d", name(i))) }
 }
 
-// unmark gives ciphertexts random Jacobi symbols, from protocol 6 on. Name is as in randomizerStreams.
+// unmark randomizes the Jacobi symbols of v, which could otherwise be used to trace ciphertexts. It
+// does nothing before protocol 6. See randomizerStreams for name.
 func (s *setup) unmark(secrets *party.Secrets, name func(i int) int, v *modular.Vector) *modular.Vector {
 	if s.signs == nil {
 		return v
@@ -214,7 +220,7 @@ func (s *setup) unmark(secrets *party.Secrets, name func(i int) int, v *modular.
 	return s.signs.Randomize(func(i int) io.Reader { return secrets.Stream(fmt.Sprintf("sign %d", name(i))) }, v)
 }
 
-// rerandomize is rerandomizeHere, with the help of the workers if there are any.
+// rerandomize is like rerandomizeLocally, but uses the workers if there are any.
 func (c Config) rerandomize(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	if c.Workers != nil {
 		return v.Mul(job.Randomizers(c.Workers, c.Key, c.Manifest.FullRandomizer, stream, v.Len()))
@@ -222,8 +228,8 @@ func (c Config) rerandomize(stream func(i int) io.Reader, v *modular.Vector) *mo
 	return c.rerandomizeHere(stream, v)
 }
 
-// rerandomizeHere multiplies every ciphertext by a fresh encryption of zero, made in this process
-// as the manifest says.
+// rerandomizeLocally multiplies every ciphertext by a fresh encryption of zero, computed in this
+// process. The manifest selects the kind of randomizer.
 func (c Config) rerandomizeHere(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	if c.Manifest.FullRandomizer {
 		return c.Key.RerandomizeFullEach(stream, v)
@@ -231,7 +237,7 @@ func (c Config) rerandomizeHere(stream func(i int) io.Reader, v *modular.Vector)
 	return c.Key.RerandomizeEach(stream, v)
 }
 
-// ownCiphertexts decodes ciphertexts that this party has encoded itself.
+// ownCiphertexts decodes ciphertexts that this party encoded. It panics if data is invalid.
 func (s *setup) ownCiphertexts(data []byte) *modular.Vector {
 	v, err := s.decode(data)
 	if err != nil {
@@ -240,7 +246,7 @@ func (s *setup) ownCiphertexts(data []byte) *modular.Vector {
 	return v
 }
 
-// residues decodes residues that have been verified.
+// residues decodes already verified values modulo N. It panics if data is invalid.
 func (s *setup) residues(data []byte) *modular.Vector {
 	v, err := s.Key.ResidueRing().Decode(data)
 	if err != nil {
@@ -249,5 +255,5 @@ func (s *setup) residues(data []byte) *modular.Vector {
 	return v
 }
 
-// decode decodes a message of ciphertexts without checking that they are units.
+// decode decodes ciphertexts without checking that they are invertible.
 func (s *setup) decode(data []byte) (*modular.Vector, error) { return s.Key.Ring().Decode(data) }

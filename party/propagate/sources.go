@@ -1,7 +1,8 @@
 package propagate
 
-// countSources finds the opened accounts whose scores could reveal foreign ones, and those whose
-// scores are withheld.
+// countSources applies min_sources to the accounts selected for opening. It marks and counts the
+// withheld accounts, and counts the remaining ones that could reveal a single foreign source's
+// score.
 func (a *agreed) countSources() {
 	least := int(a.Manifest.MinSources)
 	sources := a.Ledger.MatchedSources(a.report.Matching, max(2, least))

@@ -13,15 +13,16 @@ import (
 	"riskprop/party/parallel"
 )
 
-// tagWidth is the size of the tags of one edge in bytes: 16 for a keyed tag of period, source and
-// destination, and 16 for one that includes the amount. If the rules leave an edge out, the second
-// is zero, so that the other bank leaves it out too. For a pair in the margin it is marginTag.
+// tagWidth is the size in bytes of an edge's two 16-byte keyed tags. The pair tag covers period,
+// source and destination; the amount tag also covers the amount. The amount tag is zero if the
+// rules exclude the edge, so that the peer excludes it too, and marginTag for a margin entry.
 const tagWidth = 32
 
-// leftOut reports whether a tag of an amount says that the rules leave the edge out.
+// isLeftOut reports whether an amount tag marks its edge as excluded by the rules.
 func leftOut(tag [16]byte) bool { return tag == [16]byte{} }
 
-// marginTag replaces the tag of the amount for a pair in the margin, in protocol 5.
+// marginTag returns the amount tag of a margin entry (payments booked just outside the period),
+// from protocol 5 on.
 func marginTag() [16]byte { return [16]byte{15: 1} }
 
 // peerOf returns the member on the other side of one of the party's edges; see
@@ -29,16 +30,16 @@ func marginTag() [16]byte { return [16]byte{15: 1} }
 func (s *setup) peerOf(edge ledger.Edge) int {
 	peer, ok := s.Roster.Index(s.Ledger.Peer(edge))
 	if !ok {
-		panic("propagate: an edge of a bank that is not a member") // the ledger was read with the roster's names
+		panic("propagate: an edge of a bank that is not a member") // the ledger was read against the roster
 	}
 	return peer
 }
 
-// stride is the number of entries that a processor takes at a time.
+// stride is the batch size for parallel loops.
 const stride = 1 << 12
 
-// sharedEntries lists the entries with other banks, in the order of the ledger and of the party's
-// own tags.
+// sharedEntries returns the ledger entries to be matched with other banks. They are in ledger
+// order, like the party's own tags.
 func (s *setup) sharedEntries() shared {
 	n := s.Ledger.Entries()
 	entries, peers := make([][]uint32, n/stride+1), make([][]uint8, n/stride+1)
@@ -53,13 +54,14 @@ func (s *setup) sharedEntries() shared {
 	return shared{slices.Concat(entries...), slices.Concat(peers...)}
 }
 
-// shared are the entries of the ledger that have tags, and the member on the other side of each.
+// shared lists the ledger entries to be matched with other banks. peers[i] is the other member for
+// entries[i].
 type shared struct {
 	entries []uint32
 	peers   []uint8
 }
 
-// putTags computes the tags of entries.
+// putTags computes the tags of all.entries and writes them to own.
 func (s *setup) putTags(own tags, secrets *party.Secrets, all shared) {
 	keys := make([][32]byte, s.n)
 	for peer := range keys {
@@ -80,7 +82,7 @@ func (s *setup) putTags(own tags, secrets *party.Secrets, all shared) {
 // tagger computes the tags for one peer.
 type tagger struct {
 	*seal.Tagger
-	text []byte // holds the parts of a tag, which would otherwise be allocated one by one
+	text []byte // scratch buffer for tag inputs, reused to avoid allocations
 }
 
 func (t *tagger) part(text string) []byte {
@@ -88,7 +90,7 @@ func (t *tagger) part(text string) []byte {
 	return t.text[len(t.text)-len(text):]
 }
 
-// put writes both tags of an entry to zeroed bytes.
+// put writes both tags of edge to dst, which must be zeroed.
 func (t *tagger) put(to []byte, edge ledger.Edge, margin bool) {
 	amount := edge.Amount.Bytes()
 	t.text = binary.BigEndian.AppendUint64(append(t.text[:0], amount[:]...), uint64(edge.Period))
@@ -104,19 +106,19 @@ func (t *tagger) put(to []byte, edge ledger.Edge, margin bool) {
 	}
 }
 
-// tags are those of some entries.
+// tags holds the concatenated tags of ledger entries, tagWidth bytes per entry.
 type tags []byte
 
 func (t tags) at(i int) []byte { return t[i*tagWidth : (i+1)*tagWidth] }
 
-// listed is an entry of the ledger, with the position of its tags among the party's own.
+// taggedEntry pairs a ledger entry's index with its index in the party's own tags.
 type listed struct {
-	prefix     uint64 // of the tags, which nearly always decides the order
+	prefix     uint64 // first 8 tag bytes, which nearly always decide the sort order
 	entry, tag uint32
 }
 
-// sortedFor returns the entries with a peer in the order of their tags. That order reveals nothing
-// about the ledger, and both banks have their common pairs in it.
+// sortedFor returns the entries shared with peer, sorted by tag. This order reveals nothing about
+// the ledger, and is the same at both banks for the entries that both list.
 func (t tags) sortedFor(peer int, all shared) []listed {
 	group := parallel.Collect(len(all.entries), stride, func(from, to int, add func(listed)) {
 		for i := from; i < to; i++ {
@@ -134,7 +136,7 @@ func (t tags) sortedFor(peer int, all shared) []listed {
 	return group
 }
 
-// of returns the tags of some entries.
+// gather concatenates the tags of the entries in group.
 func (t tags) of(group []listed) []byte {
 	picked := make(tags, len(group)*tagWidth)
 	parallel.Ranges(len(group), stride, func(from, to int) {
@@ -145,16 +147,16 @@ func (t tags) of(group []listed) []byte {
 	return picked
 }
 
-// PeerCounts counts the edges between this bank and a peer, by whether both list them. An edge is
-// the sum of all transactions with the same source, destination and period.
+// PeerCounts counts the edges between this bank and a peer by matching outcome. An edge is the sum
+// of all transactions with the same source, destination and period.
 type PeerCounts struct {
 	Peer          string
-	Accounts      int // that the peer has announced; no more scores are opened for it
-	Agreed        int // both list them with the same amount
-	OnlyHere      int // the peer does not list them
-	OnlyThere     int // this party does not list them
-	AmountsDiffer int // both list them, with different amounts; protocol 4 leaves them out
-	LeftOut       int // left out by the rules of the session, as one side or both have found
+	Accounts      int // accounts announced by the peer; an upper bound on the scores opened for it
+	Agreed        int // edges that both banks list with the same amount
+	OnlyHere      int // edges that only this bank lists
+	OnlyThere     int // edges that only the peer lists
+	AmountsDiffer int // edges that both list with different amounts; protocol 4 drops these
+	LeftOut       int // edges that either bank excludes under the session's rules
 }
 
 func (c PeerCounts) String() string {
