@@ -14,14 +14,14 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Limits of what [Model.Reasons] lists.
+// Limits on the output of [Model.Reasons].
 const (
 	explainedAccounts = 10_000
-	leastContribution = 0.05 // to the log-odds
+	leastContribution = 0.05 // smallest log-odds increase that is listed
 )
 
-// behaviours maps the start of a feature's name, without its side, to the behaviour that the
-// feature shares with others. Any other feature is a behaviour of its own.
+// behaviours groups related features. It maps a feature name's prefix, ignoring the payment
+// direction, to a behaviour. Any other feature is a behaviour of its own.
 var behaviours = map[string]string{
 	"burst": behaviour.Counterparties, "amount_mean": behaviour.AmountMax, "amount_deviation": behaviour.AmountMax,
 	"reach": "reach", "time": "time", "quick": behaviour.Quick, "passed": behaviour.Passed,
@@ -36,7 +36,7 @@ func behaviourOf(feature string) string {
 	return feature
 }
 
-// featureGroup has the indices of the features of a behaviour.
+// featureGroup holds the indices of the features that describe one behaviour.
 type featureGroup struct {
 	behaviour string
 	features  []int
@@ -55,16 +55,17 @@ func groupFeatures(names []string) (groups []featureGroup) {
 	return groups
 }
 
-// contribution is how far an account's log-odds fall if the features of a behaviour are at the
-// means of their month.
+// contribution measures a behaviour's effect on an account: the drop in log-odds when the
+// behaviour's features are replaced by their monthly means.
 type contribution struct {
 	behaviour string
-	level     string // of the behaviour's first feature: "high" or "low"
+	level     string // "high" if the behaviour's first feature exceeds its mean, else "low"
 	logOdds   float64
 }
 
-// Reasons returns the content of reasons.csv: the behaviours that have raised each of the highest
-// scores, the strongest first. The scores are [Result.Sent]. docs/learning.md has the format.
+// Reasons returns the content of reasons.csv. For each top-scoring account, it lists the behaviours
+// that raised the score, strongest first. Pass [Result.Sent] as scores. See docs/learning.md for
+// the format.
 func (m *Model) Reasons(f *Features, scores []float64) []byte {
 	mean := stat.Mean(scores, nil)
 	var raised []int
@@ -87,13 +88,14 @@ func (m *Model) Reasons(f *Features, scores []float64) []byte {
 			w.Write(id, score, c.behaviour, c.level, strconv.FormatFloat(c.logOdds, 'f', 2, 64))
 		}
 	}
-	_ = w.Flush() // a buffer takes all
+	_ = w.Flush() // writing to a bytes.Buffer cannot fail
 	return text.Bytes()
 }
 
-// contributions returns those that raise an account's score, the largest first.
+// contributions returns the behaviours that raise e's log-odds by at least minContribution, largest
+// first.
 func (m *Model) contributions(e example, groups []featureGroup) (list []contribution) {
-	variants := slices.Repeat([]example{e}, len(groups)+1) // the last is the account as it is
+	variants := slices.Repeat([]example{e}, len(groups)+1) // the last variant stays unmodified
 	for i, g := range groups {
 		variants[i] = e.detached()
 		for _, j := range g.features {

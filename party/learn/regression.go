@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	clip = 6.0 // in standard deviations
+	clip = 6.0 // features are clipped to this many standard deviations
 
-	linearRidge   = 40.0 // L2 penalties
-	profileRidge  = 10.0
-	profileLength = 4.0 // Euclidean, without the constant
-	profileBias   = 1.5 // the constant
+	linearRidge   = 40.0 // L2 penalty of the regression on standardized features
+	profileRidge  = 10.0 // L2 penalty of the regression on profiles
+	profileLength = 4.0  // Euclidean norm of a profile, excluding the bias term
+	profileBias   = 1.5  // constant term appended to each profile
 )
 
-// standardised returns what the first regression sees of an account: its features in standard
-// deviations of its month, and a constant so large that the penalty hardly holds the intercept.
+// standardised returns e's input to the first regression: its features as clipped z-scores within
+// its month, then a bias term large enough that the L2 penalty barely affects the intercept.
 func (e example) standardised() []float64 {
 	return e.appendStandardised(make([]float64, 0, len(e.row)+1))
 }
@@ -33,14 +33,13 @@ func (e example) appendStandardised(x []float64) []float64 {
 	return append(x, 10)
 }
 
-// profile returns what the second regression sees of an account: how far each feature is from the
-// mean, with and without its sign. All profiles have the same length, so that no account weighs
-// more than another.
+// profile returns e's input to the second regression: each feature's signed and absolute deviation
+// from the mean. All profiles have the same norm, so that accounts carry equal weight.
 func (e example) profile() []float64 {
 	return toProfile(e.appendStandardised(make([]float64, 0, 2*len(e.row)+1)))
 }
 
-// toProfile turns standardised features into the profile, in place if they have the capacity.
+// toProfile converts standardized features to a profile, in place if the slice has enough capacity.
 func toProfile(standardised []float64) []float64 {
 	x := standardised[:len(standardised)-1]
 	for _, s := range x {
@@ -50,8 +49,8 @@ func toProfile(standardised []float64) []float64 {
 	return append(x, profileBias)
 }
 
-// regress returns the weights w of a logistic regression with the log-odds offset + w·row, and an
-// L2 penalty. Of the labels, the loss needs only the sum of the reported rows.
+// regress fits an L2-penalized logistic regression with log-odds offset + w·row, and returns w. The
+// loss depends on the labels only through reported, the sum of the reported accounts' rows.
 func regress(rows [][]float64, reported []float64, offset, ridge float64) []float64 {
 	gradient := make([]float64, len(reported))
 	problem := optimize.Problem{
@@ -69,8 +68,8 @@ func regress(rows [][]float64, reported []float64, offset, ridge float64) []floa
 		Grad: func(to, _ []float64) { copy(to, gradient) }, // the line search calls Func first
 	}
 	settings := &optimize.Settings{GradientThreshold: 0.1, MajorIterations: 200}
-	// The loss is smooth and convex. A line search fails only at the limit of precision, and the
-	// result then has the best weights so far.
+	// The error is ignored: the loss is smooth and convex, so a line search fails only at the limit
+	// of precision, and result then holds the best weights found.
 	result, _ := optimize.Minimize(problem, make([]float64, len(reported)), settings,
 		&optimize.LBFGS{Linesearcher: &optimize.MoreThuente{}})
 	return result.X
@@ -83,7 +82,7 @@ func view(examples []example, row func(example) []float64) (rows [][]float64) {
 	return rows
 }
 
-// regress fits a regression to one view of the accounts of a sample.
+// regress fits a logistic regression to s, using row to compute each account's input vector.
 func (s sample) regress(row func(example) []float64, ridge float64) []float64 {
 	rows := view(s.examples, row)
 	reported := make([]float64, len(rows[0]))

@@ -11,8 +11,8 @@ import (
 // maxScore is the highest score of an account that is not reported.
 const maxScore = 0.999999
 
-// meanShift returns the number that must be added to log-odds to give their scores a mean. It
-// returns 0 for a mean of 0.
+// meanShift returns the constant to add to logOdds so that the resulting scores have the given
+// mean. It returns 0 if mean is 0.
 func meanShift(logOdds []float64, mean float64) float64 {
 	if mean == 0 || len(logOdds) == 0 {
 		return 0
@@ -20,7 +20,7 @@ func meanShift(logOdds []float64, mean float64) float64 {
 	target := math.Log(math.Atanh(mean))
 	low, high := target-slices.Max(logOdds), target-slices.Min(logOdds)
 	scores := make([]float64, len(logOdds))
-	for range 40 { // bisection, which converges even where most of the sum is saturated
+	for range 40 { // bisection converges even when most scores are saturated
 		middle, sum := (low+high)/2, 0.0
 		parallel.Each(len(scores), batch, func(i int) { scores[i] = math.Tanh(math.Exp(logOdds[i] + middle)) })
 		for _, score := range scores {
@@ -35,8 +35,8 @@ func meanShift(logOdds []float64, mean float64) float64 {
 	return low
 }
 
-// ScaleAccounts returns an accounts.csv with its own scores scaled to a mean. It is a [Pipeline] for
-// a bank that does not learn, and needs no payments. It is exported for riskprop's own commands.
+// ScaleAccounts returns accounts.csv with its scores scaled to the given mean. It replaces
+// [Pipeline] for a bank that trains no model, and needs no payments.
 func ScaleAccounts(accounts ledger.Input, bank string, mean float64) ([]byte, error) {
 	l, err := ledger.ReadAccounts(accounts, bank)
 	if err != nil {
@@ -46,7 +46,8 @@ func ScaleAccounts(accounts ledger.Input, bank string, mean float64) ([]byte, er
 	return l.RescoreSent(accounts, scores, sent)
 }
 
-// scaleOwn scales the accounts' own scores so that the sent ones have a mean, unless that is 0.
+// scaleOwn scales the bank-supplied scores so that the scores sent to other banks have the given
+// mean. A mean of 0 disables scaling.
 func scaleOwn(accounts []ledger.Account, mean float64) (scores, sent []float64) {
 	for _, a := range accounts {
 		scores = append(scores, a.Score)
@@ -70,9 +71,9 @@ func scaleOwn(accounts []ledger.Account, mean float64) (scores, sent []float64) 
 
 func odds(score float64) float64 { return math.Atanh(min(score, maxScore)) }
 
-// oddsFloor returns the smoothing that is added to the odds of a bank's own scores. It grows with
-// the share of zeros, up to two thirds of the total. Without it, a rare flag would have to carry the
-// whole mean, and would reach the other banks as near certainty.
+// oddsFloor returns a smoothing term to add to the odds of bank-supplied scores. It grows with the
+// fraction of zero scores, up to two thirds of the total odds. Without it, a few flagged accounts
+// would carry the whole mean, and other banks would receive their scores as near certainty.
 func oddsFloor(scores []float64) float64 {
 	var zeros, sum float64
 	for _, x := range scores {
@@ -82,14 +83,15 @@ func oddsFloor(scores []float64) float64 {
 		}
 	}
 	if sum == 0 {
-		return 1e-9 // any value gives all accounts the mean
+		return 1e-9 // all scores are zero, so any positive value scales to the mean
 	}
 	n := float64(len(scores))
 	return max(2*(zeros/n)*(sum/n), math.SmallestNonzeroFloat64)
 }
 
-// withoutMarks returns the accounts without the score 1 by which a bank has marked its reports. A
-// mark that would be sent becomes the median of the other scores. The reported ids are sorted.
+// withoutMarks returns accounts with the score 1, which marks a reported account, replaced. If the
+// sent score is 1, it becomes the median of the unmarked sent scores; otherwise the private part is
+// dropped. reported must be sorted.
 func withoutMarks(accounts []ledger.Account, reported []string) []ledger.Account {
 	var sent []float64
 	for _, a := range accounts {
@@ -97,7 +99,7 @@ func withoutMarks(accounts []ledger.Account, reported []string) []ledger.Account
 			sent = append(sent, a.Sent())
 		}
 	}
-	if sent == nil { // equal scores show nothing
+	if sent == nil { // every account is marked, so no score stands out
 		return accounts
 	}
 	slices.Sort(sent)

@@ -5,9 +5,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Unloaded returns a stand-in for an earlier month of a [History], without accounts and values. The
-// history calls reload for the same features whenever it needs them, for one month at a time.
-// It is exported for riskprop's own commands.
+// Unloaded returns a copy of f without accounts or feature values, for use as an earlier month of a
+// [History]. The history calls reload to fetch the data on demand, one month at a time.
 func (f *Features) Unloaded(reload func(withValues bool) (*Features, error)) *Features {
 	unloaded := *f
 	unloaded.Ledger = &ledger.Ledger{Bank: f.Ledger.Bank}
@@ -16,7 +15,7 @@ func (f *Features) Unloaded(reload func(withValues bool) (*Features, error)) *Fe
 	return &unloaded
 }
 
-// Loaded undoes [Features.Unloaded]. It is exported for riskprop's own commands.
+// Loaded reloads f if it came from [Features.Unloaded], and otherwise returns f.
 func (f *Features) Loaded(withValues bool) (*Features, error) {
 	if f.reload != nil {
 		return f.reload(withValues)
@@ -24,9 +23,8 @@ func (f *Features) Loaded(withValues bool) (*Features, error) {
 	return f, nil
 }
 
-// Snapshot writes or reads what training needs of the features of some files: that is neither the
-// accounts' scores nor the warnings. A reader can stop before the values.
-// It is exported for riskprop's own commands.
+// Snapshot uses c to encode or decode the fields of f that training needs, which excludes account
+// scores and warnings. If withValues is false, it stops before the feature values.
 func (f *Features) Snapshot(c *snapshot.Codec, files ledger.Files, withValues bool) {
 	if c.Reading() {
 		f.Ledger = new(ledger.Ledger)

@@ -11,11 +11,11 @@ import (
 
 const (
 	folds   = 5
-	repeats = 3 // of the whole cross-validation, with other folds and samples
+	repeats = 3 // number of cross-validation runs, each with different folds and samples
 
-	// A member sees samples of at most these sizes, so that its cost is bounded.
+	// Sample size limits, which bound the cost of training one ensemble member.
 	mostReported = 2500
-	leastOthers  = 3600 // or 4 for each reported account
+	leastOthers  = 3600 // limit on unreported accounts; raised to 4 per reported account if that is larger
 )
 
 // Train fits a model to the reports. It may be called concurrently.
@@ -33,7 +33,7 @@ func (h *History) train(ctx context.Context, p Pipeline) (*Model, error) {
 	m.Reported = h.classes[1].size()
 	m.Trained = h.trained
 	m.repeats = make([]repeat, repeats)
-	samples := make([]sample, repeats*folds) // by member
+	samples := make([]sample, repeats*folds) // one per ensemble member
 	for r := range repeats {
 		dealer := rand.New(rand.NewPCG(p.Seed, uint64(r)))
 		m.repeats[r].Salt = h.evenSalt(dealer)
@@ -60,7 +60,7 @@ func (h *History) train(ctx context.Context, p Pipeline) (*Model, error) {
 		m.repeats[i/folds].Members[i%folds] = member{s.prior + s.offset, trees,
 			s.regress(example.standardised, linearRidge), s.regress(example.profile, profileRidge)}
 	})
-	if err := context.Cause(ctx); err != nil { // members are bounded in size, so they are not interrupted
+	if err := context.Cause(ctx); err != nil { // fitting takes bounded time, so cancellation is checked afterwards
 		return nil, err
 	}
 	m.Importance = importance(m.Features, gains, reported)
@@ -73,13 +73,14 @@ func (h *History) train(ctx context.Context, p Pipeline) (*Model, error) {
 	return m, nil
 }
 
-// newModel returns a model that knows nothing.
+// newModel returns an untrained model.
 func (h *History) newModel() *Model {
 	head := h.months[0].header(modelFormat, modelNotice)
 	return &Model{header: head, Trained: map[string]int{}, Importance: []Importance{}}
 }
 
-// evenSalt returns a salt that deals small classes evenly to the folds.
+// evenSalt searches for a hash salt that spreads the accounts of small classes evenly across the
+// folds.
 func (h *History) evenSalt(random *rand.Rand) (best uint64) {
 	const tries, counted = 200, 200
 	least := math.Inf(1)
@@ -100,17 +101,17 @@ func (h *History) evenSalt(random *rand.Rand) (best uint64) {
 	return best
 }
 
-// sample is what one member is trained on.
+// sample is the training set of one ensemble member.
 type sample struct {
 	random    *rand.Rand
 	positions []position
 	examples  []example
 	y         []float64 // 1 if reported, else 0
 	prior     float64   // log-odds of a report in the sample
-	offset    float64   // makes log-odds in the sample those among all accounts
+	offset    float64   // log-odds correction for subsampling the classes
 }
 
-// draw draws the positions of a sample from the accounts outside a fold.
+// draw fills s with the positions and labels of randomly chosen accounts outside the given fold.
 func (h *History) draw(s *sample, salt uint64, fold int) {
 	reported := min(h.classes[1].size(), mostReported)
 	for class, most := range [2]int{max(leastOthers, 4*reported), reported} {

@@ -5,19 +5,19 @@ import (
 	"slices"
 )
 
-// The settings of the trees.
+// Gradient boosting hyperparameters.
 const (
 	treeCount   = 60
 	leaves      = 6
 	rate        = 0.12
 	leafRidge   = 8.0  // L2 penalty on the value of a leaf
-	leafRows    = 8    // at least
+	leafRows    = 8    // minimum number of rows per leaf
 	treeColumns = 0.35 // share of the features that a tree may use
 	bins        = 64
 )
 
-// node is a leaf with a value, or sends a row on: to Left if its feature is at most the threshold,
-// and else to the node after that.
+// node is a decision tree node. A leaf holds a Value. An inner node sends a row to the child at
+// index Left if row[Feature] <= Threshold, and otherwise to Left+1.
 type node struct {
 	Feature   uint8   `json:"feature,omitempty"`
 	Left      uint8   `json:"left,omitempty"` // 0 in a leaf
@@ -28,7 +28,7 @@ type node struct {
 // forest is a sum of trees, boosted on the logistic loss.
 type forest [][]node
 
-// logOdds returns what the trees add to the prior.
+// logOdds returns the sum of the trees' outputs for row, excluding the prior.
 func (f forest) logOdds(row []float32) (z float64) {
 	for _, tree := range f {
 		n := &tree[0]
@@ -44,7 +44,8 @@ func (f forest) logOdds(row []float32) (z float64) {
 	return z
 }
 
-// valid reports whether every path ends in a leaf, and uses only features of a row.
+// valid reports whether every tree has a permitted size, every path ends in a leaf, and every split
+// uses a feature index below width.
 func (f forest) valid(width int) bool {
 	for _, tree := range f {
 		if len(tree) == 0 || len(tree) > 2*leaves {
@@ -73,18 +74,18 @@ func (m moments) minus(o moments) moments {
 	return moments{m.gradient - o.gradient, m.hessian - o.hessian, m.rows - o.rows}
 }
 
-// worth is twice the fall of the loss that a leaf with these rows brings.
+// score returns twice the loss reduction achieved by a leaf with moments m.
 func (m moments) worth() float64 { return m.gradient * m.gradient / (m.hessian + leafRidge) }
 
-// grower has what the trees of one forest are grown from.
+// grower holds the binned training data and working state for growing one forest.
 type grower struct {
-	cuts    [][]float32 // by feature: the upper bounds of all bins but the last
-	binned  [][]uint8   // by feature and row
+	cuts    [][]float32 // each feature's bin upper bounds, excluding the last bin
+	binned  [][]uint8   // bin numbers, indexed by feature and row
 	byRow   []moments
-	columns []int // the features of the current tree
+	columns []int // features that the current tree may use
 }
 
-// histogram has the moments of some rows by feature of the current tree, and by bin.
+// histogram holds summed moments, indexed by position in grower.columns and then by bin.
 type histogram [][bins]moments
 
 // leaf is a node that may yet be split, with its best split.
@@ -97,7 +98,7 @@ type leaf struct {
 	feature, bin int
 }
 
-// boost grows a forest, and returns the gain of its splits by feature.
+// boost trains a forest on s, and also returns each feature's total split gain.
 func boost(s sample) (f forest, gains []float64) {
 	g := newGrower(s.examples)
 	width := len(g.cuts)
@@ -121,7 +122,8 @@ func boost(s sample) (f forest, gains []float64) {
 	return f, gains
 }
 
-// grow splits the best leaf until there are enough, and adds to the gains of the features.
+// grow builds a tree by repeatedly splitting the leaf with the highest gain, up to the leaf limit.
+// It accumulates each feature's gain in gains.
 func (g *grower) grow(rows []int32, gains []float64) (tree []node, ends []leaf) {
 	tree, ends = []node{{}}, []leaf{g.leaf(0, rows, g.histogram(rows))}
 	for len(ends) < leaves {
@@ -145,7 +147,7 @@ func (g *grower) grow(rows []int32, gains []float64) (tree []node, ends []leaf) 
 			smallNode, largeNode = largeNode, smallNode
 		}
 		h := g.histogram(small)
-		for k := range h { // the larger side has the rest
+		for k := range h { // derive the larger child's histogram by subtraction
 			for bin, m := range &h[k] {
 				l.histogram[k][bin] = l.histogram[k][bin].minus(m)
 			}
@@ -156,8 +158,8 @@ func (g *grower) grow(rows []int32, gains []float64) (tree []node, ends []leaf) 
 	return tree, ends
 }
 
-// newGrower cuts each feature at its quantiles. A cut lies halfway to the next value, so that a
-// count stays on its side in a month of another length.
+// newGrower bins each feature by quantile. Boundaries lie halfway between adjacent values, so that
+// a count falls in the same bin when the month's length differs.
 func newGrower(examples []example) *grower {
 	g, column := &grower{byRow: make([]moments, len(examples))}, make([]float32, len(examples))
 	for j := range examples[0].row {
@@ -217,7 +219,7 @@ func (g *grower) leaf(node int, rows []int32, h histogram) leaf {
 	return l
 }
 
-// divide reorders the rows of a leaf by its best split, and returns both sides.
+// divide partitions l.rows in place by l's best split, and returns both sides.
 func (g *grower) divide(l leaf) (left, right []int32) {
 	n := 0
 	for at, i := range l.rows {

@@ -7,29 +7,30 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Arc is an entry of the ledger in a direction in which a score travels along it: from its Source
-// to its Destination. The bank of the destination supplies the amount, and the other one confirms
-// the pair.
+// Arc is a ledger entry oriented in the direction in which a score propagates, from Source to
+// Destination. The destination's bank supplies the amount, and the source's bank confirms the
+// account pair.
 type Arc struct {
 	Edge
-	Entry  int // see [Ledger.Entry]
+	Entry  int // index for [Ledger.Entry]
 	Effect Effect
 
 	From, To int // in a compact ledger, the [Ledger.Numbers] of Source and Destination
 }
 
-// Effect is what an arc contributes to the score of its destination.
+// Effect describes how an arc contributes to its destination's score.
 type Effect uint8
 
-// The effects.
+// Possible effects of an arc.
 const (
-	Ignored     Effect = iota // it is in neither the numerator nor the denominator
-	Counted                   // it carries the score of its source
-	Unconfirmed               // it has a weight, and a score of 0
+	Ignored     Effect = iota // excluded from the weighted mean's numerator and denominator
+	Counted                   // contributes its source's score
+	Unconfirmed               // contributes its weight, but with a score of 0
 )
 
-// directions returns in how many directions an edge carries a score: in that of the money or, with
-// Neighbourhood, in both if it is between two accounts.
+// directions returns the number of directions in which e propagates a score. By default, scores
+// follow the money. With Neighbourhood, they travel both ways between two accounts, and not along
+// other edges.
 func (r Rules) directions(e Edge) int {
 	switch {
 	case !r.Neighbourhood:
@@ -40,14 +41,16 @@ func (r Rules) directions(e Edge) int {
 	return 0
 }
 
-// joinsAccounts reports whether an edge is neither own funds nor money from outside.
+// joinsAccounts reports whether e connects two different accounts, rather than representing own
+// funds or income from non-members.
 func (e Edge) joinsAccounts() bool { return !e.FromOutside() && e.Source != e.Destination }
 
-// Arcs yields the arcs of all entries that are not Ignored, in the order of the entries. It is the
-// one view of the network that both methods compute on, in the clear and under encryption.
+// Arcs yields all arcs that are not Ignored, in entry order. Both propagation methods compute on
+// these arcs, in the clear and under encryption.
 func (l *Ledger) Arcs(m Matching) iter.Seq[Arc] { return l.ArcsOf(m, 0, l.Entries()) }
 
-// ArcsOf yields those of the entries from ≤ i < to. Two banks find the same arcs Counted.
+// ArcsOf is like [Ledger.Arcs] for the entries in [from, to). Two banks agree on which of their
+// shared arcs are Counted.
 func (l *Ledger) ArcsOf(m Matching, from, to int) iter.Seq[Arc] {
 	return func(yield func(Arc) bool) {
 		for i := from; i < to; i++ {
@@ -67,9 +70,9 @@ func (l *Ledger) ArcsOf(m Matching, from, to int) iter.Seq[Arc] {
 	}
 }
 
-// Amount returns that of entry i of a compact ledger, and whether it counts: it is not left out.
-// With [Ledger.Numbers], it reads an entry without looking up any name.
-// It is exported for riskprop's own commands.
+// Amount returns the amount of entry i of a compact ledger, and false if the entry is marked
+// LeftOut. Like [Ledger.Numbers], it avoids looking up names. It is exported for riskprop's own
+// commands.
 func (l *Ledger) Amount(i int) (amount float64, counts bool) {
 	exact := fixed.Units(l.graph.amounts[i])
 	if l.graph.amounts[i] >= isLarge {
@@ -78,7 +81,7 @@ func (l *Ledger) Amount(i int) (amount float64, counts bool) {
 	return exact.Float(), !l.graph.leftOut[i]
 }
 
-// effect returns the effect of an arc of entry i that ends at this bank, or at the other.
+// effect returns the effect of an arc of entry i. inbound is true if the arc ends at this bank.
 func (l *Ledger) effect(m Matching, i int, leftOut, inbound bool) Effect {
 	switch status := m.Status[i]; {
 	case leftOut || status == Excluded || (!l.Rules.Reconcile && status != Agreed):
@@ -101,15 +104,15 @@ func (l *Ledger) Feeds(e Edge) bool {
 	return e.Destination.Bank == l.Bank
 }
 
-// Effect returns the effect of entry i on the bank's own account or, if it feeds none, on the
-// other bank's.
+// Effect returns the effect of entry i on this bank's account or, if none of its arcs ends at this
+// bank, on the other bank's account.
 func (l *Ledger) Effect(m Matching, i int) Effect {
 	e := l.Entry(i)
 	return l.effect(m, i, e.LeftOut, l.Feeds(e))
 }
 
-// Income returns the indexes of the edges that feed the bank with an effect, in ascending order.
-// It omits those that the bank leaves out itself.
+// Income returns the ascending indexes of the edges that have an arc into this bank with the given
+// effect. It omits edges marked LeftOut.
 func (l *Ledger) Income(m Matching, effect Effect) []int {
 	return parallel.Collect(l.Len(), stride, func(from, to int, add func(int)) {
 		for i := from; i < to; i++ {
@@ -123,7 +126,8 @@ func (l *Ledger) Income(m Matching, effect Effect) []int {
 	})
 }
 
-// Unmatched returns the matching of a bank that takes its own books on trust: all entries agree.
+// Unmatched returns a Matching in which every entry is Agreed, for using the ledger without
+// comparing it with other banks.
 func (l *Ledger) Unmatched() Matching {
 	return Matching{Status: make([]Status, l.Entries())}
 }

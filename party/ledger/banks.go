@@ -11,9 +11,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Banks returns the names of a bank and of all others in its file of transactions, sorted. Rows that
-// [Read] refuses may be missing, and so are names that differ from the bank's own only in case,
-// punctuation or character width, which are typing errors.
+// Banks returns own and the other bank names in transactions, sorted. It may miss names in rows
+// that [Read] rejects. Names that differ from own only in case, punctuation or character width are
+// omitted as typos.
 func Banks(own string, transactions File) ([]string, error) {
 	return Files{Transactions: transactions}.Banks(own)
 }
@@ -22,14 +22,14 @@ func Banks(own string, transactions File) ([]string, error) {
 func (f Files) Banks(own string) ([]string, error) {
 	t, err := open(f.Transactions, []string{"bank_source", "bank_destination"}, 2)
 	if errors.Is(err, tabular.ErrEmpty) {
-		t, err = openTransactions(f.Transactions, open) // its error names all columns
+		t, err = openTransactions(f.Transactions, open) // reopen for an error that lists all required columns
 	}
 	if err != nil {
 		return nil, err
 	}
 	t.reader.Keys(tabular.Column(t.reader.Header, "id_source"), tabular.Column(t.reader.Header, "id_destination"))
 	banks := map[string]bool{own: true}
-	parse := func(t *Table, w *row) error { // the ids carry new names
+	parse := func(t *Table, w *row) error { // reuses the id fields to return unseen bank names
 		if !banks[t.Text(0)] || !banks[t.Text(1)] {
 			w.source.id, w.destination.id = t.Text(0), t.Text(1)
 		}
@@ -46,15 +46,15 @@ func (f Files) Banks(own string) ([]string, error) {
 	return slices.Sorted(maps.Keys(banks)), nil
 }
 
-// bank is a bank that the files name.
+// bank is a bank named in the input files.
 type bank struct {
 	name     string
-	member   bool          // it takes part
-	accounts idtable.Table // by id, the index in reader.endpoints
-	hasLower bool          // one of those ids may have a letter in lower case
+	member   bool          // whether the bank takes part in the session
+	accounts idtable.Table // maps account ids to indexes in reader.endpoints
+	hasLower bool          // whether any account id may contain a lower-case letter
 }
 
-// parseBank returns the bank that a column of the current row names.
+// parseBank returns the bank named in the given column of the current row.
 func (r *reader) parseBank(t *Table, column int) (*bank, error) {
 	text := t.Text(column)
 	if b, seen := r.banks[text]; seen {
@@ -66,14 +66,18 @@ func (r *reader) parseBank(t *Table, column int) (*bank, error) {
 	folded := tabular.Fold(text)
 	alike := r.members[folded]
 	member := slices.Contains(alike, text)
-	if !member && alike != nil && ((r.ledger.Rules.Reconcile && folded != "") || Column(alike, text) >= 0) {
-		return nil, t.errorf(column, "bank %s is spelled %s in the consortium: use the same spelling",
-			Quote(text), printable(alike[0]))
+	if !member && alike != nil {
+		matchesFolded := r.ledger.Rules.Reconcile && folded != ""
+		if matchesFolded || Column(alike, text) >= 0 {
+			return nil, t.errorf(column, "bank %s is spelled %s in the consortium: use the same spelling",
+				Quote(text), printable(alike[0]))
+		}
 	}
 	return &bank{name: text, member: member}, nil
 }
 
-// addBank returns the reader's bank of the same name. It adds a new one, and warns of an odd name.
+// addBank returns the known bank with b's name. If there is none, it registers b, and warns if the
+// name looks like a placeholder or typo.
 func (r *reader) addBank(t *Table, b *bank) *bank {
 	if known, seen := r.banks[b.name]; seen {
 		return known
@@ -81,7 +85,7 @@ func (r *reader) addBank(t *Table, b *bank) *bank {
 	b.name = strings.Clone(b.name)
 	r.banks[b.name] = b
 	folded, others := tabular.Fold(b.name), r.names
-	if b.member { // the members may have been taken from this file by Banks, with its typing errors
+	if b.member { // the member list may itself contain typos if Banks derived it from this file
 		others = append([]string{r.ledger.Bank}, r.members[folded]...)
 	} else if tabular.IsPlaceholder(b.name) && (r.list == nil || r.list.report) {
 		t.warn(fmt.Sprintf("bank %s is treated as a non-member", Quote(b.name)))
@@ -95,7 +99,7 @@ func (r *reader) addBank(t *Table, b *bank) *bank {
 	return b
 }
 
-// printable quotes a name only if it needs it.
+// printable returns name, quoted only if it needs escaping or truncation.
 func printable(name string) string {
 	if quoted := Quote(name); quoted != `"`+name+`"` {
 		return quoted
@@ -103,8 +107,9 @@ func printable(name string) string {
 	return name
 }
 
-// resembles reports whether two folded names are equal, or one letter or swap apart. Names that
-// differ in a digit or replace the first or last letter, like bank-a and bank-b, are a series.
+// resembles reports whether two folded names are equal, or differ by one letter or transposition.
+// Differences in a digit and substitutions of the first or last letter (bank-a, bank-b) are assumed
+// to be intentional.
 func resembles(a, b string) bool {
 	if a == b || max(len(a), len(b)) < 4 {
 		return a == b
@@ -118,5 +123,7 @@ func resembles(a, b string) bool {
 		a, b = a[:len(a)-1], b[:len(b)-1]
 	}
 	swapped := len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]
-	return !strings.ContainsFunc(a+b, isDigit) && (len(a)+len(b) == 1 || swapped || (inner && len(a) == 1 && len(b) == 1))
+	inserted := len(a)+len(b) == 1
+	replaced := inner && len(a) == 1 && len(b) == 1
+	return !strings.ContainsFunc(a+b, isDigit) && (inserted || swapped || replaced)
 }

@@ -7,21 +7,22 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Parsing a row changes nothing but the state of the text, such as its decimal mark. Few rows do,
-// and what is settled never changes. So forks of the text parse the lines ahead concurrently, and
-// their rows are taken in order. The text itself reads each line that would change its state, is no
-// row by itself, or has a value that a later state may explain. The result is the same as if it had
-// read all.
+// Rows are parsed speculatively in parallel. Parsing has no side effects except on the text
+// reader's state, such as the detected decimal mark. Few rows change that state, and a detected
+// setting is final. Copies of the reader (forks) therefore parse ahead, and their rows are consumed
+// in order. The main reader reparses any line that would change its state, is not a complete row,
+// or has a value that a later state may make valid. The result is the same as with sequential
+// parsing.
 
-// Limits of a batch. The first ones are small, since they find the state unsettled.
+// Batch size limits. Early batches are small because the file's format is still being detected.
 const (
-	firstBatch = 1 << 12 // bytes
+	firstBatch = 1 << 12 // size of the first batch in bytes
 	maxBatch   = 1 << 19
-	maxDrafts  = 1 << 13 // lines
-	pieceSize  = 1 << 8  // lines that one fork parses
+	maxDrafts  = 1 << 13 // maximum lines per batch
+	pieceSize  = 1 << 8  // lines per parallel task
 )
 
-// draft is what a fork makes of a line.
+// draft is the result of speculatively parsing one line.
 type draft[T any] struct {
 	value T
 	valid bool
@@ -31,16 +32,15 @@ type draft[T any] struct {
 type batch[T any] struct {
 	table  *Table
 	parse  func(*Table, *T) (flawless bool)
-	size   int // of the next batch
-	first  int // the line of drafts[0]
+	size   int // size of the next batch in bytes
+	first  int // line number of drafts[0]
 	text   []byte
-	starts []int // of each line in text, and one more
+	starts []int // offset of each line in text, followed by the end offset
 	drafts []draft[T]
 }
 
-// eachParsed parses the rows of a table on all processors, given the size of the first batch, and
-// calls take for them in order. It returns the errors of take, like [Table.each]. Parse must
-// overwrite the whole value.
+// eachParsed parses t's rows in parallel, starting with a batch of size bytes, and calls take for
+// each in order. It collects take's errors like [Table.each]. parse must overwrite the whole value.
 func eachParsed[T any](t *Table, size int, parse func(*Table, *T) (flawless bool), take func(*T) error) error {
 	b := &batch[T]{table: t, parse: parse, size: size}
 	var value T
@@ -56,7 +56,7 @@ func eachParsed[T any](t *Table, size int, parse func(*Table, *T) (flawless bool
 	})
 }
 
-// each is [eachParsed] for the transactions and the margin.
+// each calls [eachParsed] on a transactions or margin file.
 func (r *reader) each(t *Table, parse func(*Table, *row) error, take func(*row) error) error {
 	return eachParsed(t, r.batch, func(t *Table, w *row) bool {
 		*w = row{}
@@ -65,7 +65,8 @@ func (r *reader) each(t *Table, parse func(*Table, *row) error, take func(*row) 
 	}, take)
 }
 
-// next passes over the next line and returns its draft, or nil if the text has to read it.
+// next consumes the next line and returns its draft. If the main reader must parse the line
+// instead, next leaves it unread and returns nil.
 func (b *batch[T]) next() *draft[T] {
 	t := b.table
 	text, line := t.text.Unread()
@@ -85,7 +86,8 @@ func (b *batch[T]) next() *draft[T] {
 	return d
 }
 
-// fill replaces the drafts by those of the first lines of a text.
+// fill replaces b.drafts by parsing up to maxDrafts lines of text, and re-estimates the file's line
+// count.
 func (b *batch[T]) fill(text []byte) {
 	b.text, b.starts = text, append(b.starts[:0], 0)
 	size := 0
@@ -99,12 +101,13 @@ func (b *batch[T]) fill(text []byte) {
 	b.size = min(2*b.size, maxBatch)
 	t := b.table
 	t.likely = t.size * int64(len(b.drafts)) / int64(size+1) * 21 / 20
-	for t.likely > 64*int64(b.first+len(b.drafts)) { // the rest may be no table at all
+	// Cap the estimate, since the rest of the file may not contain rows.
+	for t.likely > 64*int64(b.first+len(b.drafts)) {
 		t.likely /= 8
 	}
 }
 
-// draft parses some of the lines with a fork.
+// draft parses the batch's lines in [from, to) using a fork of the reader.
 func (b *batch[T]) draft(from, to int) {
 	t := new(*b.table)
 	var d *draft[T]
@@ -118,8 +121,8 @@ func (b *batch[T]) draft(from, to int) {
 	}
 }
 
-// room returns the rows of a sink. If they are full, it makes room for those that the rest of the
-// file is likely to have: growing by steps would hold most of them twice.
+// reserveRows may grow a full slice to the capacity estimated for the whole file. Growing
+// incrementally would hold most rows in memory twice.
 func room[T any](rows []T, t *Table) []T {
 	if len(rows) < cap(rows) {
 		return rows
@@ -131,7 +134,8 @@ func room[T any](rows []T, t *Table) []T {
 	return rows
 }
 
-// grown returns a list with room for one more element. Unlike append, it copies on all processors.
+// growIfFull returns list with capacity for at least one more element. Unlike append, it copies in
+// parallel.
 func grown[T any](list []T) []T {
 	if len(list) < cap(list) {
 		return list

@@ -4,9 +4,9 @@ import (
 	"strings"
 )
 
-// Canonical returns an edge with the ids spelled as two banks compare them: with Reconcile, an id
-// in lower case is in upper case. The reader has merged such twins, so distinct ids stay distinct,
-// and both banks count the same number of sources on their common edges.
+// Canonical returns e with its ids in the form that banks compare: with Reconcile, lower-case ids
+// become upper case. The reader has already merged these two spellings, so distinct ids stay
+// distinct, and both banks count the same number of sources on their shared edges.
 func (r Rules) Canonical(e Edge) Edge {
 	if r.Reconcile {
 		e.Source.ID, e.Destination.ID = canonical(e.Source.ID), canonical(e.Destination.ID)
@@ -14,7 +14,8 @@ func (r Rules) Canonical(e Edge) Edge {
 	return e
 }
 
-// canonical depends on the id alone, so that no other row can change whether a pair matches.
+// canonical converts a lower-case id to upper case. It depends on id alone, so other rows cannot
+// affect whether an account pair matches.
 func canonical(id string) string {
 	if strings.ContainsFunc(id, isUpper) {
 		return id
@@ -22,8 +23,8 @@ func canonical(id string) string {
 	return twin(id)
 }
 
-// twin returns an id in the opposite case. An id in mixed case, such as a base64 pseudonym, is its
-// own twin. Only ASCII letters count, so that tags do not depend on the version of Unicode.
+// twin returns id in the opposite case. A mixed-case id, such as a base64 pseudonym, is unchanged.
+// Only ASCII letters are considered, so that matching tags do not depend on the Unicode version.
 func twin(id string) string {
 	if strings.ContainsFunc(id, isUpper) && strings.ContainsFunc(id, isLowerASCII) {
 		return id
@@ -38,8 +39,9 @@ func twin(id string) string {
 
 func isLowerASCII(r rune) bool { return 'a' <= r && r <= 'z' }
 
-// mergeTwin makes a new id an alias of its twin, if the reader knows that. A foreign account with
-// both spellings gets the canonical one, whatever the order of the rows. It returns the number, or 0.
+// mergeTwin makes id an alias of its opposite-case spelling and returns that account's number, or 0
+// if there is no such account. A foreign account seen with both spellings gets the canonical one,
+// regardless of row order.
 func (r *reader) mergeTwin(bank *bank, id string) uint32 {
 	bank.hasLower = bank.hasLower || strings.ContainsFunc(id, isLowerASCII)
 	if !bank.hasLower {

@@ -6,35 +6,36 @@ import (
 	"strings"
 )
 
-// caseHistory is what the events of one account come to. docs/outcomes.md has the rules.
+// caseHistory summarizes one account's journal events, following the rules in docs/outcomes.md.
 type caseHistory struct {
-	reports     []Event    // those that stand, one for each month, by date
-	clearing    Event      // the latest, unless an undated report follows it
-	other       Event      // the latest event that is no outcome
-	withdrawals []conflict // the clearing has withdrawn the report
-	conflicts   []conflict // it is below a report that stands, and is of the same month or undated
-	overruled   []conflict // it is about the payments of the report, in an export
+	reports     []Event    // reports not withdrawn, at most one per month, sorted by date
+	clearing    Event      // latest clearance; reset by a subsequent report if either is undated
+	other       Event      // latest event that is neither a report nor a clearance
+	withdrawals []conflict // reports withdrawn by a clearance
+	conflicts   []conflict // reports still in force despite a later clearance line (same month, or undated report)
+	overruled   []conflict // clearances that would withdraw a report if the file were not an export
 }
 
-// conflict is a report and a clearing of one account.
+// conflict pairs a report with a clearance of the same account.
 type conflict struct{ report, clearing *Event }
 
 func (e Event) month() month { return month(e.Date / 100) }
 
-// follows reports whether an event supersedes one above it.
+// supersedes reports whether e replaces above, an event on an earlier line.
 func (e Event) follows(above Event) bool { return !e.Dated() || e.Date >= above.Date }
 
-// newCaseHistory takes the indices of an account's events. It sorts those of an export, with the
-// reports last, so that all of them stand.
+// newCaseHistory summarizes one account's events, whose indices are in own. If all come from a case
+// system's export, it sorts own with the reports last, so that no report is withdrawn.
 func newCaseHistory(events []Event, own []uint32) caseHistory {
 	if len(own) == 1 || slices.ContainsFunc(own, func(i uint32) bool { return !events[i].Unordered }) {
 		return replay(events, own)
 	}
 	slices.SortFunc(own, func(i, k uint32) int { return compareRows(&events[k], &events[i]) })
-	overruled := replay(events, own).withdrawals // with the clearings last
+	overruled := replay(events, own).withdrawals // in this order, clearances follow reports
 	slices.Reverse(own)
 	h := replay(events, own)
-	h.overruled = slices.DeleteFunc(overruled, func(c conflict) bool { return c.report.Line == 0 }) // only in the copy
+	// Omit reports restored from the saved outcomes, which have no line number.
+	h.overruled = slices.DeleteFunc(overruled, func(c conflict) bool { return c.report.Line == 0 })
 	return h
 }
 
@@ -46,7 +47,7 @@ func compareRows(a, b *Event) int {
 	return cmp.Or(cmp.Compare(a.lastDay(), b.lastDay()), strings.Compare(a.Word, b.Word))
 }
 
-// lastDay returns the last date that an event is about.
+// lastDay returns the last date that e covers, using day 31 for a whole month.
 func (e Event) lastDay() Date {
 	if e.NoDay {
 		return Date(e.month())*100 + 31
@@ -54,21 +55,21 @@ func (e Event) lastDay() Date {
 	return e.Date
 }
 
-// replay applies events in the given order.
+// replay builds a caseHistory by applying the events indexed by own, in order.
 func replay(events []Event, own []uint32) (h caseHistory) {
 	reports := make(map[Date]*Event)
 	withdraw := func(date Date, clearing *Event) {
-		if report := reports[date]; report != nil && clearing.Line > 0 { // otherwise the file has lost the line
+		if report := reports[date]; report != nil && clearing.Line > 0 { // Line is 0 if no longer in the file
 			h.withdrawals = append(h.withdrawals, conflict{report, clearing})
 		}
 		delete(reports, date)
 	}
-	var listed []Date // of the reports since the last undated clearing
+	var listed []Date // dates of the reports since the last undated clearance
 	for _, i := range own {
 		switch e := &events[i]; e.Meaning {
 		case Reported:
 			if e.Dated() {
-				delete(reports, 0) // this line dates the report
+				delete(reports, 0) // a dated report replaces an undated one
 			}
 			if !e.Dated() || !h.clearing.Dated() {
 				h.clearing = Event{}
@@ -99,7 +100,7 @@ func replay(events []Event, own []uint32) (h caseHistory) {
 		}
 	}
 	h.withdrawals = slices.DeleteFunc(h.withdrawals, func(c conflict) bool { return reports[c.report.Date] != nil })
-	above := make(map[month]*Event) // standing reports
+	above := make(map[month]*Event) // reports on earlier lines that remain in force
 	for _, i := range own {
 		switch e := &events[i]; {
 		case reports[e.Date] == e:
@@ -116,7 +117,8 @@ func replay(events []Event, own []uint32) (h caseHistory) {
 	return h
 }
 
-// status returns the event that counts for the data of a month, which is 0 if it is unknown.
+// status returns the event that determines the account's status in the month covered (0 if
+// unknown).
 func (h caseHistory) status(covered month) Event {
 	own := slices.IndexFunc(h.reports, func(e Event) bool { return e.Dated() && e.month() == covered })
 	last := len(h.reports) - 1
@@ -128,7 +130,7 @@ func (h caseHistory) status(covered month) Event {
 	case h.clearing.Meaning == "":
 		return h.other
 	case h.clearing.Dated() && h.other.month() > h.clearing.month() && h.clearing.month() != covered:
-		return h.other // a new case
+		return h.other // a new case was opened after the clearance
 	}
 	return h.clearing
 }

@@ -11,10 +11,10 @@ import (
 	"riskprop/party/parallel"
 )
 
-// stride is the number of entries that a processor takes at a time.
+// stride is the number of entries per parallel task.
 const stride = 1 << 12
 
-// link is an edge whose endpoints are numbers: small, and quick to sort.
+// link is an edge with numbered endpoints, which makes it small and quick to sort.
 type link struct {
 	source, destination uint32
 	period              uint16
@@ -25,8 +25,8 @@ type link struct {
 // graph holds the entries of a compact ledger by column, without padding or pointers. It is
 // immutable, and copies of a ledger share its columns.
 type graph struct {
-	edges   int         // the entries after these are the margin
-	pairs   [][2]uint32 // see Ledger.Numbers
+	edges   int         // number of edges; the remaining entries are the margin
+	pairs   [][2]uint32 // source and destination numbers; see Ledger.Numbers
 	amounts []uint64    // in ten-thousandths, or isLarge plus an index in large
 	large   []fixed.Amount
 	periods []uint16
@@ -35,7 +35,7 @@ type graph struct {
 	digest  *cachedDigest
 }
 
-// isLarge marks the amounts that take more than 63 bits.
+// isLarge is the flag bit in graph.amounts for amounts that need more than 63 bits.
 const isLarge = 1 << 63
 
 func newGraph(edges, margin []link, others directory) graph {
@@ -83,8 +83,8 @@ func (g *graph) links() (edges, margin []link) {
 type directory struct {
 	ids     string
 	offsets []int    // the id of endpoint i is ids[offsets[i]:offsets[i+1]]
-	banks   []string // ascending
-	ends    []int    // by bank: the index after its last endpoint
+	banks   []string // bank names, sorted
+	ends    []int    // ends[i] is the index after the last endpoint of banks[i]
 }
 
 func newDirectory(endpoints []Endpoint) directory {
@@ -157,14 +157,14 @@ func (l *Ledger) endpoint(number uint32) Endpoint {
 	return l.graph.others.at(int(number) - len(l.Accounts))
 }
 
-// Numbers returns the numbers of the endpoints of entry i of a compact ledger. The accounts in
-// Accounts have their index. The next number is that of the zero endpoint, and all others follow,
-// by bank and id.
+// Numbers returns the endpoint numbers of entry i of a compact ledger. Accounts are numbered by
+// their index in l.Accounts. The zero Endpoint comes next, then all other endpoints, sorted by bank
+// and id.
 func (l *Ledger) Numbers(i int) (source, destination int) {
 	return int(l.graph.pairs[i][0]), int(l.graph.pairs[i][1])
 }
 
-// Endpoints returns the bound of the [Ledger.Numbers] of a compact ledger.
+// Endpoints returns the number of endpoints in a compact ledger; see [Ledger.Numbers].
 func (l *Ledger) Endpoints() int { return len(l.Accounts) + len(l.graph.others.offsets) - 1 }
 
 // Compact returns the ledger if it is compact, or else a compact copy.
@@ -202,7 +202,7 @@ func (l *Ledger) Compact() *Ledger {
 	return l.with(newGraph(links[:l.Len()], links[l.Len():], newDirectory(pick(endpoints, others))))
 }
 
-// with returns a compact copy of the ledger with other entries.
+// withGraph returns a compact copy of l with its entries replaced by g.
 func (l *Ledger) with(g graph) *Ledger {
 	copied := *l
 	g.digest = &cachedDigest{owner: &copied}
@@ -213,7 +213,8 @@ func (l *Ledger) with(g graph) *Ledger {
 	return &copied
 }
 
-// inForm returns a compact ledger as it is, or else a copy in the default form.
+// inForm returns l if compact is true, and otherwise a copy with the entries expanded into Edges
+// and Margin.
 func (l *Ledger) inForm(compact bool) *Ledger {
 	if compact {
 		return l

@@ -2,16 +2,16 @@ package ledger
 
 import "slices"
 
-// Unreported returns a ranking of account ids without those that are reported already.
+// Unreported returns a copy of ranking without the accounts labelled [Reported].
 func Unreported(ranking []string, labels map[string]string) []string {
 	return slices.DeleteFunc(slices.Clone(ranking), func(id string) bool { return labels[id] == Reported })
 }
 
-// Curve says how well a ranking finds the labelled accounts: it has the precision at each of them,
-// the share of labelled accounts among all that rank as high or higher.
+// Curve measures how well a ranking finds labelled accounts. For each labelled account, it holds
+// the precision: the fraction of accounts at or above that rank that are labelled.
 type Curve []float64
 
-// NewCurve judges a ranking of account ids by the labels.
+// NewCurve computes the precision curve of ranking, a list of account ids.
 func NewCurve(ranking []string, labels map[string]string) Curve {
 	var c Curve
 	for i, id := range ranking {
@@ -22,7 +22,7 @@ func NewCurve(ranking []string, labels map[string]string) Curve {
 	return c
 }
 
-// AtFifth returns the precision of the shortest list that has a fifth of the labelled accounts.
+// AtFifth returns the precision at 20% recall. c must not be empty.
 func (c Curve) AtFifth() float64 { return c[(len(c)+4)/5-1] }
 
 // Average returns the average precision.

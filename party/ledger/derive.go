@@ -8,7 +8,7 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Without returns a ledger in which the edges with these indexes are left out.
+// Without returns a ledger in which the edges at the given indexes are marked LeftOut.
 func (l *Ledger) Without(edges []int) *Ledger {
 	if len(edges) == 0 {
 		return l
@@ -29,7 +29,8 @@ func (l *Ledger) Without(edges []int) *Ledger {
 	return &copied
 }
 
-// AtLeast returns a ledger with a higher [Rules.MinAmount]. The margin has no amounts, and stays.
+// AtLeast returns a copy of l with [Rules.MinAmount] raised to amount. Margin entries have no
+// amounts and are unaffected.
 func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
 	c := l.Compact()
 	edges, margin := c.graph.links()
@@ -40,8 +41,8 @@ func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
 	return c.inForm(l.graph != nil)
 }
 
-// leaveOutSmall applies [Rules.MinAmount], given the number of the zero endpoint. It returns how
-// many edges that leaves out.
+// leaveOutSmall excludes edges between accounts that are below [Rules.MinAmount], and returns how
+// many it excluded. outside is the zero endpoint's number.
 func (r Rules) leaveOutSmall(edges []link, outside uint32) (count int) {
 	for i, k := range edges {
 		if k.amount.Compare(r.MinAmount) < 0 && !k.leftOut && k.source != outside && k.source != k.destination {
@@ -52,8 +53,8 @@ func (r Rules) leaveOutSmall(edges []link, outside uint32) (count int) {
 	return count
 }
 
-// OnePeriod returns a ledger in which the edges of all periods are added up in period 0. It has no
-// margin. Apply a minimum amount afterwards, with [Ledger.AtLeast].
+// OnePeriod returns a ledger with all periods summed into period 0 and no margin, or l itself if it
+// has one period. Apply a minimum amount afterwards, with [Ledger.AtLeast].
 func (l *Ledger) OnePeriod() *Ledger {
 	if l.Periods() == 1 {
 		return l
@@ -71,7 +72,7 @@ func (l *Ledger) OnePeriod() *Ledger {
 	return c.with(newGraph(edges, nil, c.graph.others)).inForm(l.graph != nil)
 }
 
-// ReadOnePeriod is like [Files.Read], and adds up all periods before it applies a minimum amount.
+// ReadOnePeriod is like [Files.Read], but merges all periods before applying the minimum amount.
 func (f Files) ReadOnePeriod(rules Rules, bank string, banks []string) (*Ledger, error) {
 	least := rules.MinAmount
 	compact := rules.Compact
@@ -83,7 +84,7 @@ func (f Files) ReadOnePeriod(rules Rules, bank string, banks []string) (*Ledger,
 	return l.OnePeriod().AtLeast(least).inForm(compact), nil
 }
 
-// CheckPeriods returns an error if the ledger has more periods than its method takes.
+// CheckPeriods returns an error if l has more periods than its propagation method supports.
 func (l *Ledger) CheckPeriods() error {
 	if l.Rules.Neighbourhood && l.Periods() > 1 {
 		return fmt.Errorf("%s has payments in period %d, but the neighbourhood method needs a single period: "+

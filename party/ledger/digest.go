@@ -11,8 +11,8 @@ import (
 	"riskprop/party/parallel"
 )
 
-// cachedDigest is the digest of a compact ledger. A copy of the ledger may have been changed, so it
-// holds for the owner alone.
+// cachedDigest caches a compact ledger's digest. It is valid only for owner, because copies of the
+// ledger may have been modified.
 type cachedDigest struct {
 	owner *Ledger
 	once  sync.Once
@@ -20,7 +20,7 @@ type cachedDigest struct {
 }
 
 // Digest returns the SHA-256 of an injective encoding of the bank, its accounts, edges and margin.
-// It does not depend on how the files are written. A compact ledger computes it once.
+// It is independent of the input files' formatting. A compact ledger caches the result.
 func (l *Ledger) Digest() [32]byte {
 	if l.graph == nil || l.graph.digest.owner != l {
 		return l.digest()
@@ -32,7 +32,7 @@ func (l *Ledger) Digest() [32]byte {
 
 func (l *Ledger) digest() [32]byte {
 	h := sha256.New()
-	if l.HasPrivate() { // no other encoding begins so
+	if l.HasPrivate() { // a distinct prefix keeps the encoding injective
 		h.Write(appendText(nil, "riskprop sent scores 1"))
 		hashList(h, len(l.Accounts), func(b []byte, i int) []byte {
 			return binary.BigEndian.AppendUint64(b, math.Float64bits(l.Accounts[i].Sent()))
@@ -53,7 +53,7 @@ func (l *Ledger) digest() [32]byte {
 func hashList(h hash.Hash, n int, encode func(b []byte, i int) []byte) {
 	const piece, ahead = 1024, 8
 	h.Write(binary.BigEndian.AppendUint64(nil, uint64(n)))
-	var buffers [ahead + 1][]byte // one is hashed while the others are filled
+	var buffers [ahead + 1][]byte // one buffer is hashed while the others are filled
 	for _, encoded := range parallel.Ordered((n+piece-1)/piece, ahead, func(k int) []byte {
 		from, to := k*piece, min(n, (k+1)*piece)
 		b := encode(buffers[k%len(buffers)][:0], from)

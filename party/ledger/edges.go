@@ -1,6 +1,6 @@
 package ledger
 
-// addEdge is the sink that keeps the rows that count in a score.
+// addEdge is the sink that collects the rows needed for scoring in r.rows.
 func (r *reader) addEdge(t *Table, w *row) {
 	rules, counts := &r.ledger.Rules, &r.ledger.Counts
 	switch {
@@ -21,12 +21,12 @@ func (r *reader) addEdge(t *Table, w *row) {
 	switch {
 	case w.form == funds && !rules.OwnFunds:
 		return
-	case k.leftOut && k.source == k.destination: // or else the account's own funds would go with it
+	case k.leftOut && k.source == k.destination: // keeping this row would also exclude the account's own funds
 		return
 	case !w.source.member:
 		counts.FromOutside++
 		k.source = 0
-		if !rules.Outside || k.leftOut { // nobody else lists it, so it need not be an edge
+		if !rules.Outside || k.leftOut { // no other member lists this row, so matching does not need it
 			return
 		}
 	}

@@ -7,17 +7,16 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Escape returns text for a CSV cell that is safe in spreadsheets and terminals. Text that could be
-// taken for a formula, or has control or direction characters, gets a leading apostrophe, and such
-// characters are spelled as \u{1B}. [Rows] restores the text.
+// Escape makes text safe as a CSV cell in spreadsheets and terminals. Text that resembles a formula
+// or contains control or bidirectional characters gets a leading apostrophe, and such characters
+// are escaped, as in \u{1B}. [Rows] restores the text.
 func Escape(text string) string { return tabular.Escape(text) }
 
-// Unescape undoes Escape. Other texts stay as they are.
+// Unescape reverses [Escape]. Text that is not escaped is returned unchanged.
 func Unescape(text string) string { return tabular.Unescape(text) }
 
-// Quote returns a text from a file in quotes, for a message: with unprintable characters escaped,
-// and cut after 40 characters.
-// It is exported for riskprop's own commands.
+// Quote quotes text for use in a message, escaping unprintable characters and truncating it to 40
+// characters.
 func Quote(text string) string {
 	const limit = 40
 	if runes := []rune(text[:min(len(text), 4*limit+1)]); len(runes) > limit {
@@ -27,7 +26,6 @@ func Quote(text string) string {
 }
 
 // QuoteAll quotes the first 20 names for a message, and says how many more there are.
-// It is exported for riskprop's own commands.
 func QuoteAll(names []string) string {
 	const limit = 20
 	var quoted []string

@@ -5,7 +5,8 @@ import (
 	"io"
 )
 
-// File is the content of a file and the name that errors cite, such as "data/alice/accounts.csv".
+// File is an in-memory file. Its Name, such as "data/alice/accounts.csv", appears in error
+// messages.
 type File struct {
 	Name string
 	Data []byte
@@ -18,22 +19,23 @@ func (f File) Open() (string, *io.SectionReader) {
 
 // Input is a file that need not be in memory.
 type Input interface {
-	// Open returns the name that errors cite, and a new reader of the content. A file is read several
-	// times, so reading must fail if it has changed, and must keep failing after an error.
+	// Open returns the name to use in errors, and a new reader for the content. A file is read
+	// several times, so reads must fail if it has changed, and must keep failing after an error.
 	Open() (name string, content *io.SectionReader)
 }
 
 // Files are the input files of a bank. Margin may be nil, and is read only with [Rules.Reconcile].
 type Files struct{ Accounts, Transactions, Margin Input }
 
-// startOf returns the first bytes of a file. An error is ignored: it comes again when that is read.
+// startOf returns up to size bytes from the start of f. Errors are ignored because they recur on
+// the next read.
 func startOf(f Input, size int64) []byte {
 	_, content := f.Open()
 	data, _ := io.ReadAll(io.LimitReader(content, size))
 	return data
 }
 
-// textOf returns the content of a file without a byte order mark of UTF-8.
+// textOf returns f's content without any leading UTF-8 byte order mark.
 func textOf(f Input) *io.SectionReader {
 	const mark = "\ufeff"
 	_, content := f.Open()

@@ -1,6 +1,6 @@
 package ledger
 
-// This file says whether data fit the terms of a session. Its messages name no account.
+// This file checks a ledger against a session's terms. Its messages contain no account ids.
 
 import (
 	"fmt"
@@ -8,12 +8,12 @@ import (
 	"slices"
 )
 
-// month is a month as the number YYYYMM. It is 0 for what is none.
+// month is a calendar month encoded as YYYYMM, or 0 if unknown or invalid.
 type month uint32
 
 func (m month) String() string { return fmt.Sprintf("%04d-%02d", m/100, m%100) }
 
-// name is String, but empty for an unknown month.
+// name is like String, but returns "" for an unknown month.
 func (m month) name() string {
 	if m == 0 {
 		return ""
@@ -27,7 +27,7 @@ func (l *Ledger) Month() string { return l.month().name() }
 // monthOf returns the month of a date in ISO form.
 func monthOf(date string) month { return month(parseDate(date) / 100) }
 
-// covered returns the month that a text such as 2026-11 names.
+// parseMonth parses text as YYYY-MM, returning 0 if it is invalid.
 func covered(text string) month {
 	if len(text) != len("2026-11") {
 		return 0
@@ -35,10 +35,10 @@ func covered(text string) month {
 	return monthOf(text + "-01")
 }
 
-// CheckMonth returns an error if covers is a month, such as 2026-11, and the transactions are of
-// another one. Their month is the last that has more than half as many rows as the fullest, so
-// earlier months and a few stray rows do not matter. Data without dates pass, and so do those in
-// which too few dates can be read to tell; see [Ledger.SessionWarnings].
+// CheckMonth returns an error if covers names a month, such as 2026-11, and the transactions belong
+// to another. Their month is the latest one with more than half as many rows as the busiest, so
+// earlier months and a few stray rows do not matter. The check passes if there are no dates, or too
+// few readable ones; see [Ledger.SessionWarnings].
 func (l *Ledger) CheckMonth(covers string) error {
 	found := l.month()
 	wanted := covered(covers)
@@ -63,8 +63,8 @@ func (l *Ledger) month() month {
 	return found
 }
 
-// SessionWarnings say why the data may not fit the ledger's rules, or the month that covers names.
-// With Reconcile, they include ids that have been written as numbers, such as 4100123.0.
+// SessionWarnings returns warnings about data that may not match the ledger's rules or the month
+// named by covers. With Reconcile, it also flags ids formatted as numbers, such as 4100123.0.
 func (l *Ledger) SessionWarnings(covers string) []string {
 	list := slices.Clone(l.idWarnings)
 	if rows := l.months[0]; rows > 0 && covered(covers) != 0 {
@@ -78,7 +78,7 @@ func (l *Ledger) SessionWarnings(covers string) []string {
 	return list
 }
 
-// mostlySmall reports whether the minimum amount leaves out most edges between accounts.
+// mostlySmall reports whether [Rules.MinAmount] excludes most edges between accounts.
 func (l *Ledger) mostlySmall() bool {
 	excess := l.Counts.Small
 	for i := 0; i < l.Len() && excess > 0; i++ {

@@ -7,16 +7,16 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Hubs are the accounts of a ledger that have more counterparties than [Rules.HubLimit]. The zero
-// value has none. It is exported for riskprop's own commands.
+// Hubs is the set of accounts with more counterparties than [Rules.HubLimit]. The zero value is
+// empty.
 type Hubs struct {
-	Counterparties map[int]int // their numbers, by the index of the hub
+	Counterparties map[int]int // number of counterparties, keyed by the hub's account index
 
 	limit uint32
 }
 
-// Factor returns what the g of an account is multiplied by: √(limit/k) for a hub with k
-// counterparties, and otherwise 1. It has the same bits on every processor.
+// Factor returns the multiplier for an account's neighbourhood risk g: √(limit/k) for a hub with k
+// counterparties, and otherwise 1. The result is bit-identical on every processor.
 func (h Hubs) Factor(account int) float64 {
 	if k, isHub := h.Counterparties[account]; isHub {
 		return math.Sqrt(float64(h.limit) / float64(k))
@@ -24,13 +24,14 @@ func (h Hubs) Factor(account int) float64 {
 	return 1
 }
 
-// Damp returns the g of an account, given the value that a propagation has computed for it.
+// Damp returns an account's neighbourhood risk g: its propagated value multiplied by [Hubs.Factor].
 func (h Hubs) Damp(account int, value float64) float64 {
 	return float64(h.Factor(account) * value) // the conversion prevents a fused multiply-add
 }
 
-// Hubs finds the hubs. The counterparties of an account are the distinct other accounts with which
-// it has an edge that is not left out. After a matching, call [Ledger.Without] first.
+// Hubs finds the accounts with more counterparties than [Rules.HubLimit]. It counts distinct other
+// accounts, ignoring edges marked LeftOut. If the ledger has been matched, call [Ledger.Without]
+// first.
 func (l *Ledger) Hubs() Hubs {
 	if l.Rules.HubLimit == 0 || !l.Rules.Neighbourhood {
 		return Hubs{}
@@ -54,7 +55,7 @@ func (l *Ledger) Hubs() Hubs {
 			ends = append(ends, l.graph.pairs[i][:]...)
 		}
 		slices.Sort(ends)
-		if k := len(slices.Compact(ends)) - 1; uint32(k) > hubs.limit { // one of the ends is the account
+		if k := len(slices.Compact(ends)) - 1; uint32(k) > hubs.limit { // subtract 1 for the account itself
 			hubs.Counterparties[int(account)] = k
 		}
 	}

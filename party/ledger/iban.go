@@ -9,7 +9,7 @@ import (
 	"golang.org/x/text/width"
 )
 
-// ibanLengths has the countries of the IBAN registry, each followed by the length of its IBANs.
+// ibanLengths lists the country codes in the IBAN registry, each followed by its IBAN length.
 const ibanLengths = "AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28 CH21 CR22 CY28 CZ24 DE22 " +
 	"DJ27 DK18 DO28 EE20 EG29 ES24 FI18 FK18 FO18 FR27 GB22 GE22 GI23 GL18 GR27 GT28 HN28 HR21 HU28 IE22 IL23 IQ23 " +
 	"IS26 IT27 JO30 KW30 KZ20 LB28 LC32 LI21 LT20 LU20 LV21 LY25 MC27 MD24 ME22 MK19 MN20 MR27 MT31 MU30 NI28 NL18 " +
@@ -19,9 +19,10 @@ const ibanLengths = "AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28
 // NormalizeID returns an IBAN in its electronic form: upper case, without separators or an "IBAN"
 // prefix. Any other id, such as NL-ALICE-0017 or a case-sensitive hash, is returned unchanged.
 //
-// An IBAN has two letters, two digits, and two of these three: the length for its country, a valid
-// checksum, and a typical look (spaces, the prefix, or only digits after the bank code). So test data
-// with made-up check digits is normalised too.
+// An id is treated as an IBAN if it starts with two letters and two digits, and has at least two
+// of: the right length for its country, a valid checksum, and typical formatting (spaces, the
+// prefix, or only digits after the bank code). Test data with made-up check digits is therefore
+// normalized too.
 func NormalizeID(id string) string {
 	if len(id) < 15 || !mayChange(id) {
 		return id
@@ -29,15 +30,17 @@ func NormalizeID(id string) string {
 	return compactIBAN(id)
 }
 
-// mayChange rules out the usual ids: those that begin unlike an IBAN, and those in electronic form.
+// mayChange is a fast check for NormalizeID. It returns false for ids that do not start like an
+// IBAN or are already in electronic form.
 func mayChange(id string) bool {
 	if strings.EqualFold(id[:4], "IBAN") {
 		return true
 	}
-	seen := 0 // letters and digits
+	seen := 0 // number of letters and digits seen
 	for _, c := range id {
 		letter := isUpper(c) || isLowerASCII(c)
-		if seen == 4 || c > unicode.MaxASCII || (seen == 1 && (c == 'B' || c == 'b')) { // perhaps I.B.A.N.
+		maybePrefix := seen == 1 && (c == 'B' || c == 'b') // id may start with "I.B.A.N."
+		if seen == 4 || c > unicode.MaxASCII || maybePrefix {
 			break
 		}
 		if (letter && seen >= 2) || (isDigit(c) && seen < 2) {
@@ -55,7 +58,7 @@ func mayChange(id string) bool {
 	return false
 }
 
-// compactIBAN is the general path of NormalizeID.
+// compactIBAN is the slow path of NormalizeID.
 func compactIBAN(id string) string {
 	compact := make([]byte, 0, 40)
 	spaced, punctuated := false, false
@@ -81,13 +84,14 @@ func compactIBAN(id string) string {
 	}
 	registered := strings.Contains(ibanLengths, iban[:2]+strconv.Itoa(len(iban)))
 	typical := prefixed || (!punctuated && (spaced || !strings.ContainsFunc(iban[8:], isUpper)))
-	if (registered && typical) || ((registered || typical) && validChecksum(iban)) {
+	both, either := registered && typical, registered || typical
+	if both || (either && validChecksum(iban)) {
 		return strings.Clone(iban)
 	}
 	return id
 }
 
-// validChecksum applies ISO 7064 MOD 97-10.
+// validChecksum reports whether iban passes the ISO 7064 MOD 97-10 check.
 func validChecksum(iban string) bool {
 	var rest rune
 	for _, c := range iban[4:] + iban[:4] {

@@ -6,15 +6,15 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Rounded says what is wrong with an id for which [IsRounded] returns true.
+// Rounded is the error text for an id for which [IsRounded] returns true.
 const Rounded = "a spreadsheet has rounded this account number: export the file again, without opening it in one"
 
 const digits = "0123456789"
 
-// consistsOf reports whether a text has at least one character, and only those of a set.
+// consistsOf reports whether text is non-empty and contains only characters in set.
 func consistsOf(text, set string) bool { return text != "" && strings.Trim(text, set) == "" }
 
-// fractionOf returns the digits after the mark of a decimal number, or nothing for other text.
+// fractionOf returns the digits after the decimal mark, or "" if text is not a decimal number.
 func fractionOf(text string) string {
 	rest := strings.TrimLeft(strings.TrimPrefix(text, "-"), digits)
 	if rest == "" || !consistsOf(rest[:1], ".,") || !consistsOf(rest[1:], digits) {
@@ -23,18 +23,23 @@ func fractionOf(text string) string {
 	return rest[1:]
 }
 
-// isRefused reports whether an id is a number as spreadsheets round it, such as 1.23457E+15. The
-// reader refuses no other form, since stored data with one must still open.
+// isSpreadsheetRounded reports whether id is in spreadsheet scientific notation, such as
+// 1.23457E+15. The reader accepts other numeric forms, because stored data containing them must
+// remain readable.
 func isRefused(id string) bool {
 	mantissa, exponent, _ := strings.Cut(id, "E+")
 	return consistsOf(exponent, digits) && consistsOf(mantissa, digits+".,")
 }
 
-// IsRounded reports whether an id is a number with an exponent, such as 1.23457E+15, 4.1e+17 or
-// 8.8041277E7. An id with neither a decimal mark nor a plus, such as 12e45678, may be hexadecimal.
+// IsRounded reports whether id is a number with an exponent, such as 1.23457E+15, 4.1e+17 or
+// 8.8041277E7. It requires a decimal mark or plus sign, because an id such as 12e45678 may be
+// hexadecimal.
 func IsRounded(id string) bool {
-	if id == "" || id[0] > '9' || (!strings.Contains(id, "E") && !strings.Contains(id, "e")) ||
-		!strings.ContainsAny(id, ".,+") {
+	if id == "" || id[0] > '9' {
+		return false
+	}
+	hasExponent := strings.Contains(id, "E") || strings.Contains(id, "e")
+	if !hasExponent || !strings.ContainsAny(id, ".,+") {
 		return false
 	}
 	id = strings.ToUpper(id)
@@ -43,7 +48,7 @@ func IsRounded(id string) bool {
 		(fractionOf(mantissa) != "" && consistsOf(strings.TrimPrefix(exponent, "-"), digits))
 }
 
-// asNumber returns the cause and the remedy if an id has been written as a number, or nothing.
+// numericIDWarning returns a warning if id looks like a floating-point number, and otherwise "".
 func asNumber(id string) string {
 	const remedy = ": export the ids as text, in pandas with dtype=str"
 	switch {
@@ -55,7 +60,8 @@ func asNumber(id string) string {
 	return ""
 }
 
-// warnOfID warns of a new id that may not be the account's. Protocol 4 takes all ids as they are.
+// warnOfID warns if a newly seen id looks malformed. The warnings differ in protocol 4, which uses
+// all ids verbatim.
 func (r *reader) warnOfID(t *Table, id string) {
 	switch {
 	case r.ledger.Rules.Reconcile:

@@ -13,48 +13,50 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Limits of a journal.
+// Limits on the size of a labels file.
 const (
 	maxEvents   = 2_000_000
 	maxWords    = 10_000
 	maxBadLines = 10_000
 )
 
-// JournalFormat says how a bank writes its labels. The zero value stands for the columns id, label
-// and date, the common words, and ISO dates.
+// JournalFormat describes a bank's labels file. The zero value selects the columns id, label and
+// date, the built-in label words, and ISO dates.
 type JournalFormat struct {
-	ID, Label, Date string // columns
+	ID, Label, Date string // column names
 	Encoding        string
 
-	// Words has the meanings of the bank's own words, by [FoldWord]: [Reported], [Cleared] or [Open].
+	// Words maps bank-specific labels, normalized by [FoldWord], to [Reported], [Cleared] or
+	// [Open].
 	Words map[string]string
 
-	// OutcomesOnly says that the file is a record of investigations, of any month, and no list of
-	// known launderers. Other words than outcomes then count nowhere.
+	// OutcomesOnly indicates that the file records investigations, from any month, rather than
+	// listing known launderers. Labels that are not outcomes then do not mark a launderer.
 	OutcomesOnly bool
 
-	// EveryLine gives a word such as 0 or "no" an event too, as if it were unknown.
+	// EveryLine treats negative labels such as 0 or "no" as unknown words, so that they also
+	// produce events.
 	EveryLine bool
 
-	// Dates, if set, is given the distinct values of the date column, and returns their parser.
+	// Dates, if non-nil, receives the date column's distinct values and returns a parser for them.
 	Dates func(values []string) DateParser
 }
 
-// DateParser returns a date as the number YYYYMMDD, and its layout if that had to be inferred.
-// A month has the day 0.
+// DateParser parses text into the number YYYYMMDD, with day 0 if text gives only a month. It also
+// returns the layout if that was inferred.
 type DateParser func(text string) (day uint32, inferred string, err error)
 
-// FoldWord returns the spelling in which a bank's own words are compared.
+// FoldWord normalizes a label's case and white space for comparison.
 func FoldWord(word string) string { return strings.ToLower(strings.Join(strings.Fields(word), " ")) }
 
-// The meanings of other words than outcomes.
+// Meanings of labels that are not investigation outcomes.
 const (
-	positive = "positive" // a known launderer, who need not be reported
+	positive = "positive" // a known launderer, not necessarily reported
 	unknown  = "unknown"
 )
 
-// meaning returns nothing for a word such as 0 or "no", which clears nobody: files for training have
-// it on every account that was never looked at.
+// meaning classifies a label. By default it returns "" rather than Cleared for 0, "no" and similar
+// words, because training files use them for accounts that were never investigated.
 func (f JournalFormat) meaning(word string) string {
 	switch class := tabular.ClassifyLabel(word); {
 	case f.Words[FoldWord(word)] != "":
@@ -79,33 +81,34 @@ type Event struct {
 	Word    string `json:"word"`
 	Meaning string `json:"meaning"`
 	Date    Date   `json:"date,omitempty"`
-	NoDay   bool   `json:"no_day,omitempty"` // the line gives a month, and Date is its 15th
+	NoDay   bool   `json:"no_day,omitempty"` // only a month was given; Date is the 15th of that month
 
-	// Unordered marks a row of a case system's export, whose position says nothing.
+	// Unordered marks a row from a case system's export, where row order has no meaning.
 	Unordered bool `json:"unordered,omitempty"`
 
 	Line int `json:"-"`
 }
 
-// BadDate stands for a date that cannot be read. It lies in no month, so its report does not train.
+// BadDate represents an unparsable date. It belongs to no month, so a report with this date is not
+// used for training.
 const BadDate Date = 1
 
-// Dated reports whether the event has a date that could be read.
+// Dated reports whether e has a valid date.
 func (e Event) Dated() bool { return e.Date > BadDate }
 
 // Journal is a file of labels, with any number of lines for an account.
 type Journal struct {
 	Name     string
 	Format   JournalFormat
-	Events   []Event // in the order of their lines
-	HasDates bool    // there is a date column
+	Events   []Event // in file order
+	HasDates bool    // whether the file has a date column
 	Layout   JournalLayout
 
-	BadLines Problems // these give no event
-	BadDates Problems // these do
-	Warnings []string // they may name accounts
+	BadLines Problems // invalid lines, which produce no event
+	BadDates Problems // lines with invalid dates, which still produce events
+	Warnings []string // may contain account ids
 
-	words map[string]map[string]int // lines, by meaning and word
+	words map[string]map[string]int // line counts, keyed by meaning and then by label
 }
 
 // The columns of a journal.
@@ -115,7 +118,7 @@ const (
 	journalDate
 )
 
-// ReadJournal reads as much of a file of labels as it can. See [Journal.Err] for the rest.
+// ReadJournal parses a labels file, skipping invalid lines. [Journal.Err] reports any errors.
 func ReadJournal(f File, format JournalFormat) *Journal {
 	j := &Journal{Name: f.Name, Format: format, words: make(map[string]map[string]int)}
 	f.Data = withoutFooter(f.Data)
@@ -161,22 +164,22 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 	return j
 }
 
-// isExport reports whether a case system has written the file, and not a person who adds lines. It
-// looks at no row, so that a new one never changes how the others are read.
+// isExport reports whether the file is a case system's export rather than manually maintained. It
+// ignores the data rows, so adding a row never changes how the others are read.
 func (j *Journal) isExport(t *Table) bool {
 	alertColumn := regexp.MustCompile(`^(alert|scenario|rule)(id|no|nr|number|name)?$`)
 	namesAlert := func(name string) bool { return alertColumn.MatchString(tabular.Fold(name)) }
 	return j.Format.ID+j.Format.Label+j.Format.Date != "" || slices.ContainsFunc(t.reader.Header, namesAlert)
 }
 
-// withoutFooter removes the lines of one field that end a report of Salesforce.
+// withoutFooter strips the single-field footer lines of a Salesforce report.
 func withoutFooter(text []byte) []byte {
 	footer := regexp.MustCompile(`\n("[^"\n]*"\s+)?"Copyright [^"\n]* (?i:salesforce)[^"\n]*"\s*("[^"\n]*"\s*)*$`)
 	tail := text[max(0, len(text)-2048):]
 	return text[:len(text)-len(footer.Find(tail))]
 }
 
-// interned holds one copy of each word and date, so that a line allocates neither.
+// interned deduplicates label and date strings to avoid allocating them for each line.
 type interned struct {
 	texts   []string
 	indices map[string]int
@@ -192,10 +195,10 @@ func (in *interned) index(text string) int {
 	return i
 }
 
-// Err returns the problems of the lines that give no event, or nil.
+// Err returns j.BadLines as an error, or nil if there are none.
 func (j *Journal) Err() error { return j.BadLines.err() }
 
-// DateErr returns the problems of the dates, or nil.
+// DateErr returns j.BadDates as an error, or nil if there are none.
 func (j *Journal) DateErr() error { return j.BadDates.err() }
 
 func (f JournalFormat) open(file File) (*Table, error) {
@@ -220,14 +223,16 @@ func (f JournalFormat) open(file File) (*Table, error) {
 	}
 	t.ignored = nil
 	t.reader.Keys(t.Field[journalID])
-	t.reader.IsData = func(row []string) bool { return row[t.Field[journalLabel]] == "1" } // of an account "Total"
+	// A row labelled 1 is data, even if its account is named "Total".
+	t.reader.IsData = func(row []string) bool { return row[t.Field[journalLabel]] == "1" }
 	if max(t.Field[journalID], t.Field[journalLabel]) == 1 {
 		t.reader.MinWidth = 2
 	}
 	return t, nil
 }
 
-// event returns the current row without its date. It has no meaning if the row says nothing.
+// event converts the current row to an Event without a date. Meaning is empty if the row should be
+// skipped.
 func (j *Journal) event(t *Table, word string, meanings map[string]string) (Event, error) {
 	meaning, seen := meanings[word]
 	if !seen {
@@ -266,7 +271,8 @@ func isoDate(text string) (uint32, string, error) {
 	return 0, "", errors.New("invalid date")
 }
 
-// withoutTime cuts a time such as 9:30 off a date, so that a long journal has few distinct dates.
+// withoutTime strips a time such as 9:30 from a date, to reduce the number of distinct date
+// strings.
 func withoutTime(text string) string {
 	before, _, timed := strings.Cut(text, ":")
 	at := strings.LastIndexAny(before, " T")
@@ -276,8 +282,8 @@ func withoutTime(text string) string {
 	return before[:at]
 }
 
-// addDates parses the dates of all events together, since one can show the layout of the others.
-// Until then, an event's Date is the index of its text.
+// addDates parses all event dates together, since one date can reveal the layout of the others. On
+// entry, each event's Date is an index into texts.
 func (j *Journal) addDates(t *Table, texts []string) {
 	type reading struct {
 		day      uint32

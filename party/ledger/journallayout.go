@@ -6,17 +6,16 @@ import (
 	"strings"
 )
 
-// JournalLayout is what a new line must look like to fit a file of labels. The zero value stands for
-// a new file, with the columns id, label and date.
-// It is exported for riskprop's own commands.
+// JournalLayout describes how to format lines appended to a labels file. The zero value represents
+// a new file with the columns id, label and date.
 type JournalLayout struct {
-	Text   bool // there is a file of delimited text, with a header
-	Export bool // a case system writes it; see [Event.Unordered]
+	Text   bool // the file exists and is delimited text with a header
+	Export bool // the file is a case system's export; see [Event.Unordered]
 
 	unterminated bool // the last line has no line break
 	delimiter    rune
 	width        int
-	fields       [3]int // of the id, the label and the date; -1 if there is none
+	fields       [3]int // column indexes of the id, label and date; -1 if absent
 }
 
 func (j *Journal) layoutOf(f File, t *Table) JournalLayout {
@@ -27,7 +26,8 @@ func (j *Journal) layoutOf(f File, t *Table) JournalLayout {
 // HasDates reports whether the file has a column for the date.
 func (l JournalLayout) HasDates() bool { return !l.Text || l.fields[journalDate] >= 0 }
 
-// Prefix returns what must precede new lines: the header of a new file, or a missing line break.
+// Prefix returns the text to write before appending lines: a new file's header, or a missing line
+// break.
 func (l JournalLayout) Prefix() string {
 	switch {
 	case !l.Text:
@@ -38,7 +38,7 @@ func (l JournalLayout) Prefix() string {
 	return ""
 }
 
-// Line returns a line of the file, with its line break. Its cells are protected by [Escape].
+// Line formats a newline-terminated row for the file, applying [Escape] to each cell.
 func (l JournalLayout) Line(id, label, date string) string {
 	if l.width == 0 {
 		l = JournalLayout{delimiter: ',', width: 3, fields: [3]int{journalID, journalLabel, journalDate}}
@@ -52,6 +52,6 @@ func (l JournalLayout) Line(id, label, date string) string {
 	var line strings.Builder
 	w := csv.NewWriter(&line)
 	w.Comma = l.delimiter
-	_ = w.WriteAll([][]string{cells}) // a builder does not fail
+	_ = w.WriteAll([][]string{cells}) // writing to a strings.Builder cannot fail
 	return line.String()
 }

@@ -12,70 +12,75 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Reported is the label of an account that its bank has reported already. Its initial score may say
-// so, and then it is no merit to rank it first.
+// Reported is the label of an account that its bank has already reported. Its initial score may
+// reflect that, so ranking it highly is no evidence of a good ranking.
 const Reported = "reported"
 
 // Cleared is the outcome of an investigation that found nothing.
 const Cleared = "cleared"
 
-// Open is the meaning of a word for an investigation without an outcome.
+// Open is the status of an investigation that has no outcome yet.
 const Open = "open"
 
-// ParseLabels parses a file with the columns id and label: accounts of which it is known what they
-// are, such as launderers. It leaves out accounts whose label is negative or undecided, such as 0,
-// FALSCH, cleared or pending. Any other text counts: see [Ledger.ReadLabels] for a report of that.
+// ParseLabels parses a file with the columns id and label, which identifies accounts such as known
+// launderers. It omits accounts with a negative or undecided label, such as 0, FALSCH, cleared or
+// pending. Any other label is included; [Ledger.ReadLabels] also reports how labels were
+// interpreted.
 func ParseLabels(f File) (map[string]string, error) {
 	j := ReadJournal(f, JournalFormat{})
 	return j.fold(new(Ledger), func(id string) string { return id }, nil).asWritten().ByID, j.Err()
 }
 
-// Labels are the labelled accounts of a bank, and how their file was understood.
+// Labels holds a bank's labelled accounts, and diagnostics from reading the labels file.
 type Labels struct {
-	ByID     map[string]string // as from ParseLabels
+	ByID     map[string]string // label by account id; see ParseLabels
 	Outcomes map[string]string // Reported or Cleared, for the accounts that have been investigated
-	Summary  string            // for the user: which labels were counted, and which not
-	Warnings []string          // for the user: unknown words and skipped lines
-	Notices  []string          // for the top of a report
-	Layout   JournalLayout     // for the lines that a report offers
+	Summary  string            // tells the user how each label was interpreted
+	Warnings []string          // user-facing warnings, such as unknown words and skipped lines
+	Notices  []string          // messages shown at the top of a report
+	Layout   JournalLayout     // format of the new label lines that a report generates
 
-	// Words and Dates are those of the line that gives each account its label or outcome.
+	// Words and Dates hold the label text and date of the line that determines each account's
+	// status.
 	Words map[string]string
 	Dates map[string]Date
-	NoDay map[string]bool // see [Event.NoDay]
+	NoDay map[string]bool // whether the date gives only a month; see [Event.NoDay]
 
-	// Reports has a date for each month that an account was reported for, whatever its outcome is
-	// today. The date is 0 for a report without one.
+	// Reports holds one date for each month for which an account was reported, regardless of its
+	// current status. An undated report has date 0.
 	Reports map[string][]Date
 
-	// History has all clearings and standing reports in the order of their lines, by [NormalizeID].
+	// History lists each account's clearances and the reports still in force, in line order, keyed
+	// by [NormalizeID].
 	History map[string][]Outcome
 
-	labelled, found int        // accounts with a label or outcome, and those of them that the ledger has
-	strangers       []stranger // the others, unless they are about another month
+	// labelled counts the accounts with a label or outcome; found counts how many of them are in
+	// the ledger.
+	labelled, found int
+	strangers       []stranger // labelled accounts not in the ledger, unless dated in another month
 }
 
-// stranger is a labelled account that a ledger lacks.
+// unknownAccount is a labelled account that is missing from the ledger.
 type stranger struct {
 	id   string
 	line int
 }
 
-// Outcome is a report or a clearing.
+// Outcome is the result of an investigation: reported or cleared.
 type Outcome struct {
 	Reported bool `json:"reported"`
-	Date     Date `json:"date,omitempty"` // of the payments
+	Date     Date `json:"date,omitempty"` // date of the investigated payments
 }
 
 // Month returns the month of the payments, as in 2026-11, or "" if it is unknown.
 func (o Outcome) Month() string { return month(o.Date / 100).name() }
 
-// ReadLabels is like [ParseLabels], and spells each IBAN as the ledger's account does. Both
-// leave a word such as SAR as it is in ByID, where [Journal.Labels] has [Reported].
+// ReadLabels is like [ParseLabels], but uses the ledger's spelling of each IBAN. Both keep labels
+// such as SAR verbatim, whereas [Journal.Labels] replaces them with [Reported] in ByID.
 func (l *Ledger) ReadLabels(f File) (Labels, error) {
 	j := ReadJournal(f, JournalFormat{})
 	for _, word := range slices.Sorted(maps.Keys(j.words[Reported])) {
-		if tabular.Fold(word) != Reported { // the summary describes ByID
+		if tabular.Fold(word) != Reported { // keep the summary consistent with ByID
 			j.count(positive, word, j.words[Reported][word])
 			delete(j.words[Reported], word)
 		}
@@ -92,25 +97,26 @@ func (labels Labels) asWritten() Labels {
 	return labels
 }
 
-// ReadLabelDates returns the dates in the optional column date of a file of labels, by id. A month,
-// such as 2026-11, stands for its middle.
+// ReadLabelDates returns the optional date column of a labels file, keyed by account id. A month
+// such as 2026-11 is read as its 15th day.
 func (l *Ledger) ReadLabelDates(f File) (map[string]Date, error) {
 	j := ReadJournal(f, JournalFormat{})
 	return j.Labels(l).Dates, cmp.Or(j.Err(), j.DateErr())
 }
 
-// Labels returns what the events say of each account, spelled as in a ledger.
+// Labels derives each account's label from the journal's events, using l's spelling of the ids.
 func (j *Journal) Labels(l *Ledger) Labels { return j.Select(l, nil) }
 
-// Select is like Labels, but the maps have only the accounts that keep accepts, which saves most of
-// the memory. It is given each account's standing reports, and the event that gives its status.
-// The warnings are about all accounts. It is exported for riskprop's own commands.
+// Select is like [Journal.Labels], but saves memory by storing only the accounts that keep accepts.
+// keep receives each account's reports still in force and the event that determines its status.
+// Warnings cover all accounts.
 func (j *Journal) Select(l *Ledger, keep func(id string, reports []Event, status Event) bool) Labels {
 	return j.fold(l, l.speller(), keep)
 }
 
-// byAccount yields the accounts as spell has them, in the order of their first lines, with the
-// indices of their events. Its hash table holds only indices: a map would be as large as the events.
+// byAccount yields each account id, normalized by spell, with its event indices, in order of first
+// appearance. It uses a hash table of indices because a map would be as large as the events
+// themselves.
 func (j *Journal) byAccount(spell func(id string) string) iter.Seq2[string, []uint32] {
 	n := len(j.Events)
 	slots := make([]uint32, 2*n) // 1 + the index of an account's latest event
@@ -188,7 +194,8 @@ func (j *Journal) fold(l *Ledger, spell func(id string) string, keep func(string
 	return labels
 }
 
-// describeConflicts warns of the clearings that meet a report. The latest withdrawals come first.
+// describeConflicts adds warnings about clearances that withdraw or contradict a report, latest
+// withdrawals first.
 func (j *Journal) describeConflicts(labels *Labels, all caseHistory) {
 	slices.SortFunc(all.withdrawals, func(a, b conflict) int { return b.clearing.Line - a.clearing.Line })
 	withdrawn := firstFew(j, all.withdrawals, shownWithdrawals, "earlier withdrawals", func(c conflict) string {
@@ -233,7 +240,7 @@ func (labels *Labels) add(id string, e Event, outcomesOnly bool) {
 	}
 }
 
-// describe says how the words were understood.
+// describe fills in the summary and warnings that explain how the label words were interpreted.
 func (j *Journal) describe(labels *Labels) {
 	counts := func(meanings ...string) string {
 		lines := make(map[string]int)
@@ -267,7 +274,7 @@ func (j *Journal) describe(labels *Labels) {
 	}
 }
 
-// wrongIDs warns if the labels seem to have another kind of id than a ledger.
+// wrongIDs warns if the labels appear to use a different kind of account id from l.
 func (j *Journal) wrongIDs(l *Ledger, labels Labels) []string {
 	if labels.labelled < 5 || len(l.Accounts) == 0 || labels.found > 0 {
 		return nil
@@ -276,19 +283,19 @@ func (j *Journal) wrongIDs(l *Ledger, labels Labels) []string {
 		"use the account ids from the payments, not customer or case numbers", labels.labelled, j.Name)}
 }
 
-// Strangers warns of labelled accounts that a ledger lacks, unless their labels are of another
-// month.
+// Strangers returns warnings about labelled accounts missing from l, ignoring labels dated in
+// another month.
 func (j *Journal) Strangers(l *Ledger, labels Labels) []string {
 	warnings, _ := j.strangers(l, labels)
 	return warnings
 }
 
-// strangers returns the warnings of Strangers, and the same without the ids.
+// strangers implements Strangers, and also returns the warnings with account ids redacted.
 func (j *Journal) strangers(l *Ledger, labels Labels) (warnings, redacted []string) {
 	const kind = "unknown accounts"
 	const text = "%s:%d: accounts.csv has no account %s: fix the id, or, if the account is closed, " +
 		"give a date in a month in which it was active"
-	if labels.labelled == 0 && len(labels.Words) > 0 { // the caller has built them
+	if labels.labelled == 0 && len(labels.Words) > 0 { // caller-constructed Labels are missing the unexported fields
 		labels = j.Labels(l)
 	}
 	warnings = firstFew(j, labels.strangers, shown, kind, func(s stranger) string {
@@ -301,10 +308,9 @@ func (j *Journal) strangers(l *Ledger, labels Labels) (warnings, redacted []stri
 	return slices.Concat(wrong, warnings), slices.Concat(wrong, redacted)
 }
 
-// Doubts returns [Journal.Strangers], and warns of dates after both the ledger's month and now,
-// which is a day such as 2026-11-03. The notices say the same for a stored page, without the ids:
-// a former customer must not outlast its months there.
-// It is exported for riskprop's own commands.
+// Doubts returns the warnings from [Journal.Strangers], plus warnings about dates later than both
+// l's month and now (YYYY-MM-DD). notices repeats them without account ids, so that stored pages do
+// not retain a former customer's id beyond the months in which it was active.
 func (j *Journal) Doubts(l *Ledger, labels Labels, now string) (warnings, notices []string) {
 	covered, today := l.month(), parseDate(now)
 	var future []int
@@ -321,10 +327,11 @@ func (j *Journal) Doubts(l *Ledger, labels Labels, now string) (warnings, notice
 	return append(warnings, lines...), append(notices, lines...)
 }
 
-// The most warnings of one kind.
+// Limits on the number of warnings of one kind.
 const shown, shownWithdrawals = 5, 10_000
 
-// firstFew describes the first findings of one kind, and counts the rest.
+// firstFew formats the first limit findings and appends a count of the rest. A single extra finding
+// is shown in full.
 func firstFew[T any](j *Journal, findings []T, limit int, kind string, describe func(T) string) (warnings []string) {
 	for i, finding := range findings {
 		if i == limit && len(findings) > limit+1 {
@@ -337,7 +344,7 @@ func firstFew[T any](j *Journal, findings []T, limit int, kind string, describe 
 
 // speller returns a function that maps any spelling of an account's id to the ledger's.
 func (l *Ledger) speller() func(id string) string {
-	spelled := make(map[string]string) // a ledger of protocol 4 has ids as they were written
+	spelled := make(map[string]string) // normalized id to original; protocol 4 ledgers keep ids verbatim
 	if !l.Rules.Reconcile {
 		for _, a := range l.Accounts {
 			if normal := NormalizeID(a.ID); normal != a.ID {
@@ -357,8 +364,7 @@ func (l *Ledger) speller() func(id string) string {
 	}
 }
 
-// QuoteCounts lists the most frequent labels for a message, with their numbers of accounts.
-// It is exported for riskprop's own commands.
+// QuoteCounts formats the 20 most frequent labels and their counts for a message.
 func QuoteCounts(accounts map[string]int) string {
 	const limit = 20
 	labels := slices.Sorted(maps.Keys(accounts))

@@ -1,39 +1,40 @@
-// Package ledger reads what one bank brings to a propagation, its accounts with their initial
-// scores and its transactions, from two CSV files. It also formats and parses the resulting scores.
-// It does not use the file system: a [File] is the content and the name that errors cite.
+// Package ledger reads one bank's input to a propagation from two CSV files: its accounts with
+// their initial scores, and its transactions. It also formats and parses the resulting scores. It
+// does not use the file system: a [File] holds the content, and a name for error messages.
 //
 // # Files
 //
-// The accounts file has the columns id and risk_score and a line for each account of the bank. An
-// id has at most 100 characters and is unique within the bank. A score is from 0 to 1. The column
-// own_funds is optional: money that the account did not get by a transaction, above all cash. It
-// counts in period 0. So is private_score: the whole score, if risk_score is only the part of it that
-// may reach other banks.
+// The accounts file has the columns id and risk_score, and one line per account. An id has at most
+// 100 characters and is unique within the bank. Scores range from 0 to 1. The optional column
+// own_funds is money not received through a transaction, mainly cash, and is assigned to period 0.
+// The optional column private_score is the full score, when risk_score is only the part that may
+// reach other banks.
 //
 // The transactions file has the columns id_source, bank_source, id_destination, bank_destination,
-// amount and, optionally, period, which is 0 by default, and kind, such as "wages". It has a line
-// for each transaction with an account of the bank on at least one side. A transaction between two
-// banks is in the files of both. An optional column currency must be the same in all lines. The
-// other bank may be one that does not take part. A line without a source has own funds of the
-// destination in a period. The optional columns day, count and date change no score: they are for
-// [Payments], and the last also for [Ledger.CheckMonth].
+// amount and, optionally, period (default 0) and kind (such as "wages"). It has one line per
+// transaction involving an account of the bank, so a transaction between two banks appears in both
+// banks' files. The other bank may be a non-member. The optional column currency must be the same
+// in all lines. A line without a source records the destination's own funds for a period. The
+// optional columns day, count and date do not affect scores: [Payments] uses them, and
+// [Ledger.CheckMonth] uses date.
 //
 // The optional margin file has the same columns. It lists payments with other banks that were
-// booked shortly before or after their line's period. They confirm pairs and carry no weight.
+// booked shortly before or after the period given on their line. They confirm account pairs during
+// matching, but carry no weight in the scores.
 //
 // Columns are found by their names in the header, in any order, and in upper or lower case. Other
 // columns are ignored with a warning. docs/formats.md lists the accepted forms.
 //
 // # Rules
 //
-// PROTOCOL.md, section 3, has the rules; see also [Rules]. All transactions with the same source,
-// destination and period are added up to one [Edge]. If a source of the bank has no score, its
-// transactions are left out with a warning. If a destination of the bank has no score, that is an
+// See PROTOCOL.md, section 3, and [Rules]. Transactions with the same source, destination and
+// period are summed into one [Edge]. If a source account at this bank has no score, its
+// transactions are omitted with a warning. A destination account at this bank without a score is an
 // error.
 //
-// Errors have the form "NAME:LINE: column X: what to do". If several rows of a file are wrong,
-// [Read] returns [Problems], which has the first ones and the number of all. Errors quote at most
-// 40 characters of a value, since they end up on terminals and in logs.
+// Errors have the form "NAME:LINE: column X: what to do". If several rows are invalid, [Read]
+// returns [Problems], which holds the first few errors and the total count. Errors quote at most 40
+// characters of a value, since they end up on terminals and in logs.
 //
 // A Ledger is sorted. Files with the same content give equal ledgers with equal digests, whatever
 // their order, quoting, or splitting of amounts.
@@ -41,8 +42,9 @@
 // # Large ledgers
 //
 // A ledger has one of two forms. By default its edges are in the fields Edges and Margin, at 96
-// bytes each. A compact one, see [Rules.Compact], holds them as numbers in 19 bytes, and these
-// fields are nil. All functions take both forms, and [Ledger.All] and [Ledger.Entry] read both.
+// bytes each. A compact ledger (see [Rules.Compact]) packs each edge into 19 bytes and leaves these
+// fields nil. Functions accept both forms unless documented otherwise; [Ledger.All] and
+// [Ledger.Entry] read either.
 //
 // A program needs [Files], [File], [Input], [Rules], [Ledger], [Score] and [Labels]. The rest is
 // exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
@@ -59,7 +61,7 @@ import (
 const (
 	// MaxPeriod is the highest period of a transaction; the lowest is 0.
 	MaxPeriod = 9999
-	// MaxID is the length of the longest account id, in characters.
+	// MaxID is the maximum length of an account id, in characters.
 	MaxID = 100
 )
 
@@ -71,11 +73,11 @@ type Account struct {
 	// Private is the part of Score that stays in the bank, from 0 to Score. Only the rest is propagated
 	// to other banks. See [Account.Raised].
 	Private float64
-	sent    float64 // Score - Private without the rounding error, which would mark the account
+	sent    float64 // exact Score - Private; a rounding error would reveal that there is a private part
 }
 
-// Raised returns the account with a whole score that is at least [Account.Sent]. What it sends stays
-// the same, bit for bit.
+// Raised returns a copy of a with its full score set to score, which must be at least
+// [Account.Sent]. The sent score stays bit-identical.
 func (a Account) Raised(score float64) Account {
 	if score == a.Score {
 		return a
@@ -91,7 +93,7 @@ func (a Account) Sent() float64 {
 	return a.Score - a.Private
 }
 
-// HasPrivate reports whether a part of any initial score stays in the bank.
+// HasPrivate reports whether any account's initial score has a private part.
 func (l *Ledger) HasPrivate() bool {
 	return slices.ContainsFunc(l.Accounts, func(a Account) bool { return a.Private > 0 })
 }
@@ -111,55 +113,57 @@ func (e Endpoint) Compare(o Endpoint) int {
 // Edge is the sum of all transactions from one account to another in one period. Edges are
 // comparable with ==.
 //
-// Own funds are an edge from the account to itself. Income from banks that do not take part has no
-// source.
+// Own funds are an edge from the account to itself. Income from non-member banks has a zero Source.
 type Edge struct {
 	Period              int
 	Source, Destination Endpoint
 	Amount              fixed.Amount
-	LeftOut             bool // the rules leave out one of its transactions (with Reconcile, all), or it is too small
+	// LeftOut is set if the edge is below the minimum amount, or if the rules exclude any of its
+	// transactions (with Reconcile, all of them).
+	LeftOut bool
 }
 
-// FromOutside reports whether the money came from banks that do not take part.
+// FromOutside reports whether the money came from non-member banks.
 func (e Edge) FromOutside() bool { return e.Source == Endpoint{} }
 
-// Ledger is what one bank brings to a propagation, as returned by [Read].
+// Ledger is one bank's input to a propagation, as returned by [Read].
 type Ledger struct {
 	Bank     string
 	Rules    Rules     // not part of the digest
 	Accounts []Account // sorted by id; ids are unique
-	Edges    []Edge    // sorted by period, destination and source; every own source and destination is in Accounts
+	Edges    []Edge    // sorted by period, destination and source; endpoints at this bank are in Accounts
 	Counts   Counts    // not part of the digest
 	Warnings []string  // for the user; not part of the digest
 
-	// Margin has the pairs with other members that were booked just outside a period. It is sorted
-	// like Edges and has none of their pairs. Amounts are zero, and own sources are in Accounts.
+	// Margin lists account pairs shared with other members whose payments were booked just outside
+	// a period. It is sorted like Edges and disjoint from it. Amounts are zero, and sources at this
+	// bank are in Accounts.
 	Margin []Edge
 
 	Payments *Payments // nil without Rules.Itemize; not part of the digest
 
-	learnable bool // see TakePayments
+	learnable bool // whether Payments can be reused for training; see TakePayments
 
-	graph *graph // in a compact ledger, in place of Edges and Margin
+	graph *graph // replaces Edges and Margin in a compact ledger
 
-	idWarnings []string      // see SessionWarnings
-	months     map[month]int // rows of the transactions by their dates; 0: unreadable. Not part of the digest
-	datedFile  string        // the name of their file
+	idWarnings []string      // warnings about ids formatted as numbers; see SessionWarnings
+	months     map[month]int // transaction rows per month (key 0: invalid dates); not part of the digest
+	datedFile  string        // name of the transactions file
 }
 
-// Counts says what was read and does not count, or counts in another way.
+// Counts tallies the input that was excluded or treated specially.
 type Counts struct {
-	Unscored    int // own accounts without a score that have paid others; these transactions do not count
-	LeftOut     int // transactions of kinds that the rules leave out
-	FromOutside int // transactions from banks that do not take part
-	ToOutside   int // transactions to such banks, which never count
-	OwnFunds    int // rows with money that did not come by a transaction
-	Repeated    int // transactions that are like another one: the same accounts, period and amount; none from outside
-	Small       int // edges that are left out for being below the minimum amount
+	Unscored    int // paying accounts at this bank that have no score; their transactions are omitted
+	LeftOut     int // transactions whose kind the rules exclude
+	FromOutside int // transactions from non-member banks
+	ToOutside   int // transactions to non-member banks, which are always omitted
+	OwnFunds    int // rows with money not received through a transaction
+	Repeated    int // duplicate transactions (same accounts, period and amount), except from non-members
+	Small       int // edges excluded for being below the minimum amount
 }
 
-// Peer returns the bank on the other side of an edge. For an edge within the bank, and for income
-// from banks that do not take part, that is the bank itself.
+// Peer returns the bank on the other side of e. For internal edges and income from non-members, it
+// returns this bank.
 func (l *Ledger) Peer(e Edge) string {
 	if e.Source.Bank == l.Bank || e.FromOutside() {
 		return e.Destination.Bank
@@ -175,7 +179,7 @@ func (l *Ledger) Periods() int {
 	return l.Entry(l.Len()-1).Period + 1
 }
 
-// Period returns the indexes first ≤ i < end of the edges of a period.
+// Period returns the index range [first, end) of the edges in period.
 func (l *Ledger) Period(period int) (first, end int) {
 	search := func(period int) int {
 		return sort.Search(l.Len(), func(i int) bool { return l.Entry(i).Period >= period })
