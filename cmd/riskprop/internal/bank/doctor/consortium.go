@@ -6,7 +6,8 @@ import (
 	"riskprop/schema"
 )
 
-// checkConsortium reads the file on which all parties have agreed.
+// checkConsortium loads the consortium file or invitation and reports its fingerprint and
+// thresholds.
 func (c *checker) checkConsortium() {
 	path := c.party.Consortium
 	consortium, err := config.Load(path, config.ParseConsortium)
@@ -15,7 +16,7 @@ func (c *checker) checkConsortium() {
 		return
 	}
 	c.consortium, c.roster = consortium, consortium.Roster()
-	v := consortium.Invitation // the key consortium may name one too
+	v := consortium.Invitation // the consortium setting may also point to an invitation
 	if v == nil {
 		c.describeConsortium()
 		return
@@ -34,7 +35,8 @@ func (c *checker) checkConsortium() {
 	}
 }
 
-// describeConsortium reports on a consortium file, whose threshold is only a default.
+// describeConsortium reports a consortium file's fingerprint and threshold. The session's
+// threshold, if known, overrides the file's.
 func (c *checker) describeConsortium() {
 	threshold, caveat := c.sessionThreshold(), ""
 	if threshold == 0 {
@@ -45,17 +47,18 @@ func (c *checker) describeConsortium() {
 		c.party.Consortium, threshold+1, human.List(c.roster.Names()), c.consortium.Fingerprint(), caveat)
 }
 
-// sessionThreshold returns the threshold of the session's key, or 0 if no session file tells it.
+// sessionThreshold returns the key threshold of the --session file, or 0 if it is unknown.
 func (c *checker) sessionThreshold() int {
 	session, err := config.LoadSession(c.session)
-	if err != nil || session.Kind != schema.Propagate { // checkData reports that
+	if err != nil || session.Kind != schema.Propagate { // checkData reports an unusable session file
 		return 0
 	}
-	manifest, _ := session.PropagateManifest(c.consortium, [32]byte{}) // zero after an error
+	manifest, _ := session.PropagateManifest(c.consortium, [32]byte{}) // on error, the manifest is zero
 	return int(manifest.Threshold)
 }
 
-// checkOtherKeys names the months in which the accepted invitation gives the party other keys.
+// checkOtherKeys reports the months for which the accepted invitation lists this party with keys
+// other than its own.
 func (c *checker) checkOtherKeys() {
 	if c.party.Invitation == nil {
 		return

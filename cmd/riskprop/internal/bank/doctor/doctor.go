@@ -1,23 +1,22 @@
-// Package doctor checks everything that a party needs, and says how to correct what is wrong.
+// Package doctor checks a party's setup and suggests how to fix each problem.
 //
-// It goes from the party's own files to the way to each server, and then to the log:
+// It checks the local files first, then the connection to each server, then the log:
 //
 //   - doctor.go runs the checks and writes their findings.
 //   - files.go checks the configuration, the identity, the data, and the folders for results and keys.
-//   - consortium.go states the fingerprint, the thresholds, and months with other keys.
+//   - consortium.go reports the fingerprint, the thresholds, and months with mismatched keys.
 //   - workers.go checks the workers and their server.
 //   - server.go checks address, TLS and account at each server, and the servers' monitoring.
 //   - log.go checks the log: what the party may write and read there, and its clock.
-//   - months.go chooses that log, and checks last month's and the bank's past sessions.
-//   - line.go times the line, and reads the latest records.
+//   - months.go selects that log, and checks last month's log and the bank's past sessions.
+//   - line.go measures upload speed and reads the latest records.
 //   - operator.go checks what only the operator sees: account limits, streams and replicas.
 //
-// A check is left out if it needs something that an earlier one found to be missing. So the first
-// failure is the one to correct first.
+// A check is skipped if a prerequisite has failed, so the first failure should be fixed first.
 //
-// A run writes at most two records to the log: an abort and a part, in a session of its own that
-// nobody else joins. It tries nothing that is forbidden, since the servers would report that as an
-// attack.
+// An invocation writes at most two probe records to the log, a signed note and a part, in a new
+// session that nobody else joins. It attempts no forbidden operations, since the servers would
+// report them as an attack.
 package doctor
 
 import (
@@ -36,10 +35,10 @@ import (
 	"riskprop/schema"
 )
 
-// timeout is how long a single step may take.
+// timeout is the base time limit for one step of a check.
 const timeout = 5 * time.Second
 
-// Options name the party to check.
+// Options holds the flags of the doctor command.
 type Options struct {
 	Config  string `required:"" placeholder:"FILE" help:"Configuration of a member, the auditor or the operator."`
 	Session string `placeholder:"FILE" help:"Session file that selects the data to check, if the data path contains MONTH (default: the latest month)."`
@@ -53,15 +52,15 @@ const (
 	verdictOK      verdict = "ok"
 	verdictWarning verdict = "warning"
 	verdictFailed  verdict = "FAILED"
-	verdictUnknown verdict = "unknown" // it could not be checked
+	verdictUnknown verdict = "unknown" // the check could not be completed
 )
 
-// finding is what a check has found.
+// finding is one entry in the report.
 type finding struct {
 	Check   string  `json:"check"`
 	Verdict verdict `json:"verdict"`
 	Detail  string  `json:"detail"`
-	Remedy  string  `json:"remedy,omitempty"` // for a warning or a failure
+	Remedy  string  `json:"remedy,omitempty"` // suggested fix for a warning or failure
 }
 
 // Report is the JSON object that [Options.Run] writes.
@@ -78,26 +77,26 @@ type Report struct {
 	Thresholds  []config.MonthlyThreshold `json:"thresholds,omitempty"`
 }
 
-// checker runs the checks of one party. Its last fields are nil until a check has found them in
-// order.
+// checker runs the checks for one party. The fields from party onwards are zero until a check has
+// loaded them successfully.
 type checker struct {
 	Report
 	ui      *ui.UI
 	logger  zerolog.Logger
 	now     func() time.Time
 	config  string // path of the party's configuration
-	session string // path of a propagation's file; may be empty
+	session string // path of the --session file; may be empty
 	timeout time.Duration
-	free    func(path string) (int64, error) // bytes on the disk that has the path
+	free    func(path string) (int64, error) // returns the free bytes on the disk holding path
 
 	party      *config.Party
 	consortium *config.Consortium
 	roster     *schema.Roster
-	id         *config.Identity // as the consortium lists it
-	results    int64            // what the results of a run take, in bytes; 0: unknown
+	id         *config.Identity // set only if its keys match the consortium's
+	results    int64            // estimated bytes for one run's results; 0 if unknown
 }
 
-// Run checks everything that a party needs. It returns an error if a check has failed.
+// Run checks the party's setup and prints the findings. It returns an error if any check fails.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	c := &checker{
 		ui:      u,
@@ -118,7 +117,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	return context.Cause(ctx)
 }
 
-// checkAll runs all checks for which the party has what they need.
+// checkAll runs every check whose prerequisites are met.
 func (c *checker) checkAll(ctx context.Context) {
 	c.checkClock()
 	if !c.checkConfiguration() {
@@ -139,13 +138,13 @@ func (c *checker) checkAll(ctx context.Context) {
 		c.checkWorkers(ctx)
 	}
 	servers := c.checkServers(ctx)
-	c.checkMonitors(ctx) // a server that refuses writes makes the log look damaged
+	c.checkMonitors(ctx) // before checkLog: a server that refuses writes makes the log look damaged
 	if len(servers) > 0 && c.id != nil && c.consortium != nil {
 		c.checkLog(ctx, servers)
 	}
 }
 
-// add keeps a finding and writes it.
+// add records a finding and prints it.
 func (c *checker) add(v verdict, check, remedy, format string, args ...any) {
 	f := finding{check, v, fmt.Sprintf(format, args...), remedy}
 	c.Findings = append(c.Findings, f)
@@ -177,7 +176,7 @@ func (c *checker) fail(check, remedy, format string, args ...any) {
 	c.add(verdictFailed, check, remedy, format, args...)
 }
 
-// report adds the findings for an error. remedy is for errors that do not bring their own.
+// report converts err into findings. remedy is the fallback for errors with no specific remedy.
 func (c *checker) report(check, remedy string, err error) {
 	problem, known := errors.AsType[*jet.Problem](err)
 	joined, several := err.(interface{ Unwrap() []error })
@@ -200,10 +199,11 @@ func (c *checker) report(check, remedy string, err error) {
 	}
 }
 
-// checkClock checks that the local clock was set at all. checkSkew compares it with the log's.
+// checkClock checks that the system time is plausible. checkSkew later compares it with the log's
+// clock.
 func (c *checker) checkClock() {
 	now := c.now().UTC()
-	released := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // nothing runs before the first release
+	released := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // earlier times predate the first release
 	if now.Before(released) || now.Year() > 2200 {
 		c.fail("clock", "set the system clock, preferably with NTP: certificates and deadlines depend on it",
 			"the system time is %s", now.Format(human.Time))

@@ -34,8 +34,8 @@ func (c *checker) checkConfiguration() bool {
 	return true
 }
 
-// checkIdentity reads the identity, and the passphrase file if there is one. It compares the keys
-// with those that the consortium lists.
+// checkIdentity loads the identity and any configured passphrase, and verifies the identity's keys
+// against the consortium.
 func (c *checker) checkIdentity(ctx context.Context) {
 	if !c.party.Passphrase.Asked() {
 		passphrase, err := c.party.Passphrase.Read(ctx)
@@ -73,7 +73,7 @@ func (c *checker) checkIdentity(ctx context.Context) {
 		c.party.Identity, id.Role, id.Name)
 }
 
-// checkKnown reports whether an identity is the party's, with the keys that the consortium lists.
+// checkKnown reports whether id belongs to this party and has the keys that the consortium lists.
 func (c *checker) checkKnown(id *config.Identity) bool {
 	if id.Name != c.party.Name {
 		c.fail("identity", "set identity in the configuration to this party's file",
@@ -96,7 +96,7 @@ func (c *checker) checkKnown(id *config.Identity) bool {
 	return true
 }
 
-// checkData reads the accounts and transactions.
+// checkData validates the bank's accounts and transactions.
 func (c *checker) checkData() {
 	const remedy = "set data in the configuration to the folder with " +
 		config.AccountsFile + " and " + config.TransactionsFile
@@ -153,7 +153,7 @@ func (c *checker) checkData() {
 	c.checkCeiling(covers, len(l.Accounts))
 	if err := l.CheckMonth(covers); err != nil {
 		report := c.fail
-		if c.session == "" { // the folder's month need not be what its session covers
+		if c.session == "" { // the month was only guessed from the folder's path
 			report = c.warn
 		}
 		report("data", "replace the files, or specify the session file with --session", "%v", err)
@@ -170,15 +170,15 @@ func (c *checker) checkData() {
 	c.ok("data", "%s)", text)
 }
 
-// checkCeiling compares the bank's accounts with max_accounts of the session, or else of the
-// invitation for the month of the data.
+// checkCeiling checks the number of accounts against max_accounts, taken from the session file or
+// else from the invitation's terms for month.
 func (c *checker) checkCeiling(month string, accounts int) {
 	const remedy = "all members must have the new max_accounts: see docs/invitations.md"
 	session, err := config.LoadSession(c.session)
 	report := c.fail
 	if c.session == "" && c.party.Invitation != nil {
 		session, _, err = c.party.Invitation.Month(month)
-		report = c.warn // that month may be over
+		report = c.warn // only a warning, since the month may be over
 	}
 	if err != nil {
 		return
@@ -192,8 +192,8 @@ func (c *checker) checkCeiling(month string, accounts int) {
 	}
 }
 
-// dataDir returns the folder with the data of the session and what that covers, or the folder of
-// the latest month and that month.
+// dataDir returns the data folder to check and the period it covers. Without --session, it uses the
+// latest month.
 func (c *checker) dataDir() (dir, covers string, err error) {
 	if c.session == "" {
 		dir, err = c.party.LatestDataDir()
@@ -216,8 +216,8 @@ func (c *checker) dataDir() (dir, covers string, err error) {
 	return dir, manifest.Covers, err
 }
 
-// checkScores checks that results can be written, that there is room for them, and that other users
-// cannot read them.
+// checkScores checks that the results folder is writable, is protected from other users and has
+// enough free space.
 func (c *checker) checkScores() {
 	if c.party.Scores == "" {
 		c.fail("scores", "set scores in the configuration to the folder for the results", "no folder is configured")
@@ -235,7 +235,7 @@ func (c *checker) checkScores() {
 	}
 	at := c.party.Scores
 	free, err := c.free(at)
-	for errors.Is(err, fs.ErrNotExist) && at != filepath.Dir(at) { // it will be made
+	for errors.Is(err, fs.ErrNotExist) && at != filepath.Dir(at) { // not created yet, so try its parent
 		at = filepath.Dir(at)
 		free, err = c.free(at)
 	}
@@ -246,7 +246,8 @@ func (c *checker) checkScores() {
 	}
 }
 
-// checkState checks that the party can write down which log it has written to.
+// checkState checks that the state folder is writable. The party records there which log it has
+// written to.
 func (c *checker) checkState() {
 	err := disk.Output{Dir: c.party.State, Private: true, Shared: true}.Check(c.party.Name + "-doctor.watermark")
 	if err != nil {
@@ -263,7 +264,7 @@ func (c *checker) checkKeys(ctx context.Context) {
 	c.checkPrivate("keys", c.party.Keys)
 	shares, err := filepath.Glob(c.party.ShareFile("*"))
 	if err != nil || c.roster == nil {
-		return // the folder's name is a pattern, or the missing consortium was reported before
+		return // the path is an invalid glob, or the missing consortium was already reported
 	}
 	for _, path := range shares {
 		c.checkShare(ctx, path)
@@ -284,7 +285,7 @@ func (c *checker) checkShare(ctx context.Context, path string) {
 	}
 	passphrase, err := c.party.Passphrase.Read(ctx)
 	if err != nil {
-		return // reported before
+		return // checkIdentity already reported this error
 	}
 	defer clear(passphrase)
 	share, err := config.ReadKeyShare(path, passphrase, c.roster)
@@ -309,14 +310,14 @@ func (c *checker) checkMetrics() {
 			"%v", err)
 		return
 	}
-	_ = listener.Close() // nothing was sent
+	_ = listener.Close() // unused, so a close error loses no data
 	c.ok("metrics", "%s is free", c.party.Metrics)
 }
 
-// hasModes is false where a file's mode does not say who has access to it.
+// hasModes reports whether file mode bits determine access on this platform.
 const hasModes = runtime.GOOS != "windows"
 
-// checkPrivate checks that only its owner can open a folder. The folder need not exist yet.
+// checkPrivate checks that folder is accessible only to its owner. It need not exist yet.
 func (c *checker) checkPrivate(check, folder string) {
 	info, err := os.Stat(folder)
 	switch {
@@ -345,7 +346,7 @@ func (c *checker) checkPrivate(check, folder string) {
 	c.ok(check, "only its owner can open %s (files: %d)", folder, len(entries))
 }
 
-// writableByOthers reports whether other users than the owner can put files into a folder.
+// writableByOthers reports whether folder is group- or world-writable.
 func writableByOthers(folder string) bool {
 	info, err := os.Stat(folder)
 	return err == nil && info.Mode().Perm()&0o022 != 0

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	latestHeads = 64      // how many heads checkLatest follows
-	minProgress = 8 << 10 // bytes; heartbeats and retries stay below that
-	slowLine    = 0.5     // Mbit/s
+	latestHeads = 64      // number of recent heads that checkLatest examines
+	minProgress = 8 << 10 // bytes that count as progress; more than heartbeats and retries produce
+	slowLine    = 0.5     // upload rate in Mbit/s below which checkLine warns
 
 	findDamage = "ask the operator to run riskprop log check, which identifies the damaged server and how to repair it"
 )
@@ -46,10 +46,10 @@ func (c *checker) checkServer(server string, connection *jet.Conn) bool {
 	return c.Failed == failed
 }
 
-// line is a log whose Tail takes as long as the line needs, but gives up when no data arrive.
+// watchedLog wraps a log so that Tail tolerates a slow connection but fails if the transfer stalls.
 type line struct {
 	*jet.Log
-	reader     *jet.Log // for Tail: it retries for longer
+	reader     *jet.Log // handle with a longer retry period, used by Tail
 	connection *jet.Conn
 	idle       time.Duration
 }
@@ -80,7 +80,7 @@ func (l *line) Tail(ctx context.Context, after uint64, filter string,
 	defer running.Wait()
 	defer cancel(nil)
 	running.Go(func() { cancel(l.stalled(ctx)) })
-	limit := 8 * l.idle // data can also keep arriving without a new head among them
+	limit := 8 * l.idle // timeout for when data keeps arriving but contains no new head
 	circling := time.AfterFunc(limit, func() {
 		cancel(fmt.Errorf("the server has sent only duplicate heads for %v", limit))
 	})
@@ -95,7 +95,8 @@ func (l *line) Tail(ctx context.Context, after uint64, filter string,
 	return err
 }
 
-// stalled waits until the reader makes no progress, and returns why.
+// waitForStall blocks until the reader stops making progress or finds damage, or ctx is done. It
+// returns the cause.
 func (l *line) stalled(ctx context.Context) error {
 	received, moved := l.connection.Stats().InBytes, time.Now()
 	for ticks := time.Tick(100 * time.Millisecond); ; {
@@ -117,7 +118,7 @@ func (l *line) stalled(ctx context.Context) error {
 	}
 }
 
-// checkLine times the upload of a full part.
+// checkLine measures upload speed by sending a maximum-size part.
 func (c *checker) checkLine(ctx context.Context, l *line) {
 	const remedy = "check the network between this machine and the servers: sessions need 1 Mbit/s or more"
 	ctx, cancel := context.WithTimeout(ctx, 4*c.timeout)
@@ -137,10 +138,10 @@ func (c *checker) checkLine(ctx context.Context, l *line) {
 	}
 }
 
-// checkLatest reads the latest heads from their senders' streams, and the parts that they list for
-// this party, until the timeout. A server reports a damaged record as absent. Broadcasts of a key
-// generation or of protocol 6 count only after it has moved on, since their senders may withhold
-// them.
+// checkLatest looks for damaged records, which a server reports as missing. Until the timeout, it
+// fetches the latest heads from their senders' streams, along with the parts they list for this
+// party. In a key generation or protocol 6, senders may withhold broadcasts, so these are checked
+// only once the session has reached a later round.
 func (l *logCheck) checkLatest(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
@@ -148,7 +149,7 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 		_, err := l.log.Get(ctx, subject)
 		return errors.Is(err, bus.ErrNone)
 	}
-	reached := make(map[string]int) // by session: the highest round
+	reached := make(map[string]int) // highest round seen in each session
 	for _, head := range slices.Backward(l.latest) {
 		event, err := schema.Open(head.Subject, head.Data, l.roster)
 		if err != nil {
@@ -174,7 +175,7 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 				continue
 			}
 			time.Sleep(500 * time.Millisecond)
-			if absent(subject) { // a replica may lag behind
+			if absent(subject) { // second try, in case a replica was lagging
 				l.fail("store", findDamage,
 					"the server cannot read %s, which its sender has signed: a store may be damaged", subject)
 				return

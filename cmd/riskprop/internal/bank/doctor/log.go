@@ -18,36 +18,36 @@ import (
 	"riskprop/schema"
 )
 
-// logCheck checks the log for a member or the auditor. A member writes its probes in a session of
-// its own.
+// logCheck checks the log for a member or the auditor. A member writes a test record, the probe, in
+// a new session.
 type logCheck struct {
 	*checker
 	log    bus.Log
 	rights func(context.Context) (rights, error)
-	slot   schema.Slot // of the record
-	data   []byte      // the record, a note; nil for an auditor, who signs nothing
+	slot   schema.Slot // the probe's slot
+	data   []byte      // the probe, a signed note; nil for the auditor, who signs nothing
 
-	members       []string        // that must have streams
-	before, after time.Time       // the local time before the record was written, and after it was read
-	own           bus.Record      // the record as the log delivers it
-	peers         map[string]peer // the latest valid head of every other member
-	latest        []bus.Record    // the last heads on the log
+	members       []string        // members that must have streams on this log
+	before, after time.Time       // local times before writing the probe and after reading it back
+	own           bus.Record      // the probe as read back from the log
+	peers         map[string]peer // details from each other member's latest round 0 head
+	latest        []bus.Record    // most recent heads on the log
 }
 
-// peer is what a member's head tells about its program.
+// peer describes another member's setup, as inferred from one of its heads.
 type peer struct {
 	at       time.Time
-	software string // as the member says itself
+	software string // self-reported riskprop version
 	differs  string // how its consortium differs from this party's, if that can be seen
 }
 
-// rights are what a server permits; see jet.Rights.
+// rights describes the permissions that a server grants; see jet.Rights.
 type rights interface {
 	MayWrite(subject string) bool
 	MayRead(subject string) bool
 }
 
-// checkLog checks the log, through the servers that admit the party.
+// checkLog connects to servers, which have accepted the party's login, and checks the log.
 func (c *checker) checkLog(ctx context.Context, servers []string) {
 	credentials, err := client.Credentials(c.party, c.id)
 	if err != nil {
@@ -97,8 +97,8 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 	}
 }
 
-// checkOwner reports whether the consortium may use a log. If the log does not answer, the later
-// checks say why.
+// checkOwner returns false if log belongs to another consortium. An unresponsive log is left for
+// later checks to diagnose.
 func (c *checker) checkOwner(ctx context.Context, log *jet.Log) bool {
 	err := log.CheckOwner(ctx)
 	foreign := errors.Is(err, jet.ErrOtherOwner)
@@ -108,7 +108,7 @@ func (c *checker) checkOwner(ctx context.Context, log *jet.Log) bool {
 	return !foreign
 }
 
-// newLogCheck prepares the record.
+// newLogCheck returns a logCheck, with a signed probe if the party is a member.
 func newLogCheck(c *checker, log bus.Log, of func(context.Context) (rights, error)) (*logCheck, error) {
 	session := client.NoteSession()
 	l := &logCheck{
@@ -128,12 +128,12 @@ func newLogCheck(c *checker, log bus.Log, of func(context.Context) (rights, erro
 	return l, err
 }
 
-// checkAll checks first what needs no record.
+// checkAll runs the log checks, starting with those that need no probe.
 func (l *logCheck) checkAll(ctx context.Context) {
 	if !l.checkAnswers(ctx) || !l.readHeads(ctx, false) {
 		return
 	}
-	if !l.party.SharedAccount { // checkServers has said what that gives up
+	if !l.party.SharedAccount { // checkServers already warned that a shared account lacks these restrictions
 		l.checkRights(ctx)
 	}
 	if l.id.Role == config.Member && l.checkPublish(ctx) && l.readHeads(ctx, true) {
@@ -143,7 +143,8 @@ func (l *logCheck) checkAll(ctx context.Context) {
 	l.checkPeers()
 }
 
-// checkAnswers asks the streams of all members for records that do not exist.
+// checkAnswers reports whether every member's streams respond, by requesting a nonexistent record
+// from each.
 func (l *logCheck) checkAnswers(ctx context.Context) bool {
 	const remedy = "check the log name in the configuration, " +
 		"and ask the operator whether the servers are running and the log exists (riskprop log create)"
@@ -158,7 +159,8 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 		for i, slot := range []schema.Slot{head, part} {
 			if _, err := l.log.Get(ctx, slot.Subject()); !errors.Is(err, bus.ErrNone) {
 				cause := fmt.Sprint(err)
-				if strings.Contains(cause, "the server is up, but") { // jet's text repeats the finding and the remedy
+				// Shorten jet's message, which would duplicate the finding and the remedy.
+				if strings.Contains(cause, "the server is up, but") {
 					cause = "the server is up, but the stream is missing or unavailable"
 				}
 				l.fail("log", remedy, "the log %s does not respond (stream %s): %s", l.party.Log, streams[i], cause)
@@ -170,8 +172,8 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 	return true
 }
 
-// readHeads reads the heads of all sessions, up to the end of the log. With own, it goes on
-// until it has read the record of this run.
+// readHeads reads all heads on the log and reports whether it succeeded. If awaitProbe is set, it
+// also waits for this invocation's probe.
 func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
 	errCaughtUp := errors.New("everything on the log has been read")
 	order := headorder.New(l.roster)
@@ -186,7 +188,7 @@ func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
 		return nil
 	}, func() error {
 		if own && l.own.Seq == 0 {
-			return nil // a replica may lag behind
+			return nil // keep waiting, since a replica may be lagging
 		}
 		return errCaughtUp
 	})
@@ -209,10 +211,11 @@ func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
 	return false
 }
 
-// skewWarning is the difference from the log's clock that is worth a warning.
+// skewWarning is the clock skew above which checkSkew warns.
 const skewWarning = 2 * time.Second
 
-// keep keeps a record if it is that of this run, or the head of another member.
+// observe saves record if it is this invocation's probe, or updates l.peers if it is another
+// member's head.
 func (l *logCheck) keep(record bus.Record) {
 	slot, err := schema.ParseSubject(record.Subject)
 	if err != nil || !slices.Contains(l.roster.Names(), slot.From) {
@@ -221,7 +224,9 @@ func (l *logCheck) keep(record bus.Record) {
 	event, err := schema.Open(record.Subject, record.Data, l.roster)
 	switch {
 	case record.Subject == l.slot.Subject() && err == nil:
-		l.own, l.after = record, l.now() // the common stream stamps it, which can be seconds after Append
+		// Read the clock now, since the common stream may timestamp the probe seconds after Append
+		// returns.
+		l.own, l.after = record, l.now()
 	case slot.From == l.id.Name:
 	case err != nil:
 		l.peers[slot.From] = peer{record.Time, human.Unknown,
@@ -231,8 +236,8 @@ func (l *logCheck) keep(record bus.Record) {
 	}
 }
 
-// differs says how the consortium of a member differs from this party's, if the head is that of its
-// doctor.
+// describeMismatch returns a message if head is a doctor probe with a different consortium
+// fingerprint, and "" otherwise.
 func (l *logCheck) differs(head *schema.Head) string {
 	if head.Note == nil || head.Note.Topic != schema.NoteProbe || head.Note.Digest == l.consortium.Fingerprint() {
 		return ""
@@ -267,8 +272,8 @@ func (l *logCheck) checkRights(ctx context.Context) {
 	}
 }
 
-// checkPublish writes the record of this run, and then a part that no head lists: the stream of
-// parts can refuse writes while the stream of heads accepts them.
+// checkPublish writes the probe and then a part that no head lists, since the parts stream can
+// refuse writes while the heads stream accepts them.
 func (l *logCheck) checkPublish(ctx context.Context) bool {
 	l.before = l.now()
 	err := l.log.Append(ctx, l.slot.Subject(), l.data)
@@ -285,7 +290,8 @@ func (l *logCheck) checkPublish(ctx context.Context) bool {
 	return true
 }
 
-// checkRead reads the record of this run by its subject. readHeads has read it among others.
+// checkRead fetches the probe by subject, and checks that this copy and the one from readHeads
+// match the original.
 func (l *logCheck) checkRead(ctx context.Context) {
 	data, err := l.log.Get(ctx, l.slot.Subject())
 	if err == nil && (string(data) != string(l.data) || string(l.own.Data) != string(l.data)) {
@@ -298,8 +304,7 @@ func (l *logCheck) checkRead(ctx context.Context) {
 	l.ok("read", "read the record back, both by subject and among the heads of all sessions")
 }
 
-// checkSkew compares the local clock with the log's, by the time at which the log stored the
-// record.
+// checkSkew compares the local clock with the log's timestamp on the probe.
 func (l *logCheck) checkSkew() {
 	at := l.own.Time
 	if at.IsZero() {
@@ -321,7 +326,7 @@ func (l *logCheck) checkSkew() {
 	}
 }
 
-// checkPeers says when every other member last began a session or ran its doctor.
+// checkPeers reports when each other member last started a session or ran doctor.
 func (l *logCheck) checkPeers() {
 	if len(l.peers) == 0 && logspec.Several(l.party, l.now()) {
 		l.ok("peers", "no other member has written to this period's log yet")

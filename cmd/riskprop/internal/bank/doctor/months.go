@@ -14,13 +14,13 @@ import (
 
 const createLog = "ask the operator to run riskprop log create, and to keep riskprop log watch running"
 
-// months returns the last month and the current one.
+// months returns the previous and current months.
 func (c *checker) months() (last, current string) {
 	return dates.LastMonth(c.now()), dates.Month(c.now())
 }
 
-// consortiumWith returns the latest consortium, or for a bank that is leaving that of a month which
-// it may still have to run.
+// consortiumWith returns the latest consortium, unless the named bank is leaving and appears only
+// in this or last month's consortium, which it may still need for a run.
 func (c *checker) consortiumWith(name string) *config.Consortium {
 	last, current := c.months()
 	for _, one := range []*config.Consortium{c.consortium, c.consortium.Invited(current), c.consortium.Invited(last)} {
@@ -34,15 +34,16 @@ func (c *checker) consortiumWith(name string) *config.Consortium {
 	return c.consortium
 }
 
-// ownLogs returns the logs of the party's months.
+// ownLogs returns the logs for the months in which the party takes part.
 func (c *checker) ownLogs() []config.Log {
 	return slices.DeleteFunc(c.party.Logs(c.now()), func(l config.Log) bool {
 		return l.Replaced || (c.id.Role == config.Member && !slices.Contains(l.Members, c.id.Name))
 	})
 }
 
-// chooseLog selects the current month's log. A bank that is not a member of it gets its next log, or
-// else its last. The result lists the members that must have streams there.
+// chooseLog points c.party at the current month's log and returns that log. If the bank is not a
+// member there, it picks the bank's next log, or else its last. The returned Members must have
+// streams on the log.
 func (c *checker) chooseLog() config.Log {
 	logs := c.ownLogs()
 	if len(logs) == 0 {
@@ -59,7 +60,7 @@ func (c *checker) chooseLog() config.Log {
 	return logs[at]
 }
 
-// isPending reports whether a log is for later months, and does not exist yet.
+// isPending reports whether log starts in a future month and does not exist yet. If so, it warns.
 func (c *checker) isPending(ctx context.Context, handle *jet.Log, log config.Log) bool {
 	if _, current := c.months(); log.From <= current || len(c.party.Logs(c.now())) < 2 {
 		return false
@@ -72,7 +73,8 @@ func (c *checker) isPending(ctx context.Context, handle *jet.Log, log config.Log
 	return true
 }
 
-// checkLastMonth checks the log on which monthly runs next, if that is another.
+// checkLastMonth checks last month's log, which the monthly command uses next, unless that log was
+// already checked.
 func (c *checker) checkLastMonth(ctx context.Context, handle *jet.Log) {
 	last, _ := c.months()
 	name, invited := c.party.LogOf(last), c.consortium.Invited(last)
@@ -91,7 +93,8 @@ func (c *checker) checkLastMonth(ctx context.Context, handle *jet.Log) {
 	}
 }
 
-// checkForgotten warns of the repeats that wait for the bank, although it has forgotten their months.
+// checkForgotten warns if a repeat run is waiting for this bank, but the bank has deleted that
+// month with riskprop forget.
 func (c *checker) checkForgotten(ctx context.Context, handle *jet.Log) {
 	if c.party.Invitation == nil {
 		return
@@ -112,7 +115,8 @@ func (c *checker) checkForgotten(ctx context.Context, handle *jet.Log) {
 	}
 }
 
-// isAwaited reports whether a month waits for the bank. None does on a retired log.
+// isAwaited reports whether the month's run is waiting for this bank. It returns false if log is
+// retired.
 func (c *checker) isAwaited(ctx context.Context, log *jet.Log, terms config.Terms) (bool, error) {
 	fold := client.NewMonthReader(terms)
 	awaited := func() bool {
@@ -129,8 +133,8 @@ func (c *checker) isAwaited(ctx context.Context, log *jet.Log, terms config.Term
 	return awaited(), err
 }
 
-// checkSessions compares the bank's records of its sessions with the logs. A loss is no failure,
-// since it does not keep the next month from running.
+// checkSessions checks that the sessions the bank has recorded are still on the logs. A lost
+// session is only a warning, since next month can still run.
 func (c *checker) checkSessions(ctx context.Context, handle *jet.Log) {
 	losses, err := audit.Losses(ctx, c.party, c.consortium, handle)
 	if err != nil {

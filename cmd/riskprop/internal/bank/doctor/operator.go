@@ -14,7 +14,7 @@ import (
 	"riskprop/party/human"
 )
 
-// checkStream checks the streams and consumers of the logs, which only the operator can see.
+// checkStreams checks the logs' streams and consumers, which only the operator can inspect.
 func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 	p := c.party
 	var plan []logspec.Log
@@ -57,7 +57,7 @@ func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 
 const createOrWatch = "run riskprop log create, or keep riskprop log watch running"
 
-// checkLimits compares the account's limits with what each due log needs.
+// checkLimits checks that the NATS account's limits suffice for each currently required log.
 func (c *checker) checkLimits(ctx context.Context, connection *jet.Conn, plan []logspec.Log) {
 	var err error
 	for _, log := range plan {
@@ -75,7 +75,8 @@ func (c *checker) checkLimits(ctx context.Context, connection *jet.Conn, plan []
 	}
 }
 
-// checkLive checks a log that exists or must exist. The stores of a finished one are left to log check.
+// checkLive checks a log that exists or should exist. Verifying a finished log's stored records is
+// left to riskprop log check.
 func (c *checker) checkLive(ctx context.Context, connection *jet.Conn, planned logspec.Log) {
 	log := planned.LogConfig
 	states, err := jet.Check(ctx, connection, log)
@@ -145,7 +146,7 @@ func (c *checker) checkStores(ctx context.Context, connection *jet.Conn, log jet
 	}
 }
 
-// checkQuota says how full a stream is.
+// checkQuota reports a stream's usage and warns if it is almost full.
 func (c *checker) checkQuota(s jet.StreamState) {
 	if s.AlmostFull() && s.Member == "" {
 		c.warn("log", logspec.EnlargeCommon, "%s has used %s of %s: when it is full, all members are blocked",
@@ -162,7 +163,8 @@ func (c *checker) checkQuota(s jet.StreamState) {
 		s.Name, s.Messages, human.Size(int64(s.Bytes)), s.Replicas)
 }
 
-// checkReplicas warns if another server must not fail, or be restarted, yet.
+// checkReplicas warns if any replica is behind, which makes it unsafe to lose or restart another
+// server.
 func (c *checker) checkReplicas(states []jet.StreamState) {
 	behind := 0
 	for _, s := range states {
@@ -178,7 +180,8 @@ func (c *checker) checkReplicas(states []jet.StreamState) {
 	}
 }
 
-// checkOrder checks that everybody gets the heads of each member.
+// checkCommonStream checks that every member's heads reach the common stream, which all parties
+// read.
 func (c *checker) checkOrder(ctx context.Context, connection *jet.Conn, log jet.LogConfig) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()

@@ -18,18 +18,18 @@ import (
 )
 
 const (
-	expiresSoon = 30 * 24 * time.Hour // warn about a certificate that expires earlier
-	almostFull  = 80                  // percent; warn about a server that has used more of its storage
+	expiresSoon = 30 * 24 * time.Hour // warn if a certificate expires within this time
+	almostFull  = 80                  // warn once a server has used this percentage of its storage
 )
 
-// What to do about several findings.
+// Remedies shared by several findings.
 const (
 	reconfigure    = "ask the operator to regenerate the server's configuration (riskprop server-config)"
 	readServerLog  = "check the server's log, or ask the operator"
 	newCertificate = "ask the operator for a new server certificate"
 )
 
-// checkServers checks the way to every server. It returns the servers that admit the party.
+// checkServers checks the connection to each server and returns the servers that the party can use.
 func (c *checker) checkServers(ctx context.Context) []string {
 	if c.party.SharedAccount {
 		c.warn("rights", "for real data, give each party an account: see docs/nats.md", "%s", config.SharedAccountRisk)
@@ -53,8 +53,8 @@ func (c *checker) checkServers(ctx context.Context) []string {
 	return admitted
 }
 
-// readRoots reads the certificate of the servers' authority. It returns nil if none is configured:
-// then the system's roots count.
+// readRoots loads the servers' CA certificate. If none is configured it returns nil, which selects
+// the system roots.
 func (c *checker) readRoots() (*x509.CertPool, error) {
 	if c.party.CA == "" {
 		return nil, nil
@@ -69,7 +69,7 @@ func (c *checker) readRoots() (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// checkAddress reaches the server as a party does, and checks TLS.
+// checkAddress connects to server the way a party would, and checks its TLS setup.
 func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509.CertPool) bool {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -101,8 +101,7 @@ func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509
 	return false
 }
 
-// checkRoute reports a probe's steps before TLS: the proxy's tunnel, or the name and the
-// connection.
+// checkRoute reports on the connection steps before TLS: either the proxy tunnel, or DNS and TCP.
 func (c *checker) checkRoute(ctx context.Context, server *url.URL, route jet.Route, err error) bool {
 	if errors.Is(route.Bypassed, jet.ErrProxy) {
 		c.warn("proxy", "fix HTTPS_PROXY or set proxy: none, since failed logins can lock the account at the proxy",
@@ -141,7 +140,7 @@ func (c *checker) checkCertificate(chain []*x509.Certificate, host string, roots
 		intermediates.AddCert(certificate)
 	}
 	begin, end := leaf.NotBefore.UTC().Format(human.Time), leaf.NotAfter.UTC().Format(human.Time)
-	valid := leaf.NotBefore.Add(time.Second) // the dates are checked apart from the chain
+	valid := leaf.NotBefore.Add(time.Second) // the leaf's validity period is checked separately below
 	switch _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, CurrentTime: valid}); {
 	case now.After(leaf.NotAfter):
 		c.fail("tls", newCertificate, "the certificate of %s expired at %s", host, end)
@@ -172,10 +171,10 @@ func (c *checker) consortiumSource() string {
 	return "consortium.yaml"
 }
 
-// checkAccount checks whether a server admits the party's key.
+// checkAccount checks that the party can log in to server and use it.
 func (c *checker) checkAccount(ctx context.Context, server string) bool {
 	if c.id == nil {
-		return false // reported before
+		return false // an earlier check reported why
 	}
 	credentials, err := client.Credentials(c.party, c.id)
 	if err != nil {
@@ -201,11 +200,11 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 	return c.checkServer(server, connection)
 }
 
-// logError logs what a connection reports apart from any call.
+// logError logs an asynchronous error from a NATS connection.
 func (c *checker) logError(err error) { c.logger.Debug().Err(err).Msg("nats") }
 
-// checkMonitors asks the servers' monitoring whether writes are accepted and synced, and how much
-// storage is left.
+// checkMonitors queries each monitoring endpoint to check that the server accepts and syncs writes
+// and has storage left.
 func (c *checker) checkMonitors(ctx context.Context) {
 	if len(c.party.Monitor) == 0 {
 		c.unknown("sync", "no monitor is configured: cannot check whether writes are stored and synced")
@@ -234,9 +233,9 @@ func (c *checker) checkMonitors(ctx context.Context) {
 	}
 }
 
-// checkRoom checks how much of its storage a server has used, and that it has room for the quotas of all
-// members. The disk can have less than the server has found when it started; that is seen only on the
-// server's own machine.
+// checkCapacity checks a server's storage usage and that all members' quotas fit. The disk may have
+// less space than the server measured at startup, which is detectable only on the server's own
+// machine.
 func (c *checker) checkRoom(address string, s monitor.Storage) {
 	used, limit := human.Size(int64(s.Used)), human.Size(int64(s.Config.Limit))
 	room := s.Config.Limit

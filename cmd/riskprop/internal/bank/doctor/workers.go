@@ -7,7 +7,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// checkWorkers checks the way to the workers, if the party has any.
+// checkWorkers checks that the party's workers, if configured, are reachable.
 func (c *checker) checkWorkers(ctx context.Context) {
 	if c.party.Workers == nil {
 		return

@@ -10,13 +10,13 @@ import (
 	"riskprop/party/ledger"
 )
 
-// The largest files that are read.
+// Size limits for model and experience files, in bytes.
 const (
 	maxModel      = 8 << 20
 	maxExperience = 64 << 10
 )
 
-// readStored reads the files of --model and --experience.
+// readStored loads the files named by --model and --experience.
 func (j *job) readStored(bank string) (err error) {
 	for _, path := range j.Experience {
 		x, err := load(path, maxExperience, learn.ParseExperience)

@@ -1,5 +1,5 @@
-// Package learn has the command that gives a bank's folder the scores of a model of past
-// reports.
+// Package learn implements the learn command, which scores a bank's accounts with a model trained
+// on past reports.
 package learn
 
 import (
@@ -23,7 +23,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Options are those of the command learn.
+// Options holds the flags of the learn command.
 type Options struct {
 	Data     flags.Folder `required:"" placeholder:"DIR" help:"The bank's folder, with accounts.csv, transactions.csv and, to train, labels.csv."`
 	Out      flags.Folder `placeholder:"DIR" help:"New folder for the copy with the model's scores. Name it after the bank, as in learned/alice."`
@@ -43,7 +43,7 @@ type Options struct {
 	ui.Format
 }
 
-// Validate is called by the parser of the command line.
+// Validate rejects invalid flags. The command-line parser calls it.
 func (o Options) Validate() error {
 	switch {
 	case o.Data != "" && !o.learns() && o.Features == "":
@@ -60,16 +60,16 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// learns reports whether more than the features is wanted.
+// learns reports whether any output other than --features is requested.
 func (o Options) learns() bool { return o.Out != "" || o.SaveModel != "" || o.SaveExperience != "" }
 
 // Trains reports whether the options make the command train a model.
 func (o Options) Trains() bool { return o.learns() && o.Model == "" }
 
-// From this size of the transactions on, garbage is collected earlier than by default.
+// largeFile is the transactions file size at which garbage collection is made more frequent.
 const largeFile = 50 << 20
 
-// Run writes all the files that were asked for, or none.
+// Run executes the learn command. It writes either all requested files or none.
 func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 	bank := string(o.Bank)
 	if bank == "" {
@@ -115,7 +115,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 	return u.Report(r)
 }
 
-// copied are the files of a bank's folder.
+// bankFiles returns the names of the standard files in a bank's folder.
 func copied() []string {
 	return []string{config.AccountsFile, config.TransactionsFile, config.MarginFile, config.LabelsFile,
 		config.LabelFormatFile, config.ReasonsFile, config.TotalsFile, config.AdjacentFile,
@@ -124,7 +124,7 @@ func copied() []string {
 
 func (o Options) path(name string) string { return filepath.Join(string(o.Out), name) }
 
-// check returns the error with which writing would fail, before any work is done.
+// checkOutputs verifies that the outputs can be written, before any work is done.
 func (o Options) check(out disk.Output) error {
 	var paths []string
 	if o.Out != "" {
@@ -147,7 +147,7 @@ func (o Options) check(out disk.Output) error {
 	return out.Check(paths...)
 }
 
-// read reads a month.
+// readMonth loads one month's data from dir and computes its features.
 func read(ctx context.Context, u *ui.UI, dir flags.Folder, bank string) (ledger.Files, *learn.Features, error) {
 	u.Show("  reading %s …", dir)
 	input, err := config.ReadBank(string(dir))
@@ -166,7 +166,8 @@ func read(ctx context.Context, u *ui.UI, dir flags.Folder, bank string) (ledger.
 	return input, features, nil
 }
 
-// run returns the files that need a model or reports, and describes them in the report.
+// run scores the accounts, fills in r, and returns the files for --out, --save-model and
+// --save-experience.
 func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error) {
 	if j.Model == "" {
 		r.Unplaced = j.history.Unplaced
@@ -175,7 +176,8 @@ func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error)
 		}
 	}
 	pipeline := j.pipeline()
-	s, err := pipeline.Run(ctx, j.history) // also for --save-experience alone: its quality shows misplaced reports
+	// Train even for --save-experience alone, since the model's quality reveals misplaced reports.
+	s, err := pipeline.Run(ctx, j.history)
 	if err != nil {
 		return nil, err
 	}
@@ -194,7 +196,7 @@ func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error)
 	if j.SaveModel != "" {
 		files = slices.Insert(files, 0, disk.File{Path: j.SaveModel, Text: s.Model.Encode})
 	}
-	if j.SaveExperience != "" { // last, so that no other error wastes the budget
+	if j.SaveExperience != "" { // done last, so that a failure above wastes no privacy budget
 		var x *learn.Experience
 		r.Release, x, err = j.release(r.Bank)
 		files = slices.Insert(files, 0, disk.File{Path: j.SaveExperience, Text: x.Encode})
@@ -202,7 +204,7 @@ func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error)
 	return files, err
 }
 
-// copy returns the files of the new folder.
+// outputFiles returns the files for --out: a copy of the bank's data with the scores from s.
 func (j *job) copy(s *learn.Scoring) ([]disk.File, error) {
 	accounts, reasons, err := s.Files(j.input.Accounts)
 	if err != nil {
@@ -233,7 +235,7 @@ func (j *job) copy(s *learn.Scoring) ([]disk.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	var others []string // keys and results may lie there, which should not spread
+	var others []string // unrecognized files; not copied, since they may hold keys or results
 	for _, e := range entries {
 		if e.Name() == config.TotalsFile || e.Name() == config.AdjacentFile {
 			data, err := disk.ReadText(filepath.Join(string(j.Data), e.Name()))
@@ -249,7 +251,8 @@ func (j *job) copy(s *learn.Scoring) ([]disk.File, error) {
 	if len(others) > 0 {
 		j.Note("Not copied (not needed for a run): %s", ledger.QuoteAll(others))
 	}
-	// The accounts get their name last, so that a folder that a crash has left incomplete is refused.
+	// The accounts file is renamed into place last, so that a folder left incomplete by a crash is
+	// rejected.
 	return append(files, disk.File{Path: j.path(config.AccountsFile), Data: accounts}), nil
 }
 

@@ -17,35 +17,36 @@ import (
 	"riskprop/party/learn"
 )
 
-// addNoise is the Gaussian mechanism. Only the command imports the library, since it registers
-// global flags such as -v, which would clash with those of other programs.
+// addNoise applies the Gaussian mechanism to sum. The noise library is imported only by this
+// command, because its global flags, such as -v, would clash with other programs' flags.
 func addNoise(sum, sensitivity int64) (int64, error) {
 	return noise.Gaussian().AddNoiseInt64(sum, 1, sensitivity, learn.Epsilon, learn.Delta)
 }
 
-// spent returns the ε of some files together, rounded up to tenths. They disclose as much as one
-// file whose variance is divided by their number.
+// epsilonSpent returns the combined ε of the given number of experience files, rounded up to a
+// tenth. Together, n files disclose as much as one file with 1/n of the noise variance.
 func spent(files int) float64 {
 	sigma := func(epsilon float64) float64 { return noise.SigmaForGaussian(1, 1, epsilon, learn.Delta) }
 	joint := sigma(learn.Epsilon) / math.Sqrt(float64(files))
-	const most = 7000 // beyond it exp(ε) overflows, and nothing is protected
+	const most = 7000 // above ε = 700, exp(ε) soon overflows and no privacy remains
 	tenths := 1 + sort.Search(most, func(i int) bool { return sigma(float64(i+1)/10) <= joint })
 	return float64(tenths) / 10
 }
 
-// release is the JSON object about the file of --save-experience.
+// release describes the --save-experience file in the JSON output.
 type release struct {
 	File    string  `json:"file"`
 	Reused  bool    `json:"reused"`
-	Files   int     `json:"files"` // that the bank has drawn so far
+	Files   int     `json:"files"` // number of experience files generated so far
 	Epsilon float64 `json:"epsilon_spent"`
 	Delta   float64 `json:"delta"`
 	Record  string  `json:"record"`
 }
 
-// release returns the experience of some reports. Every file that is drawn is first kept in a
-// folder of the user, by the digest of its reports: data folders are copied and made anew each
-// month, and a second draw would spend the budget again.
+// release returns the experience file for the bank's reports. Fresh noise would spend privacy
+// budget again, so each file is first saved under the digest of its reports and later reused. Files
+// are saved in the user's configuration folder, because data folders are copied and recreated each
+// month.
 func (j *job) release(bank string) (*release, *learn.Experience, error) {
 	home, err := os.UserConfigDir()
 	if err != nil {
@@ -59,13 +60,13 @@ func (j *job) release(bank string) (*release, *learn.Experience, error) {
 	name := j.history.Digest() + ".json"
 	err = record.Write(disk.File{Path: name, Text: x.Encode})
 	reused := errors.Is(err, fs.ErrExist)
-	if reused { // the new draw is discarded unseen
+	if reused { // discard the new noise unseen and reuse the saved file
 		x, err = load(record.Path(name), maxExperience, learn.ParseExperience)
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("cannot update the privacy budget record: %w", err)
 	}
-	kept, err := fs.Glob(os.DirFS(record.Dir), "[^.]*") // under any name, but for temporary files
+	kept, err := fs.Glob(os.DirFS(record.Dir), "[^.]*") // count every file except temporary dotfiles
 	return &release{j.SaveExperience, reused, len(kept), spent(len(kept)), learn.Delta, record.Dir}, x, err
 }
 

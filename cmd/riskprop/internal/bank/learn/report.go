@@ -14,7 +14,7 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// report is the JSON object of the command.
+// report is the command's JSON output.
 type report struct {
 	Bank         string   `json:"bank"`
 	Accounts     int      `json:"accounts"`
@@ -29,12 +29,12 @@ type report struct {
 	Unplaced     int      `json:"reports_unplaced,omitempty"`
 	Release      *release `json:"release,omitempty"`
 	MeanScore    float64  `json:"mean_score,omitempty"`
-	Marked       int      `json:"marked_reported,omitempty"` // accounts with the score 1
+	Marked       int      `json:"marked_reported,omitempty"` // number of accounts that score 1 because of a report
 
 	hidden bool
 }
 
-// month is a folder that was offered for training.
+// month describes one month's training data.
 type month struct {
 	Data     flags.Folder `json:"data"`
 	Reported int          `json:"reported"`
@@ -49,7 +49,7 @@ type model struct {
 	Importance []learn.Importance `json:"importance"`
 	Hidden     bool               `json:"reports_hidden,omitempty"`
 	Stored     string             `json:"stored,omitempty"`
-	Used       []string           `json:"experience_used,omitempty"` // banks
+	Used       []string           `json:"experience_used,omitempty"` // banks whose experience files were used
 	LeftOut    []string           `json:"experience_left_out,omitempty"`
 	Checked    bool               `json:"experience_checked,omitempty"`
 }

@@ -22,23 +22,23 @@ import (
 	"riskprop/party/ledger"
 )
 
-// job has all that was read, and where to report on it.
+// job holds the options, UI and loaded inputs of one invocation.
 type job struct {
 	Options
 	*ui.UI
 	stored     *learn.Model
 	experience []*learn.Experience
 	history    *learn.History
-	heldBack   map[string]int // accounts by label, in the last month that has the label
+	heldBack   map[string]int // accounts per label not used for training, in the last month with that label
 
-	// Of --data.
+	// These fields describe the --data folder.
 	input    ledger.Files
 	labelled bool // the folder has labels
 	features *learn.Features
 }
 
-// spillFolder returns a temporary folder for the features of the earlier months, in the nearest
-// existing folder above the output. It returns "" if they stay in memory.
+// spillFolder creates a temporary folder for earlier months' features, in the output's nearest
+// existing ancestor. It returns "" if the features should stay in memory.
 func (o Options) spillFolder() (dir string, remove func()) {
 	if len(o.History) == 0 {
 		return "", func() {}
@@ -87,8 +87,8 @@ func (j *job) readHistory(ctx context.Context, spill string) (err error) {
 	return err
 }
 
-// warnOfWithdrawals names the reports of earlier folders that a folder's labels withdraw. It updates
-// standing, which has the folder of each account's report.
+// warnOfWithdrawals warns when the labels in dir withdraw a report from an earlier folder. It
+// updates reportedIn, which maps each reported account to the folder containing its report.
 func (j *job) warnOfWithdrawals(dir flags.Folder, labels ledger.Labels, standing map[string]flags.Folder) {
 	for _, id := range slices.Sorted(maps.Keys(standing)) {
 		if labels.Outcomes[id] == ledger.Cleared && labels.Reports[id] == nil {
@@ -103,12 +103,12 @@ func (j *job) warnOfWithdrawals(dir flags.Folder, labels ledger.Labels, standing
 	}
 }
 
-// folders returns those of all months, the oldest first.
+// folders returns the data folders of all months, oldest first.
 func (o Options) folders() []flags.Folder { return append(slices.Clone(o.History), o.Data) }
 
 func labelsIn(dir flags.Folder) string { return config.LabelsOf(string(dir)).Path }
 
-// readLabels adds the labels of a folder to its month, if it has any.
+// readLabels loads the labels in dir, if any, into m.
 func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month) error {
 	journal, err := config.LabelsOf(string(dir)).Load()
 	j.labelled = journal != nil // --data is read last
@@ -121,13 +121,14 @@ func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month
 			_, own := m.Ledger.Index(id)
 			return own || !readAgain || !reports[0].Dated()
 		}
-		// A clearance matters only if it withdraws something, and there can be millions.
+		// There can be millions of clearances, so keep only those that withdraw an earlier label or
+		// report.
 		return status.Meaning != ledger.Cleared || slices.ContainsFunc(earlier, func(e learn.Month) bool {
 			return e.Labels.ByID[id] != "" || e.Labels.Reports[id] != nil
 		})
 	})
 	j.WarnEach(m.Labels.Warnings)
-	if len(j.History) == 0 { // otherwise an account that is missing may be in another month
+	if len(j.History) == 0 { // with --history, an unknown account may belong to another month
 		j.WarnEach(journal.Strangers(m.Ledger, m.Labels))
 	}
 	for id, word := range m.Labels.Words {
@@ -136,14 +137,16 @@ func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month
 			m.Labels.ByID[id] = word
 		}
 	}
-	if j.Model != "" && len(j.Experience) == 0 && j.MeanScore == nil { // no report meets a payment
+	// With a stored model alone, reports are not matched to payments, so their dates are
+	// irrelevant.
+	if j.Model != "" && len(j.Experience) == 0 && j.MeanScore == nil {
 		return nil
 	}
 	if len(j.History)+len(j.Experience) > 0 || j.SaveModel != "" || j.SaveExperience != "" || j.MeanScore != nil {
 		m.Dates = m.Labels.Dates
 		return journal.DateErr()
 	}
-	// With the flags of release 0.2.0, a column date is passed over as it was then.
+	// For compatibility, ignore the date column when only flags from release 0.2.0 are used.
 	if len(m.Labels.Dates) > 0 {
 		j.Warn("the dates in %s are ignored, so training includes reports from other months: "+
 			"add the earlier months with --history", journal.Name)
@@ -161,7 +164,7 @@ func (j *job) pipeline() learn.Pipeline {
 	return p
 }
 
-// warnOf says where the scores may not be what the user expects.
+// warnOfScores warns when the scores may not be what the user expects.
 func (j *job) warnOf(s *learn.Scoring) {
 	if s.Model == nil {
 		j.Warn("no model was trained, so the scores in %s are scaled instead: %v",
