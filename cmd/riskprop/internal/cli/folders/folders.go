@@ -27,15 +27,15 @@ import (
 
 // Input is the data of all banks in a run.
 type Input struct {
-	Name    string           // what people call the data
+	Name    string           // display name of the data set
 	Ledgers []*ledger.Ledger // sorted by bank
 }
 
-// Banks are the data of several banks, not yet read.
+// Banks maps each bank's name to its data source, which has not been read yet.
 type Banks map[string]riskprop.Data
 
-// Find returns the banks' folders in dir, or the built-in example if dir is empty, and what people
-// call them. It ignores hidden folders and files.
+// Find returns a display name for dir and the bank folders in it, ignoring files and hidden
+// folders. If dir is "", it returns the built-in example.
 func Find(dir string) (string, Banks, error) {
 	if dir == "" {
 		return "the built-in example", generated("exampledata", exampledata.Folders()), nil
@@ -90,7 +90,8 @@ func Find(dir string) (string, Banks, error) {
 	return dir, banks, nil
 }
 
-// singleBank returns the bank's folder if dir is one or contains only one, and otherwise "".
+// singleBank returns dir if it is itself a bank's folder, or its subfolder if it holds exactly one
+// bank. Otherwise it returns "".
 func singleBank(dir string, banks Banks) string {
 	if _, err := os.Stat(filepath.Join(dir, config.AccountsFile)); err == nil && len(banks) < schema.MinMembers {
 		return dir
@@ -101,7 +102,8 @@ func singleBank(dir string, banks Banks) string {
 	return ""
 }
 
-// New returns the input for some folders. Errors name files in root.
+// New parses in-memory bank folders into an Input. Errors report file paths as if the folders were
+// in root.
 func New(name, root string, folders []exampledata.Folder, rules ledger.Rules) (*Input, error) {
 	data := generated(root, folders)
 	in, banks := &Input{Name: name}, slices.Sorted(maps.Keys(data))
@@ -126,9 +128,9 @@ func generated(root string, folders []exampledata.Folder) Banks {
 	return banks
 }
 
-// Name returns the name of the bank that a folder belongs to.
+// Name returns the base name of dir, which must be a valid bank name.
 func Name(dir string) (string, error) {
-	path, err := filepath.Abs(dir) // "." has a name, too
+	path, err := filepath.Abs(dir) // resolves "." to the folder's real name
 	if err != nil {
 		return "", err
 	}
@@ -138,7 +140,8 @@ func Name(dir string) (string, error) {
 	return filepath.Base(path), nil
 }
 
-// Named returns a bank and all others that its transactions name and that could take part, sorted.
+// Named returns the sorted names of bank and of the other banks in its transactions, excluding the
+// placeholder [config.OutsideBank].
 func Named(bank string, files ledger.Files) ([]string, error) {
 	banks, err := files.Banks(bank)
 	return slices.DeleteFunc(banks, func(name string) bool { return name == config.OutsideBank }), err
@@ -153,7 +156,7 @@ func (in *Input) Banks() []string {
 	return banks
 }
 
-// Periods returns the number of periods: that of the bank with the most.
+// Periods returns the largest number of periods in any bank's ledger.
 func (in *Input) Periods() int {
 	most := 0
 	for _, l := range in.Ledgers {
@@ -162,7 +165,7 @@ func (in *Input) Periods() int {
 	return most
 }
 
-// Accounts returns the number of accounts of all banks.
+// Accounts returns the total number of accounts across all banks.
 func (in *Input) Accounts() int {
 	n := 0
 	for _, l := range in.Ledgers {
@@ -171,13 +174,13 @@ func (in *Input) Accounts() int {
 	return n
 }
 
-// Edges returns the number of edges between the accounts of all banks. An edge that two banks list
-// counts once.
+// Edges returns the total number of edges across all banks. An edge that appears in two ledgers is
+// counted once.
 func (in *Input) Edges() (count int) {
 	banks := in.Banks()
 	for i, l := range in.Ledgers {
 		count += l.Len()
-		next := make([]int, i) // by earlier ledger: all have their edges in the same order
+		next := make([]int, i) // cursor into each earlier ledger; all ledgers sort their edges the same way
 		for _, e := range l.All() {
 			peer := slices.Index(banks[:i], l.Peer(e))
 			for ; peer >= 0 && next[peer] < in.Ledgers[peer].Len(); next[peer]++ {
@@ -204,7 +207,8 @@ func (in *Input) Warn(u *ui.UI) {
 	}
 }
 
-// Matches summarizes the matchings of ledgers, by bank.
+// Matches summarizes, by bank name, how well each ledger agrees with its peers' ledgers. matched[i]
+// belongs to ledgers[i].
 func Matches(ledgers []*ledger.Ledger, matched []ledger.Matching) map[string][]analysis.Match {
 	byBank := make(map[string][]analysis.Match)
 	for i, l := range ledgers {
@@ -213,10 +217,12 @@ func Matches(ledgers []*ledger.Ledger, matched []ledger.Matching) map[string][]a
 	return byBank
 }
 
-// LargestError returns the largest difference between the final scores of a run and those of the
-// plain computation over all periods, or between their values of g. Results are sorted by bank,
-// and their scores by account. Since alert_share breaks near ties at random, an account that only one
-// side has opened is compared with the one in its place among the other side's joint scores.
+// LargestError returns the largest absolute difference in final score or g between results and a
+// plaintext computation over all periods. results must be sorted by bank, and their scores by
+// account.
+//
+// Because alert_share breaks near ties at random, the two computations may release scores for
+// different accounts. Those scores are compared by rank instead of by account.
 func (in *Input) LargestError(o plain.Options, results []plain.Result) float64 {
 	o.Periods = in.Periods()
 	largest := 0.0
@@ -234,7 +240,8 @@ func (in *Input) LargestError(o plain.Options, results []plain.Result) float64 {
 	return largest
 }
 
-// jointScores returns the final scores in ascending order, with 0 for a closed account.
+// jointScores returns the final scores in ascending order, using 0 where the joint score was not
+// released.
 func jointScores(scores []ledger.Score) []float64 {
 	list := make([]float64, len(scores))
 	for i, s := range scores {
@@ -246,7 +253,7 @@ func jointScores(scores []ledger.Score) []float64 {
 	return list
 }
 
-// Unused returns an error if a folder is not empty.
+// Unused returns an error unless dir is empty or does not exist.
 func Unused(dir string) error {
 	entries, err := os.ReadDir(dir)
 	switch {
@@ -263,10 +270,11 @@ func Write(dir string, folders []exampledata.Folder) error {
 	return disk.Output{Dir: dir}.Write(files("", folders)...)
 }
 
-// LaunderersFile lies beside the folders of consecutive months, and says who launders in each.
+// LaunderersFile is the file, next to the monthly folders, that lists each month's laundering
+// accounts.
 const LaunderersFile = "launderers.csv"
 
-// WriteMonths writes a folder for each month into dir, and the [LaunderersFile].
+// WriteMonths writes one folder per month and the [LaunderersFile] into dir.
 func WriteMonths(dir string, months []exampledata.Month) error {
 	var list []disk.File
 	launderers := []byte("month,bank,id\n")

@@ -25,8 +25,9 @@ func CheckLogSpace(dir, setting string, size int64) error {
 }
 
 // WarnOfLogSpace warns if the temporary directory may be too small for an embedded server's log.
-// size is an upper estimate and that server reserves nothing, so the run may still succeed. The
-// returned function replaces an error that the shortage explains, and passes others through.
+// The run may still succeed, since size is an upper estimate and the server reserves no space.
+// After a warning, explain replaces errors typical of a full disk with the warning's text. It
+// returns other errors unchanged.
 func WarnOfLogSpace(u *ui.UI, size int64) (explain func(error) error) {
 	shortage := CheckLogSpace(os.TempDir(), "TMPDIR", size)
 	if shortage != nil {

@@ -1,5 +1,5 @@
-// Package metricstest compares the alerts and dashboards in configs/monitoring with the series that the
-// program has.
+// Package metricstest checks the alerts and dashboards in configs/monitoring against the metrics
+// that riskprop exports.
 package metricstest
 
 import (
@@ -11,8 +11,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Compare checks that the alerts and the dashboard for an audience, bank or operator, name only
-// series that exist: those of a registry, and some others. The test runs in its package's folder.
+// Compare checks that every metric used by the alerts and dashboard for audience ("bank" or
+// "operator") is in registry or others. The working directory must be the calling test's package
+// folder.
 func Compare(t *testing.T, audience string, registry *prometheus.Registry, others ...string) {
 	t.Helper()
 	exist := others

@@ -1,4 +1,4 @@
-// Package service has the Prometheus endpoint that long-running commands share.
+// Package service provides the Prometheus endpoint for long-running commands.
 package service
 
 import (
@@ -16,7 +16,8 @@ import (
 	"riskprop/party/config"
 )
 
-// NewRegistry returns a registry with what every process tells: its version, and what it uses.
+// NewRegistry returns a registry with the common metrics: build version, Go runtime statistics and
+// process resource usage.
 func NewRegistry() *prometheus.Registry {
 	registry := prometheus.NewRegistry()
 	build := prometheus.NewGauge(prometheus.GaugeOpts{
@@ -29,7 +30,7 @@ func NewRegistry() *prometheus.Registry {
 	return registry
 }
 
-// Serve serves metrics at an address, until the returned function is called.
+// Serve serves the metrics handler on address in the background until stop is called.
 func Serve(address string, handler http.Handler) (stop func(), err error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
@@ -43,7 +44,7 @@ func Serve(address string, handler http.Handler) (stop func(), err error) {
 		IdleTimeout:       time.Minute,
 	}
 	var serving sync.WaitGroup
-	serving.Go(func() { _ = server.Serve(listener) }) // nothing depends on it
+	serving.Go(func() { _ = server.Serve(listener) }) // the command can continue without metrics
 	return func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()

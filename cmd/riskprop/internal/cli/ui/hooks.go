@@ -23,7 +23,7 @@ func (u *UI) progress(e client.Event) {
 	switch {
 	case e.Kind == client.Warning:
 		u.Warn("%s", e.Text)
-	case e.Kind == client.Outage: // or a quiet party would wait without a word
+	case e.Kind == client.Outage: // shown even with --quiet, to explain why the party is waiting
 		u.Answer("%s", e.Text)
 	case u.quiet:
 	case e.Kind == client.Remark:
@@ -35,7 +35,7 @@ func (u *UI) progress(e client.Event) {
 	}
 }
 
-// ShowSteps shows an activity, with a bar if the number of its steps is known.
+// ShowSteps shows activity on the progress line, with a bar if steps is positive.
 func (u *UI) ShowSteps(activity string, step, steps int) {
 	if steps > 0 {
 		u.Show("  %s  %s", activity, Bar(step, steps))

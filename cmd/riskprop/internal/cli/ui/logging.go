@@ -9,7 +9,8 @@ import (
 	"riskprop/party/human"
 )
 
-// NewLogger returns a logger of everything from level debug on, or of warnings and errors alone.
+// NewLogger returns a logger that writes to w, at debug level if verbose is set and at warning
+// level otherwise.
 func NewLogger(w io.Writer, verbose bool) zerolog.Logger {
 	level := zerolog.WarnLevel
 	if verbose {
@@ -18,13 +19,13 @@ func NewLogger(w io.Writer, verbose bool) zerolog.Logger {
 	return zerolog.New(w).Level(level).With().Timestamp().Logger()
 }
 
-// LogOptions are those of commands that can run as a service.
+// LogOptions holds the logging flags of commands that can run as a service.
 type LogOptions struct {
 	JSONLogs bool `name:"json-logs" help:"Write all messages to standard error as JSON lines, for running as a service."`
 }
 
-// LogWith makes everything that is said from then on a line of the logger, if the options ask for JSON
-// lines. It returns the logger with the level that this needs.
+// LogWith routes subsequent messages through logger if o.JSONLogs is set, enabling the info level
+// so that they appear. It returns the possibly adjusted logger.
 func (u *UI) LogWith(logger zerolog.Logger, o LogOptions) zerolog.Logger {
 	if !o.JSONLogs {
 		return logger
@@ -34,8 +35,8 @@ func (u *UI) LogWith(logger zerolog.Logger, o LogOptions) zerolog.Logger {
 	return logger
 }
 
-// Logs returns a writer for the logger, to standard error. Unless --verbose or --json-logs asks for
-// JSON, it shows each record as a warning.
+// Logs returns a writer that prints log records to standard error. Records stay in JSON with
+// --verbose or --json-logs, and are otherwise formatted as warnings.
 func (u *UI) Logs() io.Writer { return logs{u} }
 
 type logs struct{ ui *UI }
@@ -48,10 +49,11 @@ func (l logs) Write(line []byte) (int, error) {
 	}
 	var text strings.Builder
 	console := zerolog.ConsoleWriter{Out: &text, NoColor: true, PartsOrder: []string{zerolog.MessageFieldName}}
-	if _, err := console.Write(line); err != nil { // plain text, from a child process
+	if _, err := console.Write(line); err != nil { // not JSON, such as a child process's output
 		u.print(u.stderr, wrap(string(line), columns(u.stderr)))
 		return len(line), nil
 	}
-	u.Warn("%s", human.Uncut(strings.TrimSpace(text.String()))) // a server logs what clients send
+	// Escape unprintable characters, since server logs can contain client input.
+	u.Warn("%s", human.Uncut(strings.TrimSpace(text.String())))
 	return len(line), nil
 }

@@ -13,13 +13,14 @@ import (
 	"riskprop/party/config"
 )
 
-// errNoTerminal is the error if a passphrase is needed, and there is neither a file nor a terminal.
+// errNoTerminal is returned when a passphrase prompt is needed but standard input is not a
+// terminal.
 var errNoTerminal = errors.New("cannot prompt for the passphrase without a terminal: " +
 	"put it on the first line of a file with mode 0600 and use --passphrase-file, or set passphrase_file or " +
 	"passphrase_command in the party's configuration")
 
-// KnownPassphrase returns a function that gets the passphrase of something that is already
-// encrypted. The prompt shows name. The caller wipes the result.
+// KnownPassphrase returns a function that reads an existing passphrase from the configured source,
+// or prompts for it using name. The caller must wipe the passphrase.
 func (u *UI) KnownPassphrase(ctx context.Context, from config.Passphrase, name string) func() ([]byte, error) {
 	return func() ([]byte, error) {
 		if !from.Asked() {
@@ -29,8 +30,8 @@ func (u *UI) KnownPassphrase(ctx context.Context, from config.Passphrase, name s
 	}
 }
 
-// NewPassphrase gets a passphrase for something that is going to be encrypted. The terminal asks
-// for it twice. The caller wipes the result.
+// NewPassphrase reads a new passphrase from file, or prompts for it twice if file is "". The caller
+// must wipe the result.
 func (u *UI) NewPassphrase(ctx context.Context, file, name string) ([]byte, error) {
 	if file != "" {
 		return config.Passphrase{File: file}.ReadNew(ctx)
@@ -55,7 +56,8 @@ func (u *UI) NewPassphrase(ctx context.Context, file, name string) ([]byte, erro
 	return first, nil
 }
 
-// readTerminal asks at the terminal. If ctx ends meanwhile, it restores the terminal's echo.
+// readTerminal prompts for a passphrase with echo disabled. If ctx is cancelled, it restores the
+// terminal and returns an error.
 func readTerminal(ctx context.Context, u *UI, prompt string) ([]byte, error) {
 	terminal := int(os.Stdin.Fd())
 	state, err := term.GetState(terminal)
@@ -69,7 +71,7 @@ func readTerminal(ctx context.Context, u *UI, prompt string) ([]byte, error) {
 		err  error
 	}
 	answers := make(chan answer, 1)
-	go func() { // blocks until there is a line, or the process ends
+	go func() { // may outlive ctx: the read blocks until a line is entered or the process exits
 		text, err := term.ReadPassword(terminal)
 		answers <- answer{text, err}
 	}()

@@ -17,7 +17,8 @@ func columns(w io.Writer) int {
 	return 0
 }
 
-// elide cuts the middle out of a status line that would wrap, since only one row can be replaced.
+// elide shortens line to fit in columns by replacing its middle with an ellipsis. A progress line
+// must not wrap, since only one row is erased.
 func elide(line string, columns int) string {
 	runes := []rune(line)
 	if columns < 2 || displayWidth(runes) < columns {

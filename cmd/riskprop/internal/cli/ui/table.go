@@ -13,10 +13,11 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Table adds a table to the story, between empty lines.
+// Table prints t to the main output, surrounded by blank lines.
 func (u *UI) Table(t *human.Table) { u.Say("\n%s", t) }
 
-// Figure is the cell for a number of which three digits are enough; 0 is no number.
+// Figure formats x as a table cell of about three digits. It returns [human.Unknown] for zero, NaN
+// and infinities.
 func Figure(x float64) string {
 	switch {
 	case x == 0 || math.IsNaN(x) || math.IsInf(x, 0):
@@ -29,8 +30,8 @@ func Figure(x float64) string {
 	return fmt.Sprintf("%.0f", x)
 }
 
-// Matching prints how the books of each bank match those of its peers, or one line if all agree.
-// With warn it also warns of poor matches.
+// Matching prints a table of how well each bank's ledger matches its peers', or one line if all
+// agree. If warn is set, it also warns of poor matches.
 func (u *UI) Matching(byBank map[string][]analysis.Match, warn bool) {
 	t, agree := &human.Table{Left: []int{0, 1}}, true
 	t.Add("bank", "peer", "edges", "different amounts", "in margin", "unmatched edges", "unmatched money")
@@ -51,7 +52,8 @@ func (u *UI) Matching(byBank map[string][]analysis.Match, warn bool) {
 	u.Text(t.String() + "\n")
 }
 
-// Labels says which of a bank's labels count, if it has any, and what is wrong with them.
+// Labels prints how a bank's labels were interpreted, and any warnings. It does nothing if no
+// labels were loaded.
 func (u *UI) Labels(labels ledger.Labels) {
 	if labels.ByID == nil {
 		return
@@ -60,7 +62,7 @@ func (u *UI) Labels(labels ledger.Labels) {
 	u.WarnEach(labels.Warnings)
 }
 
-// Cases shows the headings of the first of some cases.
+// Cases prints a one-line summary of each of the first limit cases in list.
 func (u *UI) Cases(list []analysis.Case, most int) {
 	for _, c := range list[:min(most, len(list))] {
 		line := fmt.Sprintf("case %s: %s %s", c.Reference, c.Alerts[0].ID, c.Fact)

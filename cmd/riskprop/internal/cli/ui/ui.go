@@ -1,15 +1,17 @@
-// Package ui writes everything that people read, and decides which stream it goes to:
+// Package ui writes all user-facing output and chooses the stream for it:
 //
-//   - The story of a run (what is done, how long it took, what came out) goes to standard output. With
-//     --json, standard output has one JSON object and nothing else, and the story goes to standard error.
-//   - Warnings, and the one error that ends a run, go to standard error and begin with "riskprop: ".
-//     Their text begins with a lower-case letter and ends without a period.
-//   - On a terminal the last line may be replaced to show progress. Elsewhere there is no such line.
-//   - On a terminal, long lines are wrapped at spaces. Elsewhere a message stays on one line.
-//   - Text from outside, such as account ids, is quoted unless it is printable.
-//   - With --json-logs, all of this is JSON lines on standard error, except for the object of --json.
-//   - With --quiet, only warnings, errors, JSON and a command's answer remain; see [UI.Quiet].
-//   - If standard output fails, the run ends, since nobody would learn its result.
+//   - A command's main output (steps, timings and results) goes to standard output. With --json, it
+//     goes to standard error, and standard output carries a single JSON object.
+//   - Warnings and the fatal error go to standard error with the prefix "riskprop: ". They start in
+//     lower case and have no final period.
+//   - On a terminal, the last line may be overwritten to show progress. Otherwise this progress
+//     line is omitted.
+//   - On a terminal, long lines are wrapped at spaces. Otherwise they are left intact.
+//   - Callers quote untrusted text, such as account ids, if it contains unprintable characters.
+//   - With --json-logs, messages become JSON lines on standard error. The --json object is
+//     unaffected.
+//   - With --quiet, only warnings, errors, JSON and a command's result are printed; see [UI.Quiet].
+//   - A failed write to standard output cancels the command, since its result would be lost.
 package ui
 
 import (
@@ -27,22 +29,23 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// UI is the only writer to the standard streams. Safe for concurrent use.
+// UI serializes a command's writes to standard output and standard error. It is safe for concurrent
+// use.
 type UI struct {
 	stdout, stderr io.Writer
-	fail           context.CancelCauseFunc        // ends the run
-	log            atomic.Pointer[zerolog.Logger] // see LogWith; nil: text for people
-	json           atomic.Bool                    // see OnlyJSON
+	fail           context.CancelCauseFunc        // cancels the command
+	log            atomic.Pointer[zerolog.Logger] // set by LogWith; nil for plain text output
+	json           atomic.Bool                    // whether stdout is reserved for the JSON result
 
-	story        io.Writer // stdout, or stderr with --json; set before the command runs
-	quiet, muted bool      // see Quiet
+	story        io.Writer // main output: stdout, or stderr with --json; set before the command runs
+	quiet, muted bool      // quiet suppresses progress; muted suppresses Say, Text and Note
 	verbose      bool
-	collected    *[]string // see Collect
+	collected    *[]string // if non-nil, messages are appended here instead of printed
 
 	mu       sync.Mutex
-	inPlace  bool // the story goes to a terminal
-	status   bool // its last line will be replaced
-	unusable bool // stdout failed
+	inPlace  bool // whether the main output is a terminal
+	status   bool // whether a progress line is on screen
+	unusable bool // whether a write to stdout has failed
 }
 
 // New returns a UI that calls fail if standard output fails.
@@ -50,13 +53,14 @@ func New(stdout, stderr io.Writer, fail context.CancelCauseFunc) *UI {
 	u := &UI{stdout: stdout, stderr: stderr, fail: fail, story: stdout}
 	if file, ok := stdout.(*os.File); ok {
 		info, err := file.Stat()
-		// also true for the null device, which does no harm
+		// The null device is also a character device, but treating it as a terminal is harmless.
 		u.inPlace = err == nil && info.Mode()&fs.ModeCharDevice != 0
 	}
 	return u
 }
 
-// Collect returns a UI that prints nothing, and appends warnings and details to a list.
+// Collect returns a quiet UI that appends messages from Warn, Detail, Answer and Error to list
+// instead of printing them.
 func Collect(list *[]string) *UI {
 	u := New(io.Discard, io.Discard, nil)
 	u.Quiet(false)
@@ -64,13 +68,13 @@ func Collect(list *[]string) *UI {
 	return u
 }
 
-// Format is embedded in the options of every command that reports. A flag that excludes --json has
-// the tag xor:"json".
+// Format adds the --json flag to the command options that embed it. Flags that conflict with --json
+// carry the tag xor:"json".
 type Format struct {
 	JSON bool `name:"json" xor:"json" help:"Write the result as JSON to standard output, and all text to standard error."`
 }
 
-// AfterApply is called by the parser of the command line.
+// AfterApply applies --json to u. The command-line parser calls it.
 func (f Format) AfterApply(u *UI) error {
 	if f.JSON {
 		u.OnlyJSON()
@@ -78,7 +82,8 @@ func (f Format) AfterApply(u *UI) error {
 	return nil
 }
 
-// OnlyJSON keeps standard output free for the one JSON object.
+// OnlyJSON reserves standard output for the JSON result and redirects the main output to standard
+// error.
 func (u *UI) OnlyJSON() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -86,11 +91,12 @@ func (u *UI) OnlyJSON() {
 	u.json.Store(true)
 }
 
-// Quiet drops progress, and the library's narrative. Unless the whole story is the command's
-// answer, it also drops Say, Text and Note. Call it before the command runs.
+// Quiet suppresses progress and the library's informational events. It also suppresses Say, Text
+// and Note, unless outputIsAnswer indicates that they print the command's result. Call it before
+// the command runs.
 func (u *UI) Quiet(storyIsAnswer bool) {
 	u.quiet, u.muted = true, !storyIsAnswer
-	if u.json.Load() { // the JSON is the answer
+	if u.json.Load() { // the JSON object already carries the result
 		u.story = io.Discard
 	}
 }
@@ -98,30 +104,30 @@ func (u *UI) Quiet(storyIsAnswer bool) {
 // SetVerbose records --verbose. Call it before the command runs.
 func (u *UI) SetVerbose(verbose bool) { u.verbose = verbose }
 
-// Verbose reports whether the user wants details, such as the things that have not changed.
+// Verbose reports whether --verbose was given.
 func (u *UI) Verbose() bool { return u.verbose }
 
-// Say adds a line to the story.
+// Say prints a formatted line to the main output.
 func (u *UI) Say(format string, args ...any) {
 	if !u.muted {
 		u.Answer(format, args...)
 	}
 }
 
-// Answer is Say for a line that --quiet keeps.
+// Answer is like [UI.Say], but --quiet alone does not suppress it.
 func (u *UI) Answer(format string, args ...any) {
 	u.say(zerolog.InfoLevel, "", format, args...)
 }
 
-// Verbatim is Answer for the content of a file, which is never wrapped.
+// Verbatim prints text and a newline to the main output without wrapping. Use it for file contents.
 func (u *UI) Verbatim(text string) { u.print(u.story, text+"\n") }
 
-// Warn writes a warning.
+// Warn writes a warning to standard error.
 func (u *UI) Warn(format string, args ...any) {
 	u.say(zerolog.WarnLevel, "riskprop: warning: ", format, args...)
 }
 
-// WarnEach shows each warning of some lists.
+// WarnEach prints every string in lists as a warning.
 func (u *UI) WarnEach(lists ...[]string) {
 	for _, warning := range slices.Concat(lists...) {
 		u.Warn("%s", warning)
@@ -135,18 +141,19 @@ func (u *UI) Note(format string, args ...any) {
 	}
 }
 
-// Detail is Note for a part of the error that follows, which --quiet keeps.
+// Detail is like [UI.Note] but prints even with --quiet. Use it for details of an error that is
+// about to be reported.
 func (u *UI) Detail(format string, args ...any) {
 	u.say(zerolog.InfoLevel, "riskprop: ", format, args...)
 }
 
-// Error writes the error that ends the run.
+// Error writes a command's fatal error to standard error.
 func (u *UI) Error(err error) {
 	u.say(zerolog.ErrorLevel, "riskprop: error: ", "%v", err)
 }
 
-// say writes a line to the story, or to standard error if it has a prefix. With a logger it is a line of
-// that.
+// say writes a line to the main output, or to standard error if prefix is not empty. If u.collected
+// or u.log is set, the message goes there instead.
 func (u *UI) say(level zerolog.Level, prefix, format string, args ...any) {
 	if u.collected != nil {
 		u.mu.Lock()
@@ -165,24 +172,24 @@ func (u *UI) say(level zerolog.Level, prefix, format string, args ...any) {
 	u.print(w, wrap(prefix+fmt.Sprintf(format, args...)+"\n", columns(w)))
 }
 
-// Text adds text to the story, without appending a newline.
+// Text prints text to the main output without appending a newline.
 func (u *UI) Text(text string) {
 	if !u.muted {
 		u.print(u.story, wrap(text, columns(u.story)))
 	}
 }
 
-// Prompt writes text to standard error as it is.
+// Prompt writes text to standard error unchanged.
 func (u *UI) Prompt(text string) { u.print(u.stderr, text) }
 
-// Live reports whether the story goes to a terminal, where its last line can be replaced.
+// Live reports whether the main output is a terminal that can show a progress line.
 func (u *UI) Live() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.inPlace
 }
 
-// SetLive overrides whether the story goes to a terminal. It is meant for tests.
+// SetLive overrides terminal detection, for tests.
 func (u *UI) SetLive(live bool) { u.inPlace = live }
 
 // print removes any progress line, and writes text to w.
@@ -193,7 +200,8 @@ func (u *UI) print(w io.Writer, text string) {
 	u.write(w, text)
 }
 
-// Show replaces the last line of a terminal, to show progress. Elsewhere it does nothing.
+// Show replaces the terminal's progress line. It does nothing without a terminal, or with --quiet,
+// --json or --json-logs.
 func (u *UI) Show(format string, args ...any) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -205,7 +213,7 @@ func (u *UI) Show(format string, args ...any) {
 	u.status = true
 }
 
-// Bar returns a bar for Show that says how much of all is done, or nothing if all is 0: unknown.
+// Bar returns a progress bar for done out of total steps, or "" if total is 0 (unknown).
 func Bar(done, all int) string {
 	const width = 20
 	if all == 0 {
@@ -215,7 +223,7 @@ func Bar(done, all int) string {
 	return "[" + strings.Repeat("#", full) + strings.Repeat(".", width-full) + "]"
 }
 
-// clear removes the line of Show.
+// clear erases the progress line, if any. u.mu must be held.
 func (u *UI) clear() {
 	if u.status {
 		u.write(u.story, "\r\x1b[K")
@@ -243,7 +251,8 @@ func (u *UI) Report(v any) error {
 	return u.JSON(v)
 }
 
-// write writes text. An error of standard error is ignored, as there is nobody to tell.
+// write writes text to w, and cancels the command if standard output fails. Failures on standard
+// error are ignored, since they cannot be reported. u.mu must be held.
 func (u *UI) write(w io.Writer, text string) {
 	if _, err := io.WriteString(w, text); err != nil && w == u.stdout {
 		u.unusable = true
@@ -251,7 +260,7 @@ func (u *UI) write(w io.Writer, text string) {
 	}
 }
 
-// Broken reports whether standard output failed.
+// Broken reports whether a write to standard output has failed.
 func (u *UI) Broken() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// minColumn is the least width of a table's last column in which its text is wrapped.
+// minColumn is the minimum width needed to wrap text within a table's last column.
 const minColumn = 24
 
 // rowIndent precedes the cells that do not fit on a row's first line.
@@ -13,16 +13,17 @@ const rowIndent = "           "
 
 var cellGap = regexp.MustCompile(`  +`)
 
-// word matches the spaces before a word, and the word. A quoted value counts as one word. So does a
-// command with flags, because it would run without some of them if it were pasted as two lines.
+// word matches a word and its leading spaces. A quoted value is treated as one word. So is a
+// riskprop command with flags, which would lose flags if pasted as two lines.
 var word = regexp.MustCompile(
 	`( *)(riskprop(?: [^-\s]\S*\w){1,3}(?: -\S+(?: '[^']*'\S*| [^-\s]\S*)?)+|"[^"]*"\S*|[^ ]+(?: %\S*)?)`)
 
-// pasted matches a line that users copy: a command, or a setting in YAML.
+// copyableLine matches lines that must not be wrapped because users copy them: commands and YAML
+// settings.
 var pasted = regexp.MustCompile(`^ *riskprop |^ +[a-z_]+: (\S+|\[.*\])$`)
 
-// wrap breaks the lines of text at spaces, so that they fit the width. A longer word is left whole.
-// A width of 0 means no limit.
+// wrap breaks the lines of text at spaces to fit in width columns. Words are never split. A width
+// of 0 means no limit.
 func wrap(text string, width int) string {
 	if width == 0 {
 		return text
@@ -44,7 +45,8 @@ func wrapLine(line string, width int) string {
 	return wrapWords(line, indent, width)
 }
 
-// wrapRow breaks a table row that is too wide between two cells, and drops the padding of the rest.
+// wrapRow splits an overlong table row at a cell boundary. The remaining cells continue on the next
+// line without alignment padding.
 func wrapRow(row string, width int) string {
 	end := 0
 	for _, at := range cellGap.FindAllStringIndex(row, -1) {
@@ -75,8 +77,9 @@ func wrapWords(line string, indent, width int) string {
 	return b.String()
 }
 
-// hangingIndent returns the indentation of a line's continuation: that of its last column if it is
-// a table row or indented, and two spaces for a list item or a diagnostic.
+// hangingIndent returns how far to indent the continuation of a wrapped line. List items and
+// diagnostics use two spaces. Table rows align with their last column, and other lines keep their
+// indentation.
 func hangingIndent(line string) int {
 	if strings.HasPrefix(line, "- ") || strings.HasPrefix(line, "riskprop: ") {
 		return 2

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// byteSize is a number of bytes on the command line.
+// byteSize is a flag value that holds a size in bytes.
 type byteSize int64
 
 // UnmarshalText parses a size such as 90GB, 1.5TB or 100Gi. The unit is required.

@@ -1,5 +1,5 @@
-// Package setup does what a consortium does once, before its first session: it makes identities,
-// invitations, the consortium's file and the servers' configuration.
+// Package setup implements the commands that create and update a consortium's identities,
+// invitations, consortium file and server configuration.
 package setup
 
 import (
@@ -12,7 +12,7 @@ import (
 	"riskprop/party/config"
 )
 
-// ConsortiumOptions are those of the command consortium.
+// ConsortiumOptions holds the options of the consortium command.
 type ConsortiumOptions struct {
 	Files       []string `arg:"" name:"file" help:"Public files of all parties, as riskprop init wrote them: 3 to 31 members, one operator, and at most one auditor."`
 	Threshold   *int     `placeholder:"T" help:"Any T+1 members can decrypt together, and T cannot (default: the maximum, just under half the members)."`
@@ -20,7 +20,7 @@ type ConsortiumOptions struct {
 	ui.Format
 }
 
-// Validate returns an error for options that do not go together.
+// Validate rejects invalid or conflicting options.
 func (c *ConsortiumOptions) Validate() error {
 	switch {
 	case c.Fingerprint && (len(c.Files) != 1 || c.Threshold != nil):
@@ -31,7 +31,7 @@ func (c *ConsortiumOptions) Validate() error {
 	return nil
 }
 
-// Run prints the file of a consortium, or its fingerprint.
+// Run prints a new consortium file or, with --fingerprint, the fingerprint of an existing one.
 func (c *ConsortiumOptions) Run(u *ui.UI) error {
 	if c.Fingerprint {
 		agreed, err := config.Load(c.Files[0], config.ParseConsortium)
@@ -40,7 +40,7 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 		}
 		u.Answer("%s", agreed.Fingerprint())
 		threshold := agreed.Threshold
-		if v := agreed.Invitation; v != nil { // its template may set another
+		if v := agreed.Invitation; v != nil { // the session template may override the threshold
 			all := v.Thresholds()
 			threshold = all[len(all)-1].Threshold
 		}
@@ -79,7 +79,7 @@ func reportConsortium(u *ui.UI, c *config.Consortium, threshold int) error {
 	})
 }
 
-// combine makes a consortium of the public files, one for each party.
+// combinePublicFiles builds a consortium from the public files at paths, one per party.
 func combine(paths []string, threshold int) (*config.Consortium, error) {
 	var all []config.Public
 	files := map[string]string{}

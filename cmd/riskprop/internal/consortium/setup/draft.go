@@ -15,8 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// Connection has the flags with which init writes a complete configuration. Without them, it writes
-// a draft that join completes.
+// Connection holds the flags that let init write a complete configuration. Without them, init
+// writes a draft for join to complete.
 type Connection struct {
 	Server        []string `placeholder:"URL" help:"For a run without an invitation: the address of each NATS server."`
 	SharedAccount bool     `help:"With --server: all parties use one NATS account, in which each can block or delete the log."`
@@ -27,8 +27,9 @@ type Connection struct {
 
 // Validate returns an error for flags that would have no effect.
 func (c *IdentityOptions) Validate() error {
+	needsServer := c.SharedAccount || c.CA != "" || c.AllowNonTLS || c.Log != ""
 	switch {
-	case c.Server == nil && (c.SharedAccount || c.CA != "" || c.AllowNonTLS || c.Log != ""):
+	case c.Server == nil && needsServer:
 		return errors.New("--shared-account, --ca, --allow-non-tls and --log need --server")
 	case c.Server != nil && c.Renew != "":
 		return errors.New("--renew writes no configuration: omit --server")
@@ -39,8 +40,8 @@ func (c *IdentityOptions) Validate() error {
 //go:embed config.yaml.tmpl
 var configTemplate string
 
-// configFiles returns the configuration of a new party, and the copy of the CA that it names. It
-// returns none if the party keeps a configuration that it has.
+// configFiles returns a new party's configuration file and, with --ca, a copy of the CA
+// certificates. It returns no files if the party keeps its existing configuration.
 func (c IdentityOptions) configFiles(dir string) (files []disk.File, err error) {
 	if c.Server == nil && (c.Renew != "" || unused(dir, configFile) != nil) {
 		return nil, nil

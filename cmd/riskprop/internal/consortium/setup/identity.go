@@ -18,7 +18,7 @@ import (
 	"riskprop/party/config"
 )
 
-// IdentityOptions are those of the command init.
+// IdentityOptions holds the options of the init command.
 type IdentityOptions struct {
 	Name           config.Name  `arg:"" help:"Name of the party in its consortium: letters, digits, - or _."`
 	Dir            flags.Folder `placeholder:"DIR" help:"Folder for the files; created if missing (default: the party's name)."`
@@ -31,12 +31,12 @@ type IdentityOptions struct {
 }
 
 const (
-	identityFile = "identity.yaml" // encrypted or not
+	identityFile = "identity.yaml" // same name whether or not the file is encrypted
 	configFile   = "config.yaml"
 )
 
-// Run makes the identity of a party in a folder: the secret file, and the public one.
-// A new party also gets a configuration, unless the folder has one.
+// Run writes a party's secret identity file and its public file. For a new party it also writes a
+// configuration, unless one exists.
 func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	name := string(c.Name)
 	dir := cmp.Or(string(c.Dir), name)
@@ -99,8 +99,8 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(report)
 }
 
-// identity returns a new identity or a renewed one, and the passphrase of its file, which is nil if
-// that is not encrypted. The caller wipes both.
+// identity creates or renews an identity. It also returns the passphrase for encrypting file, or
+// nil for no encryption. The caller must wipe both.
 func (c *IdentityOptions) identity(
 	ctx context.Context, u *ui.UI, file string,
 ) (id *config.Identity, phrase []byte, err error) {
@@ -122,8 +122,8 @@ func (c *IdentityOptions) newPassphrase(ctx context.Context, u *ui.UI, file stri
 	return u.NewPassphrase(ctx, c.PassphraseFile, file)
 }
 
-// renew returns the identity in an existing file with a new access to the servers, and the passphrase
-// of that file, or a new one if it has none.
+// renew loads the identity named by --renew and gives it new server credentials. It also returns
+// the existing passphrase or, for an unencrypted identity, a new one if requested.
 func (c *IdentityOptions) renew(
 	ctx context.Context, u *ui.UI, file string,
 ) (id *config.Identity, phrase []byte, err error) {
@@ -150,7 +150,8 @@ func (c *IdentityOptions) renew(
 	return id, phrase, nil
 }
 
-// unused returns an error if a folder has one of the files, before anything is asked or made.
+// checkAbsent returns an error if any of the named files exists in dir. It lets init fail before
+// prompting or writing anything.
 func unused(dir string, names ...string) error {
 	for _, name := range names {
 		path := filepath.Join(dir, name)

@@ -14,7 +14,7 @@ import (
 	"riskprop/party/config"
 )
 
-// InviteOptions are those of the command invite.
+// InviteOptions holds the options of the invite command.
 type InviteOptions struct {
 	Files    []string `arg:"" optional:"" name:"file" help:"Public files of all parties, including the operator; or a single file, to replace that party's keys."`
 	Config   string   `default:"config.yaml" placeholder:"FILE" help:"The operator's configuration (default: ${default})."`
@@ -35,7 +35,8 @@ type InviteOptions struct {
 	ui.Format
 }
 
-// Run amends the operator's invitation, accepts it for the operator, and writes the copy to send.
+// Run creates or amends the invitation, writes a copy to send to the parties, and accepts it on the
+// operator's behalf.
 func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	p, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
@@ -62,7 +63,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	j := joining{UI: u, file: o.Config, party: p, invitation: v}
-	for _, earlier := range a.Earlier { // the operator has chosen these files itself
+	for _, earlier := range a.Earlier { // trusted, since the operator supplied these files
 		if former, found := earlier.Find(p.Name); found {
 			j.former = append(j.former, former)
 		}
@@ -100,7 +101,8 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 			return err
 		}
 	}
-	// This comes last, so that the call after a failure makes the same amendment, not a second one.
+	// Accept last, so that retrying after a failure produces the same amendment rather than a
+	// second one.
 	if err := j.accept(); err != nil {
 		return err
 	}
@@ -121,7 +123,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(j.report)
 }
 
-// sayUnchanged names what the operator may expect the call to change, though it does not.
+// sayUnchanged points out settings that the operator may wrongly expect this invocation to change.
 func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) {
 	switch {
 	case before == nil:
@@ -167,7 +169,8 @@ func (o InviteOptions) amend(accepted *config.Invitation, a config.Amendment) (v
 	return v.Amend(a)
 }
 
-// replace writes a file that has no secret. One that exists keeps its mode, and any link to it.
+// replaceFile creates or replaces a non-secret file. It follows symbolic links and preserves an
+// existing file's mode.
 func replace(path string, data []byte) error {
 	_, missing := os.Stat(path)
 	if target, err := filepath.EvalSymlinks(path); err == nil {

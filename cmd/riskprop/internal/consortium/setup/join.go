@@ -26,7 +26,7 @@ import (
 	"riskprop/party/human"
 )
 
-// JoinOptions are those of the command join.
+// JoinOptions holds the options of the join command.
 type JoinOptions struct {
 	File        string   `arg:"" help:"The invitation file from the operator."`
 	Fingerprint string   `required:"" placeholder:"F" help:"Invitation fingerprint, short or full, received over another channel."`
@@ -36,7 +36,7 @@ type JoinOptions struct {
 	ui.Format
 }
 
-// Run checks an invitation, and makes it the party's.
+// Run verifies an invitation and accepts it on the party's behalf.
 func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	v, err := config.LoadInvitation(o.File, o.Fingerprint)
 	if err != nil {
@@ -77,13 +77,13 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(j.report)
 }
 
-// joining is a party that is given an invitation.
+// joiner holds a party's state while it reviews and accepts an invitation.
 type joining struct {
 	*ui.UI
-	file       string // its configuration
+	file       string // path of the party's configuration file
 	party      *config.Party
 	invitation *config.Invitation
-	former     []config.Public // earlier identities for which the party vouches
+	former     []config.Public // earlier identities that the party confirms were its own
 	role       config.Role
 	report     joinReport
 }
@@ -96,13 +96,13 @@ func (j *joining) configFlag() string {
 	return " -c " + human.ShellWord(j.file)
 }
 
-// joinReport is the JSON object of invite and join.
+// joinReport is the --json output of invite and join.
 type joinReport struct {
 	Fingerprint string   `json:"fingerprint"`
 	Members     []string `json:"members"`
 	Changes     []string `json:"changes"`
 	Config      string   `json:"config"`
-	Invitation  string   `json:"invitation,omitempty"` // the file to send
+	Invitation  string   `json:"invitation,omitempty"` // path of the file to send to the parties
 
 	Digest     string                    `json:"digest"`
 	Thresholds []config.MonthlyThreshold `json:"thresholds"`
@@ -111,7 +111,8 @@ type joinReport struct {
 	Warnings   []config.TermWarning      `json:"warnings"`
 }
 
-// review shows the main terms, the changes and what gets weaker, unless the invitation is refused.
+// review returns an error if the party must reject the invitation. Otherwise it fills in j.report
+// and prints the main terms, the changes, and warnings about weakened safeguards.
 func (j *joining) review(ctx context.Context) error {
 	changes, err := j.invitation.Changes(j.party.Invitation)
 	if err != nil {
@@ -156,11 +157,12 @@ func (j *joining) review(ctx context.Context) error {
 	return nil
 }
 
-// acceptedFile is the party's copy. Its name differs from that of the file that is sent, so that
-// saving an attachment does not replace it unchecked.
+// acceptedFile is the party's verified copy of the invitation. It is named differently from the
+// file that the operator sends, so that saving an unverified attachment does not overwrite it.
 const acceptedFile = "accepted-invitation.txt"
 
-// accept stores the invitation, and completes a configuration that has none yet.
+// accept stores the invitation. For a party's first invitation, it also updates the configuration
+// to refer to it.
 func (j *joining) accept() error {
 	if j.party.Invitation != nil {
 		return replace(j.party.Consortium, j.invitation.Marshal())
@@ -177,6 +179,7 @@ func (j *joining) accept() error {
 	if j.party, err = config.ParseParty(j.file, text); err != nil {
 		return fmt.Errorf("cannot update the configuration: put each key on its own line (%w)", err)
 	}
+	// An existing consortium file indicates a manual setup, so show which settings are removed.
 	if handWritten == nil {
 		j.Say("The invitation replaces these lines of %s:\n%s", j.file, bytes.TrimSpace(removed))
 	}
@@ -186,12 +189,13 @@ func (j *joining) accept() error {
 //go:embed joined.yaml.tmpl
 var joinedTemplate string
 
-// replaced matches the entries of a configuration that an invitation replaces, with their further
-// lines, and the draft's request for edits.
+// supersededEntries matches the configuration entries that an invitation replaces, including
+// continuation lines. It also matches the draft's comment about lines marked EDIT.
 var replaced = regexp.MustCompile(`(?m)^(?:consortium|servers|shared_account|allow_non_tls|ca|log|session|data) *:` +
 	`.*\n(?:(?:(?:#.*|\r?)\n)*[-\] \t].*\n)*|^#.* marked EDIT\b.*\n`)
 
-// complete returns a configuration with the invitation, and the lines that it no longer has.
+// rewriteConfig updates the configuration text old to use the invitation. It returns the new text
+// and the removed lines.
 func (j *joining) complete(old []byte) (text, removed []byte) {
 	keepsData := strings.Contains(j.party.Data, "MONTH")
 	text = replaced.ReplaceAllFunc(append(bytes.TrimRight(old, "\n"), '\n'), func(entry []byte) []byte {
@@ -202,7 +206,8 @@ func (j *joining) complete(old []byte) (text, removed []byte) {
 		return nil
 	})
 	added := bytes.NewBuffer(text)
-	_ = template.Must(template.New("").Parse(joinedTemplate)).Execute(added, struct { // a buffer never fails
+	// The error is ignored because writes to a bytes.Buffer cannot fail.
+	_ = template.Must(template.New("").Parse(joinedTemplate)).Execute(added, struct {
 		*config.Party
 		Accepted                 string
 		Member, KeepsData, Learn bool
@@ -210,8 +215,8 @@ func (j *joining) complete(old []byte) (text, removed []byte) {
 	return added.Bytes(), removed
 }
 
-// startFiles makes what monthly needs and a member lacks. If an export is there, that includes a
-// draft of the mapping.
+// createMonthlyFiles creates the exports folder and labels file for the monthly command, if
+// missing. It also drafts a mapping if there is none and an export is available.
 func (j *joining) startFiles(ctx context.Context) error {
 	m := j.party.Monthly
 	if err := disk.MakeFolder(m.Exports); err != nil {
@@ -224,18 +229,20 @@ func (j *joining) startFiles(ctx context.Context) error {
 	if disk.CheckNew(m.Mapping) != nil {
 		return nil
 	}
-	entries, _ := os.ReadDir(m.Exports) // without a list there is no draft
+	entries, _ := os.ReadDir(m.Exports) // an unreadable folder is treated as empty
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !config.IsMonth(e.Name()) })
 	if len(entries) == 0 {
 		j.Say("Put a month's export into a folder such as %s, and run this command again to draft %s.",
 			filepath.Join(m.Exports, dates.LastMonth(time.Now())), m.Mapping)
 		return nil
 	}
-	const history = 13 // the months that monthly reads
+	const history = 13 // number of months that the monthly command reads
 	var months []string
 	for _, entry := range slices.Backward(entries[max(0, len(entries)-history):]) {
 		dir := filepath.Join(m.Exports, entry.Name())
-		if files, _ := export.List(dir); files != nil || months == nil { // the child reports errors
+		// Always include the newest month. If it is unreadable, the child process reports the
+		// error.
+		if files, _ := export.List(dir); files != nil || months == nil {
 			months = append(months, dir)
 		}
 	}
@@ -261,7 +268,8 @@ func (j *joining) startFiles(ctx context.Context) error {
 	return disk.Create(m.Mapping, shared.ReplaceAll(draft, nil), disk.Secret)
 }
 
-// suggest has a child draft a mapping. This process has held the identity, so it parses no export.
+// draftMapping drafts a mapping from exports in a child process. This process has held the secret
+// identity in memory, so it must not parse exports itself.
 func (j *joining) suggest(ctx context.Context, exports ...string) ([]byte, error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -273,15 +281,17 @@ func (j *joining) suggest(ctx context.Context, exports ...string) ([]byte, error
 	return child.Output()
 }
 
-// shared matches the lines of a drafted mapping that the invitation and the month make needless.
+// redundantMappingLines matches the settings of a draft mapping that come from the invitation or
+// the month being run: banks, time zone, start and end.
 var shared = regexp.MustCompile(`(?m)^(?:  # (?:start|end|zone|UNSURE: add start).*\n|(?:# )?banks:.*\n(?:  .*\n)*)`)
 
-// onePeriod matches the period that is drafted for several months. monthly reads one at a time.
+// periodAllLine matches "period: all" in a mapping drafted from several months. It is replaced
+// because the monthly command reads one month at a time.
 var onePeriod = regexp.MustCompile(`(?m)^  period: all\b.*`)
 
 var draftedRates = regexp.MustCompile(`(?m)^rates:.*\n(?:  .*\n)*`)
 
-// withoutRates removes the rates from a draft if the invitation has those of the month.
+// withoutRates removes the exchange rates from draft if the invitation provides rates for month.
 func (j *joining) withoutRates(draft []byte, month string) []byte {
 	agreed := config.Map{Time: config.Time{Layout: "YYYY-MM-DD"}}
 	if err := j.invitation.Complete(&agreed, j.party.Name, month); err != nil || agreed.Base == "" {
@@ -290,8 +300,8 @@ func (j *joining) withoutRates(draft []byte, month string) []byte {
 	return draftedRates.ReplaceAll(draft, []byte("# Amounts are converted at the rates of the invitation.\n"))
 }
 
-// edition returns the number by which status and monthly name an invitation.
+// edition returns v's edition number, as shown by the status and monthly commands.
 func edition(v *config.Invitation) int {
-	terms, _ := v.Terms("last") // a valid month, and the number is the same for all
+	terms, _ := v.Terms("last") // "last" is a valid month, and Edition does not depend on the month
 	return terms.Edition
 }

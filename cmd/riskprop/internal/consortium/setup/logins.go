@@ -16,8 +16,8 @@ import (
 	"riskprop/party/human"
 )
 
-// usersOf returns a servers' configuration that has only users: those of a consortium, the leavers
-// of its invitation, and the viewer of the folder for the accounts.
+// usersOf returns a server configuration with only the users set: the consortium's parties,
+// departing banks that still need a login, and any read-only viewer configured in dir.
 func usersOf(consortium *config.Consortium, dir string) (serverconf.Config, error) {
 	viewer, err := readViewer(dir)
 	users := serverconf.Config{Operator: userOf(consortium.Operator), Viewer: viewer}
@@ -33,7 +33,7 @@ func usersOf(consortium *config.Consortium, dir string) (serverconf.Config, erro
 	return users, err
 }
 
-// warnOfLeavers says how long the banks that leave need their logins. The invitation may be nil.
+// warnOfLeavers warns how long each departing bank still needs its login. v may be nil.
 func warnOfLeavers(u *ui.UI, v *config.Invitation) {
 	for _, leaver := range v.Leavers(time.Now()) {
 		u.Warn("%s is leaving, but is a member of a month that is open until %s, so --accounts keeps any login that "+
@@ -42,13 +42,13 @@ func warnOfLeavers(u *ui.UI, v *config.Invitation) {
 	}
 }
 
-// userOf returns the entry of a member, the auditor or the operator in a server's configuration.
+// userOf returns the NATS user for a member, auditor or operator.
 func userOf(p config.Public) serverconf.User {
 	return serverconf.User{Name: p.Name, NKey: p.NKey}
 }
 
-// renderAccounts returns the text of the accountsFile in a folder. A leaver that the present file
-// lacks stays out, since it may have been expelled.
+// renderAccounts returns the new contents of the accountsFile in dir. A departing bank that is
+// missing from the existing file is not added back, since it may have been expelled.
 func renderAccounts(u *ui.UI, v *config.Invitation, dir string) (string, error) {
 	consortium := v.Consortium()
 	consortium.Invitation = v

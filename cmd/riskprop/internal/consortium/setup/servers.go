@@ -27,7 +27,7 @@ import (
 	"riskprop/party/human"
 )
 
-// ServerOptions are those of the command server-config.
+// ServerOptions holds the options of the server-config command.
 type ServerOptions struct {
 	Publics     []string     `arg:"" optional:"" name:"file" help:"Public files of all parties that may connect."`
 	Consortium  string       `placeholder:"FILE" help:"An invitation or consortium file, instead of the public files."`
@@ -49,10 +49,11 @@ type ServerOptions struct {
 	ui.Format
 }
 
-// accountsFile has the accounts of all members. It is the only file that changes with them.
+// accountsFile holds the members' NATS accounts. It is the only server file that changes when the
+// membership does.
 const accountsFile = "accounts.conf"
 
-// Validate is called by the parser of the command line.
+// Validate requires either public files or --consortium, but not both.
 func (c ServerOptions) Validate() error {
 	if (c.Consortium == "") == (c.Publics == nil) {
 		return errors.New("expected either the public files or --consortium")
@@ -67,8 +68,8 @@ func (c ServerOptions) consortium() (*config.Consortium, error) {
 	return config.Load(c.Consortium, config.ParseConsortium)
 }
 
-// Run writes the servers' configuration files, with certificates if asked to, or
-// nothing.
+// Run writes the servers' configuration files and any generated certificates. It writes either all
+// of the files or none.
 func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	consortium, err := c.consortium()
 	if err != nil {
@@ -131,7 +132,8 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": paths, "servers": addresses})
 }
 
-// sayNext says what else the parties' configurations need, and what comes next.
+// sayNext prints the remaining connection settings for the parties, and advice on certificate
+// renewal.
 func (c *ServerOptions) sayNext(u *ui.UI) {
 	switch {
 	case c.DevCA:
@@ -154,7 +156,8 @@ func (c *ServerOptions) sayNext(u *ui.UI) {
 	}
 }
 
-// checkCertificate checks the certificate that the operator brings, if it is on this machine.
+// checkCertificate validates the certificate given by --tls-cert, if it is readable on this
+// machine.
 func (c *ServerOptions) checkCertificate(u *ui.UI) error {
 	if c.DevCA {
 		return nil
@@ -184,8 +187,8 @@ func (c *ServerOptions) checkCertificate(u *ui.UI) error {
 	return nil
 }
 
-// writeAccounts writes the accounts for servers that others operate, and says what these have to
-// do.
+// writeAccounts writes only the NATS accounts, for servers run by a third party, and prints
+// instructions for their administrator.
 func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) error {
 	if c.DevCA || c.TLSCert != "" || c.TLSKey != "" || c.CA != "" {
 		return errors.New("--accounts writes only accounts: omit the certificate flags")
@@ -277,8 +280,8 @@ func (c *ServerOptions) home() (string, error) {
 	return home, nil
 }
 
-// asFound returns the path under which a server finds one of its files, wherever it is started: a
-// relative one begins in --home, or without it in the folder in which the command runs.
+// serverPath makes file absolute, so that a server finds it from any working directory. A relative
+// path is resolved against --home if set, or else the current directory.
 func (c *ServerOptions) asFound(file string) string {
 	if file == "" {
 		return ""
@@ -348,7 +351,8 @@ func (c *ServerOptions) websockets() (addresses []string) {
 	return addresses
 }
 
-// server returns the configuration of server i, on a host that already has some servers.
+// server returns the configuration of server i. portOffset is the number of servers already
+// assigned to host.
 func (c *ServerOptions) server(i int, host string, earlier int, home string) serverconf.Server {
 	s := serverconf.Server{
 		Host: host, Listen: c.Listen, Port: c.Port + earlier, StoreDir: filepath.Join(home, "store-"+strconv.Itoa(i+1)),
@@ -370,5 +374,5 @@ func (c *ServerOptions) server(i int, host string, earlier int, home string) ser
 	return s
 }
 
-// routeFile returns the name of the file with which a server knows the others.
+// routeFile returns the name of a server's PEM file for mutual TLS within the cluster.
 func routeFile(server int) string { return serverconf.ServerName(server) + "-routes.pem" }

@@ -25,7 +25,8 @@ type mainTerm struct {
 	text string
 }
 
-// mainTerms says who can decrypt, who may be missing, and how many scores each bank can get.
+// mainTerms summarizes v: who can decrypt, who may be absent, and how many scores each bank can
+// get.
 func mainTerms(v *config.Invitation) (terms []mainTerm) {
 	for _, t := range v.Thresholds() {
 		text := fmt.Sprintf("banks: %s. Any %d of them can decrypt together.", human.List(t.Members), t.Threshold+1)
@@ -49,9 +50,10 @@ func mainTerms(v *config.Invitation) (terms []mainTerm) {
 	return terms
 }
 
-// releaseTerms returns the share of scores released, with one entry for each change of that share.
+// releaseTerms describes the fraction of scores released, with one entry per range of months in
+// which it is constant.
 func releaseTerms(v *config.Invitation) (terms []mainTerm) {
-	starts := []string{v.Thresholds()[0].From} // first month of each edition; empty for an open start
+	starts := []string{v.Thresholds()[0].From} // first month of each edition; "" means no lower bound
 	for _, section := range txtar.Parse(v.Marshal()).Files {
 		if month := strings.TrimPrefix(section.Name, "from "); config.IsMonth(month) {
 			starts = append(starts, month)
@@ -76,13 +78,13 @@ func releaseTerms(v *config.Invitation) (terms []mainTerm) {
 	return terms
 }
 
-// describeRelease says for how many of its accounts a bank can get joint scores in month.
+// describeRelease describes the fraction of a bank's accounts that can get joint scores in month.
 func describeRelease(v *config.Invitation, month string) string {
 	session, _, err := v.Month(month)
 	if err != nil {
 		return "the session template is invalid for " + month + "."
 	}
-	m, _ := session.Propagation() // a template is always a propagation
+	m, _ := session.Propagation() // a session template always describes a propagation
 	share := cmp.Or(m.AlertShare, m.OpenShare)
 	if share == 0 {
 		return "each bank can get joint scores for all of its accounts."
@@ -95,7 +97,7 @@ func describeRelease(v *config.Invitation, month string) string {
 	return fmt.Sprintf(format, 100*float64(share)/schema.ShareUnit)
 }
 
-// restates reports whether an accepted term says the same about all of t's months.
+// restates reports whether accepted has the same text as t and covers all of t's months.
 func (t mainTerm) restates(accepted mainTerm) bool {
 	endsWithin := accepted.Until == "" || (t.Until != "" && t.Until <= accepted.Until)
 	return t.text == accepted.text && accepted.From <= t.From && endsWithin
@@ -106,7 +108,8 @@ func (t mainTerm) overlaps(other mainTerm) bool {
 	return (t.Until == "" || other.From <= t.Until) && (other.Until == "" || t.From <= other.Until)
 }
 
-// sayTerms prints the main terms that the accepted invitation lacks, or all with --verbose.
+// sayTerms prints the main terms of offered that differ from accepted, or all of them with
+// --verbose.
 func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
 	var known []mainTerm
 	if accepted != nil && !u.Verbose() {
@@ -115,6 +118,7 @@ func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
 	isKnown := func(t mainTerm) bool { return slices.ContainsFunc(known, t.restates) }
 	newShares := slices.DeleteFunc(releaseTerms(offered), isKnown)
 	terms := slices.DeleteFunc(mainTerms(offered), func(t mainTerm) bool {
+		// Repeat the warning about missing ceilings when the released fraction changes.
 		qualifiesNewShare := t.text == withoutCeilings+"." && slices.ContainsFunc(newShares, t.overlaps)
 		return isKnown(t) && !qualifiesNewShare
 	})
@@ -129,7 +133,8 @@ func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
 	}
 }
 
-// warnOfTemplate tells the operator what the template lacks in the first month of a change.
+// warnOfTemplate warns of missing or risky settings in the session template for the first month of
+// the amendment.
 func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 	t, err := v.Terms(cmp.Or(o.From, o.Repeat, dates.Month(time.Now())))
 	if err != nil { // the month is out of range
@@ -171,7 +176,8 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 	}
 }
 
-// warnOfRepeat names the repeats that are likely slips. Only the log shows whether a month has run.
+// warnOfRepeat warns if --repeat looks like a mistake. It cannot be certain, since only the log
+// shows whether a month has run.
 func (o InviteOptions) warnOfRepeat(u *ui.UI, before *config.Invitation) {
 	if o.Repeat == "" {
 		return
@@ -187,7 +193,8 @@ func (o InviteOptions) warnOfRepeat(u *ui.UI, before *config.Invitation) {
 	}
 }
 
-// sayIfExpired tells the operator if a new template leaves last month, or its own first, no time.
+// sayIfExpired tells the operator if a new template's deadline has already passed for the --from
+// month, or by default for last month.
 func (o InviteOptions) sayIfExpired(u *ui.UI, v *config.Invitation) {
 	t, err := v.Terms(cmp.Or(o.From, dates.LastMonth(time.Now())))
 	if err != nil || t.Consortium == nil || o.Session == "" || o.Repeat != "" {
@@ -199,7 +206,8 @@ func (o InviteOptions) sayIfExpired(u *ui.UI, v *config.Invitation) {
 	}
 }
 
-// checkLog refuses to send a month to a retired log, and says if a new log applies to all months.
+// checkLog returns an error if the amendment would run a month on a retired log. It warns if a new
+// log also applies to months that are still open.
 func (o InviteOptions) checkLog(u *ui.UI, p *config.Party, v *config.Invitation) error {
 	t, err := v.Terms(cmp.Or(o.From, o.Repeat, dates.Month(time.Now())))
 	if o.Log+o.Repeat == "" || p.Invitation == nil || err != nil || t.Consortium == nil {
@@ -212,7 +220,7 @@ func (o InviteOptions) checkLog(u *ui.UI, p *config.Party, v *config.Invitation)
 			t.Month, log, p.HeadsFile(log))
 	}
 	last := dates.LastMonth(time.Now())
-	before, _ := p.Invitation.Terms(last) // a month without terms has no consortium
+	before, _ := p.Invitation.Terms(last) // on error, Consortium is nil, which is checked below
 	after, _ := v.Terms(last)
 	switch {
 	case o.Log != "" && t.Version == 1 && log != p.Log:

@@ -12,8 +12,8 @@ import (
 	"github.com/nats-io/nkeys"
 )
 
-// viewerFile, beside the accounts, has the public key of a read-only login for the nats CLI. It is a
-// file and not a flag, so that the login lasts when the accounts are written anew.
+// viewerFile, next to accountsFile, holds the public key of a read-only login for the nats CLI.
+// Using a file rather than a flag preserves the login when the accounts are regenerated.
 const viewerFile = "viewer.pub"
 
 // readViewer returns the key in a folder's viewerFile, or "" if there is no such file.
@@ -26,13 +26,13 @@ func readViewer(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer file.Close() // it is only read
+	defer file.Close() // read-only, so a close error loses no data
 	text, err := io.ReadAll(io.LimitReader(file, 1<<10))
 	if err != nil {
 		return "", err
 	}
 	key := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
-	if !nkeys.IsValidPublicUserKey(key) { // it may be a seed, so the error does not show it
+	if !nkeys.IsValidPublicUserKey(key) { // the value may be a secret seed, so keep it out of the error
 		return "", fmt.Errorf("%s:1: expected a user's public key, which begins with U: "+
 			"write the output of nats auth nkey show there, in UTF-8, or remove the file", path)
 	}
