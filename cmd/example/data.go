@@ -14,7 +14,7 @@ var (
 	c1a2 = riskprop.Payment{FromBank: "charlie", From: "c1", ToBank: "alice", To: "a2", Amount: 8500}
 )
 
-// records has each bank's accounts, and the payments from and to them. A player reads only its own.
+// records holds each bank's accounts and their payments. A player reads only its own entry.
 var records = map[string]riskprop.Records{
 	"alice": {
 		Accounts: []riskprop.Account{{ID: "a1", Score: 0.9}, {ID: "a2", Score: 0.1}},

@@ -39,7 +39,7 @@ type options struct {
 	player, server, dir, session string
 	setup, verbose               bool
 
-	log string // derived from the consortium
+	log string // log name, derived from the consortium's fingerprint
 }
 
 func main() {

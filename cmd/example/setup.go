@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	identityFile   = "identity.yaml"   // a party's secret, in a folder of its own
+	identityFile   = "identity.yaml"   // a party's secret seed, stored in that party's folder
 	consortiumFile = "consortium.yaml" // the public keys of all parties
 )
 
 // createConsortium creates the identities and the consortium file in dir. Real banks each create
 // their own identity, and exchange only the public keys.
 func createConsortium(dir string) (*config.Consortium, error) {
-	roles := map[string]config.Role{"operator": config.Operator} // it administers the log, and has no key share
+	roles := map[string]config.Role{"operator": config.Operator} // administers the log; holds no key share
 	for _, name := range players {
 		roles[name] = config.Member
 	}
@@ -37,7 +37,8 @@ func createConsortium(dir string) (*config.Consortium, error) {
 	return consortium, os.WriteFile(filepath.Join(dir, consortiumFile), consortium.Marshal(), 0o644)
 }
 
-// loadConsortium reads the consortium in dir. If create is set, it creates a missing one.
+// loadConsortium reads the consortium file in dir. If the file is missing and create is set, it
+// creates a new consortium.
 func loadConsortium(dir string, create bool) (*config.Consortium, error) {
 	consortium, err := config.Load(filepath.Join(dir, consortiumFile), config.ParseConsortium)
 	switch {

@@ -1,8 +1,8 @@
-// Package cluster runs a consortium on this machine: the servers of the log and the parties of the
-// banks, each as a process of the riskprop binary.
+// Package cluster runs a consortium on the local machine. Each NATS server and each bank's party is
+// a separate riskprop process.
 //
-// It uses the binary as people do: it calls subcommands, writes the files that they read, and gets
-// the lines that they print and their exit statuses. A cluster keeps everything in one folder:
+// The package drives the binary as a user would: it writes input files, runs subcommands, and reads
+// their output and exit statuses. A cluster keeps all its files in one folder:
 //
 //	identities/NAME/   identities of the banks and of the operator
 //	consortium.yaml    their public keys
@@ -25,15 +25,15 @@ type Config struct {
 	Binary      string   // path of the riskprop binary
 	Dir         string   // folder for all files; it must exist
 	Banks       []string // names of the members, at least three
-	ServerCount int      // 1, or 3, of which one may fail
-	Quota       float64  // GB that each member may write; 0: the default of a new log
-	Network     Network  // nil: all connections are direct
+	ServerCount int      // 1 or 3; three servers tolerate one failure
+	Quota       float64  // GB that each member may write; 0 selects the default
+	Network     Network  // if nil, all connections are direct
 }
 
-// Network carries the connections of the banks and the routes between the servers.
+// Network proxies the connections from banks to servers, and between servers.
 type Network interface {
-	// Via returns the host:port by which from, a bank or a server such as nats-1, reaches an
-	// address of the server to.
+	// Via returns the host:port to dial in place of address. from names the dialling bank or
+	// server, such as nats-1, and to names the target server.
 	Via(from, to, address string) (string, error)
 	// Blackhole returns a host:port that never answers.
 	Blackhole() string
@@ -44,14 +44,14 @@ type Cluster struct {
 	Config
 	Servers   []*Process
 	Addresses []string            // URLs of the servers
-	via       map[string][]string // by bank: the URLs of the servers over Network
-	watch     *Process            // watches the log, if there are several servers
+	via       map[string][]string // server URLs through Network, keyed by bank
+	watch     *Process            // runs "riskprop log watch"; nil with a single server
 
 	alive context.Context
-	fail  context.CancelCauseFunc // ends alive, with the error of a server
+	fail  context.CancelCauseFunc // cancels alive when a server exits or the watcher crashes
 }
 
-// New writes the files of a cluster, starts its servers and creates the log. The caller stops it.
+// New writes a cluster's files, starts its servers and creates the log. The caller must call Stop.
 func New(ctx context.Context, config Config) (*Cluster, error) {
 	c := &Cluster{Config: config}
 	c.alive, c.fail = context.WithCancelCause(context.Background())
@@ -82,23 +82,23 @@ func New(ctx context.Context, config Config) (*Cluster, error) {
 	return c, nil
 }
 
-// ServerName returns the name of a server, counted from 0.
+// ServerName returns the name of the server with zero-based index i.
 func ServerName(i int) string { return fmt.Sprintf("nats-%d", i+1) }
 
-// startWatch watches the log, as an operator does, until the cluster stops.
+// startWatch runs "riskprop log watch" as the operator until the cluster stops.
 func (c *Cluster) startWatch() {
 	c.watch = c.process(c.Path("nats", "watch"), "log", "watch", "--config", c.Path("nats", operator+".yaml"))
 	c.watch.Ended = func(err error) {
-		if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 2 { // a panic
+		if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 2 { // Go panics exit with status 2
 			c.fail(fmt.Errorf("riskprop log watch crashed: %w", err))
 			return
 		}
-		time.AfterFunc(time.Second, c.watch.Start) // no server could be reached
+		time.AfterFunc(time.Second, c.watch.Start) // retry, since the servers may have been unreachable
 	}
 	c.watch.Start()
 }
 
-// process returns a process of the binary. Its working directory and its log are beside each other.
+// process returns an unstarted riskprop process that runs in path.work and logs to path.log.
 func (c *Cluster) process(path string, args ...string) *Process {
 	return &Process{
 		Path: c.Binary,
@@ -108,15 +108,15 @@ func (c *Cluster) process(path string, args ...string) *Process {
 	}
 }
 
-// Path returns a path below the folder of the cluster.
+// Path joins parts into a path inside the cluster's folder.
 func (c *Cluster) Path(parts ...string) string {
 	return filepath.Join(append([]string{c.Dir}, parts...)...)
 }
 
-// Run runs a subcommand to its end and returns what it printed to standard output.
+// Run runs a subcommand to completion and returns its standard output.
 func (c *Cluster) Run(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, c.Binary, args...)
-	cmd.Args[0] = "riskprop" // whatever the file is called
+	cmd.Args[0] = "riskprop" // regardless of the binary's file name
 	out, err := cmd.Output()
 	if err != nil && ctx.Err() != nil {
 		return "", context.Cause(ctx)
@@ -127,14 +127,15 @@ func (c *Cluster) Run(ctx context.Context, args ...string) (string, error) {
 	return string(out), err
 }
 
-// Stream runs the subcommand stream, which creates the log or describes it, and returns what it
-// printed.
+// Stream runs "riskprop log create", which creates the log or describes the existing one, and
+// returns its output.
 func (c *Cluster) Stream(ctx context.Context) (string, error) {
 	return c.Run(ctx, "log", "create", "--verbose", "--config", c.Path("nats", operator+".yaml"),
 		"--quota", fmt.Sprint(c.Quota))
 }
 
-// CreateLog creates the log, for which the servers must have elected their leaders.
+// CreateLog creates the log. It retries for 90 seconds, because the servers must first elect their
+// leaders.
 func (c *Cluster) CreateLog(ctx context.Context) error {
 	for deadline := time.Now().Add(90 * time.Second); ; {
 		_, err := c.Stream(ctx)
@@ -149,7 +150,7 @@ func (c *Cluster) CreateLog(ctx context.Context) error {
 	}
 }
 
-// Stop ends all servers for good, and who watches them.
+// Stop permanently stops the log watcher and all servers.
 func (c *Cluster) Stop() {
 	if c.watch != nil {
 		c.watch.Stop()

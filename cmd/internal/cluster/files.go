@@ -15,8 +15,8 @@ import (
 // operator is the name of the party that creates the log.
 const operator = "operator"
 
-// writeFiles makes the identities, the consortium, and the configurations of the servers and of the
-// operator.
+// writeFiles creates the identities, the consortium file, and the server and operator
+// configurations.
 func (c *Cluster) writeFiles(ctx context.Context) error {
 	consortium := []string{"consortium"}
 	for _, name := range append([]string{operator}, c.Banks...) {
@@ -58,7 +58,7 @@ func (c *Cluster) writeFiles(ctx context.Context) error {
 	return c.configure("nats", operator, "")
 }
 
-// divertBanks makes the banks connect over the network.
+// divertBanks routes the banks' connections through c.Network.
 func (c *Cluster) divertBanks() error {
 	c.via = make(map[string][]string)
 	for _, bank := range c.Banks {
@@ -73,8 +73,8 @@ func (c *Cluster) divertBanks() error {
 	return nil
 }
 
-// divertRoutes makes the servers connect over the network. They advertise a black hole, or they
-// would discover each other's direct addresses.
+// divertRoutes routes connections between servers through c.Network. Each server advertises an
+// unresponsive address, so that the others cannot discover its direct one.
 func (c *Cluster) divertRoutes(firstPort int) error {
 	for i := range c.ServerCount {
 		path := c.Path("nats", ServerName(i)+".conf")
@@ -103,7 +103,7 @@ func (c *Cluster) divertRoutes(firstPort int) error {
 	return nil
 }
 
-// configure writes the configuration NAME.yaml of a party into a folder of the cluster.
+// configure writes a party's configuration to folder/name.yaml, with extraYAML appended.
 func (c *Cluster) configure(folder, name, more string) error {
 	servers, diverted := c.via[name]
 	if !diverted {

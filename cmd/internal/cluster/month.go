@@ -9,12 +9,14 @@ import (
 	"strings"
 )
 
-// Home returns a path in the folder of a party's identity, where monthly has all its files.
+// Home returns a path inside the named party's identity folder, where "riskprop monthly" also keeps
+// its files.
 func (c *Cluster) Home(name string, parts ...string) string {
 	return c.Path(append([]string{"identities", name}, parts...)...)
 }
 
-// Invite makes an invitation from the texts of a session and of the bank codes, and all banks join.
+// Invite creates an invitation and joins every bank to it. session and codes are the contents of
+// the session file and the bank codes file.
 func (c *Cluster) Invite(ctx context.Context, session, codes string) error {
 	sessionFile, codesFile := c.Home(operator, "session.yaml"), c.Home(operator, "codes.yaml")
 	err := errors.Join(os.WriteFile(sessionFile, []byte(session), 0o600), os.WriteFile(codesFile, []byte(codes), 0o600))
@@ -44,15 +46,16 @@ func (c *Cluster) Invite(ctx context.Context, session, codes string) error {
 	return nil
 }
 
-// Command returns a process for a subcommand with the configuration that a bank has from Invite.
+// Command returns an unstarted process that runs a subcommand as bank, using the configuration
+// written by Invite.
 func (c *Cluster) Command(bank string, args ...string) *Process {
 	p := c.process(c.Home(bank, args[0]), args...)
 	p.Env = []string{"RISKPROP_CONFIG=" + c.Home(bank, "config.yaml")}
 	return p
 }
 
-// RunAll runs new processes until all have ended well. It ends them all when one has failed, when a
-// server has ended by itself, or when ctx is done.
+// RunAll starts processes, which must not have run before, and waits for all to succeed. It kills
+// them if one fails, a server exits unexpectedly, or ctx is done.
 func (c *Cluster) RunAll(ctx context.Context, processes ...*Process) error {
 	ends := make(chan error, len(processes))
 	for _, p := range processes {

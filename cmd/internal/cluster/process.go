@@ -18,29 +18,29 @@ import (
 // Process is a program that can be killed and started again. Its fields must not change while it
 // runs. It is safe for concurrent use.
 type Process struct {
-	Path  string       // of the program
-	Args  []string     // with the name of the program
-	Env   []string     // added to the environment of this process
-	Dir   string       // working directory: made at every start, removed at every end
+	Path  string       // path of the executable
+	Args  []string     // arguments, starting with the program name
+	Env   []string     // added to the inherited environment
+	Dir   string       // working directory; created before each run and removed afterwards
 	Log   string       // file to which all output is appended
 	Line  func(string) // called with every line of output; may be nil
-	Ended func(error)  // called after a run that was not killed, or if the program cannot be started
+	Ended func(error)  // called when the program fails to start, or exits other than through Kill or Stop
 
-	mu   sync.Mutex // held during a start or a kill
-	run  *run       // the last one; nil: there was none
-	over bool       // there will be no other
+	mu   sync.Mutex // held while starting, killing or freezing the program
+	run  *run       // most recent run; nil before the first start
+	over bool       // set by Stop to prevent further runs
 }
 
-// run is one run of the program.
+// run holds the state of one execution of the program.
 type run struct {
 	cmd        *exec.Cmd
 	start, end time.Time
-	claimed    atomic.Bool   // by a kill, or by an end without one: the first counts
-	done       chan struct{} // closed after the end, when all lines were passed on
-	well       bool          // it ended without a kill, and with status 0
+	claimed    atomic.Bool   // set by Kill or on exit; the first to set it decides whether the run was killed
+	done       chan struct{} // closed once the program has exited and all output is handled
+	well       bool          // exited with status 0 and was not killed
 }
 
-// Start starts the program, unless it is running, was stopped, or has ended well.
+// Start starts the program, unless it is running, has already succeeded, or Stop has been called.
 func (p *Process) Start() {
 	if err := p.start(); err != nil {
 		p.Ended(fmt.Errorf("start %s: %w", p.Path, err))
@@ -74,7 +74,7 @@ func (p *Process) start() error {
 	return nil
 }
 
-// running reports whether the last run has not ended.
+// running reports whether the most recent run is still in progress.
 func (p *Process) running() bool {
 	select {
 	case <-p.run.done:
@@ -84,7 +84,8 @@ func (p *Process) running() bool {
 	}
 }
 
-// failure returns the error that a line reports, as text or as JSON, or nothing.
+// errorMessage extracts the error message from a text or JSON output line. It returns "" for other
+// lines.
 func failure(line string) string {
 	if text, found := strings.CutPrefix(line, "riskprop: error: "); found {
 		return text
@@ -96,22 +97,23 @@ func failure(line string) string {
 	return entry.Message
 }
 
-// attend follows a run to its end.
+// monitor forwards r's output to log and p.Line, and waits for r to exit. It then calls p.Ended,
+// unless Kill ended the run.
 func (p *Process) attend(r *run, output io.ReadCloser, log *os.File) {
 	var reason string
 	lines := bufio.NewScanner(output)
 	for lines.Scan() {
-		_, _ = fmt.Fprintln(log, lines.Text()) // a log that cannot be written does not matter
+		_, _ = fmt.Fprintln(log, lines.Text()) // logging is best effort
 		reason = cmp.Or(failure(lines.Text()), reason)
 		if p.Line != nil {
 			p.Line(lines.Text())
 		}
 	}
-	_, _ = io.Copy(log, output) // what follows a line that is too long for the scanner
+	_, _ = io.Copy(log, output) // drain the remaining output if a line was too long for the scanner
 	_, _ = output.Close(), log.Close()
 	err := r.cmd.Wait()
 	r.end = time.Now()
-	_ = os.RemoveAll(p.Dir) // the next start makes it, or returns the error
+	_ = os.RemoveAll(p.Dir) // best effort; the next start recreates the folder or reports an error
 	killed := !r.claimed.CompareAndSwap(false, true)
 	r.well = err == nil && !killed
 	close(r.done)
@@ -131,13 +133,13 @@ func (p *Process) Kill() bool {
 	if p.run == nil || !p.run.claimed.CompareAndSwap(false, true) {
 		return false
 	}
-	_ = p.run.cmd.Process.Kill() // fails if it has just ended
+	_ = p.run.cmd.Process.Kill() // fails harmlessly if the process has just exited
 	<-p.run.done
 	return true
 }
 
-// Freeze stops the program for some time without ending it, as a machine does that is overloaded.
-// It reports whether the program was running.
+// Freeze suspends the program until wait returns, to simulate an overloaded machine. It reports
+// whether the program was suspended.
 func (p *Process) Freeze(wait func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -145,11 +147,11 @@ func (p *Process) Freeze(wait func()) bool {
 		return false
 	}
 	wait()
-	_ = p.run.cmd.Process.Signal(thaw) // fails if it was killed meanwhile
+	_ = p.run.cmd.Process.Signal(thaw) // fails harmlessly if the process was killed while suspended
 	return true
 }
 
-// Stop kills the program for good.
+// Stop kills the program and prevents it from being restarted.
 func (p *Process) Stop() {
 	p.mu.Lock()
 	p.over = true
@@ -157,8 +159,8 @@ func (p *Process) Stop() {
 	p.Kill()
 }
 
-// Elapsed returns the duration of the last run. It must have ended.
+// Elapsed returns the duration of the most recent run, which must have ended.
 func (p *Process) Elapsed() time.Duration { return p.run.end.Sub(p.run.start) }
 
-// State returns how the last run has ended, and what it has used. It must have ended.
+// State returns the exit status and resource usage of the most recent run, which must have ended.
 func (p *Process) State() *os.ProcessState { return p.run.cmd.ProcessState }

@@ -2,8 +2,8 @@ package cluster
 
 import "syscall"
 
-// attributes makes a process end together with this one, even if this one is killed. An interrupt
-// at the terminal reaches this process alone, which ends the others.
+// attributes makes the child die with its parent, even if the parent is killed. The child gets its
+// own process group, so Ctrl-C reaches only the parent, which then stops it.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 }

@@ -4,6 +4,6 @@ package cluster
 
 import "syscall"
 
-// attributes keeps an interrupt at the terminal from a process: this one ends it. A process whose
-// parent is killed goes on here.
+// attributes gives the child its own process group, so Ctrl-C reaches only the parent, which then
+// stops it. Unlike on Linux, the child survives if the parent is killed.
 func attributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

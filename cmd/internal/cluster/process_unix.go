@@ -4,7 +4,7 @@ package cluster
 
 import "syscall"
 
-// Signals that stop a process for some time, and let it go on.
+// Signals that suspend and resume a process.
 const (
 	freeze = syscall.SIGSTOP
 	thaw   = syscall.SIGCONT

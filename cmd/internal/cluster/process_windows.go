@@ -2,12 +2,14 @@ package cluster
 
 import "syscall"
 
-// attributes keeps an interrupt at the terminal from a process: this one ends it.
+// attributes gives the child its own process group, so Ctrl-C reaches only the parent, which then
+// stops it.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }
 
-// Processes cannot be frozen here.
+// Windows has no signals to suspend a process. Sending these placeholders fails, so Freeze returns
+// false.
 const (
 	freeze = syscall.SIGTRAP
 	thaw   = syscall.SIGTRAP

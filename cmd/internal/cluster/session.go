@@ -11,27 +11,30 @@ import (
 // SessionConfig describes a session.
 type SessionConfig struct {
 	ID    string
-	Data  string        // folder with the data of each bank, relative to that of the session
-	Grace time.Duration // how long the opening waits for all members
+	Data  string        // parent of the banks' data folders, relative to the session's folder
+	Grace time.Duration // how long threshold decryption waits for all members
 
-	KeyBits int // of a key generation
+	KeyBits int // size of the key to generate
 
-	KeySession          string // of a propagation of version 2
+	KeySession          string // session whose key a version 2 propagation uses
 	Periods, Iterations int
 	Delta               string
-	AlertShare          float64 // above 0: a propagation of version 3, which takes KeyBits and ignores KeySession
+	// AlertShare, if positive, selects a version 3 propagation, which uses KeyBits and ignores
+	// KeySession.
+	AlertShare float64
 
-	// Line is called with every line that a party prints. Lines of different parties may come at
-	// the same time.
+	// Line is called with every line that a party prints. Calls for different parties may be
+	// concurrent.
 	Line func(bank, line string)
-	// Retry reports whether to start a party again that has ended with an error. Nil: never.
+	// Retry reports whether to restart a party that failed with err. If Retry is nil, failed
+	// parties are not restarted.
 	Retry func(bank string, err error) bool
 }
 
-// retryPause is the time until a party that failed is started again.
+// retryPause is the delay before a failed party is restarted.
 const retryPause = 300 * time.Millisecond
 
-// Session is a session with a party for each bank. Its folder is named after it:
+// Session runs one party for each bank. Its files are in a folder named after its ID:
 //
 //	session.yaml          terms of the session
 //	BANK.yaml             configuration of a party
@@ -42,17 +45,17 @@ type Session struct {
 	Parties map[string]*Process // by bank
 
 	cluster *Cluster
-	ends    chan error // of parties that are not started again
+	ends    chan error // receives each party's final result, after any retries
 }
 
-// NewSession writes the files of a new session. No party runs yet.
+// NewSession writes the files of a new session, without starting its parties.
 func (c *Cluster) NewSession(config SessionConfig) (*Session, error) {
 	s := &Session{SessionConfig: config, cluster: c,
 		Parties: make(map[string]*Process), ends: make(chan error, len(c.Banks))}
 	if err := os.MkdirAll(s.path(), 0o700); err != nil {
 		return nil, err
 	}
-	if err := os.Mkdir(s.path("scores"), 0o700); err != nil { // there was such a session
+	if err := os.Mkdir(s.path("scores"), 0o700); err != nil { // fails if the session already exists
 		return nil, err
 	}
 	if err := os.WriteFile(s.path("session.yaml"), []byte(s.terms()), 0o600); err != nil {
@@ -72,7 +75,7 @@ func (c *Cluster) NewSession(config SessionConfig) (*Session, error) {
 	return s, nil
 }
 
-// terms returns the file on which the members agree.
+// terms returns the contents of session.yaml, which all members share.
 func (s *Session) terms() string {
 	run := fmt.Sprintf("kind: propagate\nsession: %s\nperiods: %d\niterations: %d\ndelta: %s\ngrace: %v\n",
 		s.ID, s.Periods, s.Iterations, s.Delta, s.Grace)
@@ -85,18 +88,18 @@ func (s *Session) terms() string {
 	return fmt.Sprintf("version: 2\nkind: keygen\nsession: %s\nkey_bits: %d\n", s.ID, s.KeyBits)
 }
 
-// path returns a path below the folder of the session.
+// path joins parts into a path inside the session's folder.
 func (s *Session) path(parts ...string) string {
 	return s.cluster.Path(append([]string{s.ID}, parts...)...)
 }
 
-// Scores returns the path of the scores that a bank gets.
+// Scores returns the path of bank's scores.csv.
 func (s *Session) Scores(bank string) string {
 	return s.path("scores", bank, s.ID, "scores.csv")
 }
 
-// Run runs the parties until all have ended well. It ends them all when one has failed and is not
-// started again, when a server has ended by itself, or when ctx is done.
+// Run starts the parties and waits for all to succeed. It kills them if one fails and is not
+// retried, a server exits unexpectedly, or ctx is done.
 func (s *Session) Run(ctx context.Context) error {
 	for _, party := range s.Parties {
 		defer party.Stop()
@@ -118,7 +121,7 @@ func (s *Session) Run(ctx context.Context) error {
 	return nil
 }
 
-// ended handles the end of a party.
+// ended handles a party's exit by scheduling a retry or passing the result to Run.
 func (s *Session) ended(bank string, err error) {
 	if err != nil {
 		if s.Retry != nil && s.Retry(bank, err) {
@@ -133,15 +136,15 @@ func (s *Session) ended(bank string, err error) {
 // Round is the line that a party prints when it has completed a round.
 type Round struct {
 	Session string
-	Round   int    // number, from 0
-	Name    string // such as scores.0.1
+	Round   int    // round number, starting at 0
+	Name    string // round name, such as scores.0.1
 	Phase   string
-	Bytes   int64   // that the party has written
-	Seconds float64 // since it came to the round
-	CPU     float64 `json:"cpu_seconds"` // of the process, since it joined the session
+	Bytes   int64   // bytes the party wrote in this round
+	Seconds float64 // time since the party entered the round
+	CPU     float64 `json:"cpu_seconds"` // process CPU time since the party joined the session
 }
 
-// ParseRound parses such a line, and reports whether it is one. Its message is node.RoundComplete.
+// ParseRound parses a JSON log line and reports whether its message is node.RoundComplete.
 func ParseRound(line []byte) (Round, bool) {
 	var entry struct {
 		Round

@@ -1,5 +1,5 @@
-// Package audit has the commands audit, with its subcommands, and replay. The work is done by the
-// package of the same name in party.
+// Package audit implements the audit command, its subcommands and the replay command. Verification
+// itself is in [riskprop/party/audit].
 package audit
 
 import (
@@ -25,7 +25,7 @@ import (
 	"riskprop/party/session"
 )
 
-// Options say what to audit, and how to show it.
+// Options holds the flags of the audit command.
 type Options struct {
 	Evidence   []string      `arg:"" optional:"" name:"file" help:"Files from riskprop audit export or demo --evidence, to audit offline."`
 	File       []string      `placeholder:"FILE" help:"Evidence file, as an alternative to the argument."`
@@ -52,7 +52,7 @@ type Options struct {
 
 func (o Options) files() []string { return slices.Concat(o.Evidence, o.File) }
 
-// options returns the flags as the library takes them.
+// options converts the flags to the audit library's options.
 func (o Options) options() verify.Options {
 	return verify.Options{
 		Files:      o.files(),
@@ -71,7 +71,7 @@ func (o Options) options() verify.Options {
 	}
 }
 
-// Validate returns an error if the options do not go together.
+// Validate returns an error if the options are invalid or conflict.
 func (o *Options) Validate() error {
 	if err := cmp.Or(refuseFolders(o.Evidence), o.options().Validate()); err != nil {
 		return err
@@ -122,14 +122,14 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	} else {
 		text = report.Summary()
 	}
-	if u.Live() { // in a pipe, the verdict keeps the words that scripts look for
+	if u.Live() { // reword the verdict only on a terminal, since scripts match the piped text
 		_, details, _ := strings.Cut(text, "\n\n")
 		text = report.Conclusion() + "\n" + details
 	}
 	return cmp.Or(show(u, o.JSON, report, text), verdict)
 }
 
-// watch runs an audit, and shows its replay in a view.
+// watch runs an audit and displays the replayed events in view.
 func watch(ctx context.Context, u *ui.UI, options verify.Options, view rounds.View) (*verify.Report, error) {
 	defer view.End()
 	options.Trace.View = view
@@ -141,7 +141,8 @@ func watch(ctx context.Context, u *ui.UI, options verify.Options, view rounds.Vi
 	return riskprop.Audit(ctx, options)
 }
 
-// connect returns the options with the session's id, and with hooks to the terminal.
+// resolve builds the audit library's options, resolving --session and adding hooks for terminal
+// output and passphrases.
 func (o Options) connect(u *ui.UI, logger zerolog.Logger) (verify.Options, error) {
 	options := o.options()
 	var err error
@@ -169,9 +170,9 @@ func show(u *ui.UI, asJSON bool, result any, text string) error {
 	return nil
 }
 
-// manyAccounts is the number of accounts of all members from which on the garbage collector runs
-// earlier. Most of the memory is then packed scores, which hold no pointers, so that this takes
-// little time.
+// manyAccounts is the total account count at which limitHeap makes garbage collection more
+// frequent. At that size the heap is mostly packed scores, which hold no pointers, so collections
+// are cheap.
 const manyAccounts = 1_000_000
 
 func limitHeap(s *session.Description) {
@@ -180,6 +181,6 @@ func limitHeap(s *session.Description) {
 		total += count
 	}
 	if total >= manyAccounts {
-		debug.SetGCPercent(20) // of the live heap, in place of Go's 100
+		debug.SetGCPercent(20) // collect after 20% heap growth instead of the default 100%
 	}
 }

@@ -22,7 +22,7 @@ import (
 	"riskprop/party/session"
 )
 
-// ReplayOptions are those of the command replay.
+// ReplayOptions holds the flags of the replay command.
 type ReplayOptions struct {
 	File       []string      `arg:"" optional:"" help:"Files from riskprop audit export or demo --evidence."`
 	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor, to read the log if no file is given."`
@@ -38,13 +38,13 @@ type ReplayOptions struct {
 	flags.Lag
 }
 
-// asAudit returns the options of the audit that the replay shows.
+// asAudit converts o to the equivalent audit options.
 func (o ReplayOptions) asAudit() Options {
 	return Options{File: o.File, Config: o.Config, Month: o.Month, Session: o.Session, Consortium: o.Consortium,
 		Follow: o.Follow, Lag: o.Lag}
 }
 
-// Validate is called by the parser of the command line.
+// Validate rejects invalid or conflicting options. The command-line parser calls it.
 func (o ReplayOptions) Validate() error {
 	if err := refuseFolders(o.File); err != nil {
 		return err
@@ -60,7 +60,7 @@ func (o ReplayOptions) Validate() error {
 	return o.asAudit().options().Validate()
 }
 
-// Run audits sessions, and shows the replay in place of the report.
+// Run audits sessions and prints the replayed events instead of the audit report.
 func (o ReplayOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	if o.JSON {
 		u.OnlyJSON()
@@ -97,7 +97,7 @@ func hasFailure(report *verify.Report) bool {
 	})
 }
 
-// verdictLine is the last line of --json.
+// verdictLine is the last line of the --json output.
 type verdictLine struct {
 	Kind     string   `json:"kind"`
 	Holds    bool     `json:"holds"`
@@ -122,13 +122,13 @@ func (o ReplayOptions) view(u *ui.UI, held *rounds.Buffer) rounds.View {
 	return rounds.NewOverview(out)
 }
 
-// refuseFolders returns an error if one of the arguments, which are evidence files, is a folder.
+// refuseFolders returns an error if any path in files is a folder.
 func refuseFolders(files []string) error {
 	for _, file := range files {
 		if info, err := os.Stat(file); err != nil || !info.IsDir() {
 			continue
 		}
-		party := filepath.Join(file, "auditor") // as in a trial
+		party := filepath.Join(file, "auditor") // a trial keeps its auditor in this subfolder
 		if _, err := os.Stat(party); err != nil {
 			party = file
 		}

@@ -15,7 +15,7 @@ import (
 	"riskprop/party/config"
 )
 
-// ListOptions say which sessions to list.
+// ListOptions holds the flags of "audit sessions".
 type ListOptions struct {
 	Config     string      `placeholder:"FILE" help:"Configuration of a member or of the auditor."`
 	Consortium oneFile     `placeholder:"FILE" help:"The invitation, or the public file of an earlier consortium (default: from --config)."`
@@ -30,8 +30,8 @@ type ListOptions struct {
 	flags.Lag
 }
 
-// oneFile is a flag that refuses a second file: the list would silently lack the sessions of the
-// first.
+// oneFile is a file flag that cannot be repeated. A second value would otherwise replace the first,
+// silently dropping its sessions from the list.
 type oneFile string
 
 func (f *oneFile) UnmarshalText(text []byte) error {
@@ -50,7 +50,8 @@ func (o *ListOptions) Validate() error {
 	return nil
 }
 
-// Run replays sessions, and shows how they ended and, with an invitation, the register.
+// Run replays the sessions and prints their outcomes. Given an invitation, it also prints the
+// register.
 func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	options, err := Options{Config: o.Config, Consortium: string(o.Consortium), Lag: o.Lag}.connect(u, logger)
 	if err := cmp.Or(err, disk.CheckCreate(o.HTML)); err != nil {
@@ -62,7 +63,8 @@ func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 	if err != nil {
 		return err
 	}
-	if list.Register == nil && (o.Register || o.Strict || o.HTML != "" || o.Until != "") {
+	needsRegister := o.Register || o.Strict || o.HTML != "" || o.Until != ""
+	if list.Register == nil && needsRegister {
 		return errors.New("--register, --html, --strict and --until need an invitation: pass one with --consortium")
 	}
 	if o.HTML != "" {
@@ -87,7 +89,7 @@ func (o ListOptions) show(u *ui.UI, list *verify.Listing, all bool) error {
 	return show(u, o.JSON, list.Sessions, text)
 }
 
-// ExportOptions say which session to write to which file.
+// ExportOptions holds the flags of "audit export".
 type ExportOptions struct {
 	Config     string        `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor. A member's export includes its sealed parts."`
 	Month      flags.Month   `required:"" xor:"session" placeholder:"MONTH" help:"Month, such as 2026-11 or last. Selects its latest started attempt."`
@@ -113,7 +115,8 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	return verify.Export(ctx, options, o.File, o.Alone)
 }
 
-// GrantOptions say which session a supervisor may replay.
+// GrantOptions holds the flags of "audit grant", which lets a supervisor replay a member's side of
+// a session.
 type GrantOptions struct {
 	Config         string        `required:"" placeholder:"FILE" help:"Configuration of the member."`
 	Month          flags.Month   `required:"" xor:"session" placeholder:"MONTH" help:"Month, such as 2026-11 or last. Selects its latest started attempt."`

@@ -1,11 +1,11 @@
-// Package check looks at the data of a bank before it takes part in anything. It says what is in
-// them, what is wrong, what a run costs the bank, and what its scores will reveal. It needs nobody
-// else: no server, no key and no data of other banks.
+// Package check validates a bank's data before a run. It reports statistics, problems, the
+// estimated cost of a run, and what the scores will reveal. It needs no server, key or data from
+// other banks.
 //
 //   - check.go finds the folders and the terms, and reads the data.
-//   - facts.go counts.
-//   - cost.go estimates traffic, memory and computing time.
-//   - text.go says it all.
+//   - facts.go computes statistics.
+//   - cost.go estimates traffic, memory and CPU time.
+//   - text.go prints the results.
 package check
 
 import (
@@ -29,7 +29,7 @@ import (
 	"riskprop/schema"
 )
 
-// Options name the data to look at.
+// Options holds the flags of the check command.
 type Options struct {
 	Dir     flags.Folder  `arg:"" optional:"" help:"A bank's data folder, named after the bank, or a folder of such folders."`
 	Data    flags.Folder  `placeholder:"DIR" xor:"data" help:"Same as the folder argument."`
@@ -39,7 +39,7 @@ type Options struct {
 	ui.Format
 }
 
-// Validate returns an error unless the data are named exactly once.
+// Validate requires either a folder argument or a --data or --config flag, but not both.
 func (o Options) Validate() error {
 	switch flagged := o.Data != "" || o.Config != ""; {
 	case o.Dir == "" && !flagged:
@@ -50,17 +50,17 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// bank is a bank whose data are looked at.
+// bank holds the data of one bank being checked.
 type bank struct {
 	name, folder string
 
-	// Set by read.
+	// The following fields are set by report.read.
 	members []string
 	input   ledger.Files
 	ledger  *ledger.Ledger
 }
 
-// Run looks at the data. It returns an error if they cannot be used.
+// Run checks the data and returns an error if they are unusable.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	o.Data = cmp.Or(o.Data, o.Dir)
 	terms, err := termsOf(u, o.Session)
@@ -103,15 +103,15 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	return fmt.Errorf("found %s in the data that must be fixed before a run", human.Count(r.Problems, "problem"))
 }
 
-// report is the JSON object of the command.
+// report is the command's JSON output.
 type report struct {
-	Banks    []*facts                    `json:"banks"` // whose files can be read
+	Banks    []*facts                    `json:"banks"` // banks whose files were read successfully
 	Matching map[string][]analysis.Match `json:"matching,omitempty"`
 	Problems int                         `json:"problems"`
-	Messages []string                    `json:"messages,omitempty"` // about the problems; of a file, only the first ones
+	Messages []string                    `json:"messages,omitempty"` // problem descriptions, limited per file
 }
 
-// add notes a problem, or all of a file.
+// add records and prints err, which is either a single problem or a file's [ledger.Problems].
 func (r *report) add(u *ui.UI, err error) {
 	problems, ok := errors.AsType[*ledger.Problems](err)
 	if !ok {
@@ -127,7 +127,7 @@ func (r *report) add(u *ui.UI, err error) {
 	}
 }
 
-// match shows how the data of several banks match.
+// match compares the banks' ledgers, prints the result, and records violations of max_unmatched.
 func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 	matched := ledger.Match(ledgers)
 	r.Matching = folders.Matches(ledgers, matched)
@@ -143,20 +143,20 @@ func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 	}
 }
 
-// terms are the parameters of the run that is planned.
+// terms holds the parameters of the planned run.
 type terms struct {
 	schema.PropagateManifest
-	fromFile bool           // otherwise the data say how many periods there are
-	session  config.Session // zero without a file
+	fromFile bool           // a session file was given; otherwise the period count comes from the data
+	session  config.Session // zero if no session file was given
 	members  []string       // the banks that take part, sorted
-	accounts map[string]int // of the banks whose data are read
-	hubLimit uint32         // of the configuration, if there is one
+	accounts map[string]int // number of accounts of each bank whose data were read
+	hubLimit uint32         // hub limit from --config, or 0
 }
 
-// keyBits returns the size of the key. Only a session of version 3 states it.
+// keyBits returns the key size stated by a version 3 session, or else the default.
 func (t terms) keyBits() int { return cmp.Or(int(t.KeyBits), config.DefaultKeyBits) }
 
-// source is the word for an account that sends its score to another.
+// source returns the user-facing term for an account whose score flows into another account.
 func (t terms) source() string {
 	if t.Neighbourhood {
 		return "counterparty"
@@ -180,8 +180,8 @@ func termsOf(u *ui.UI, path string) (terms, error) {
 	return terms{PropagateManifest: manifest, fromFile: true, session: *session}, err
 }
 
-// banks returns the banks to look at, and the names of all that take part; nil if the transactions
-// are to tell that.
+// banks returns the banks to check and the participants' names. members is nil if the participants
+// must be inferred from the transactions.
 func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 	for _, name := range o.With {
 		members = append(members, string(name))
@@ -205,15 +205,15 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 			return nil, nil, err
 		}
 		banks = append(banks, bank{name: name, folder: filepath.Dir(path)})
-		if len(found) > 1 { // or else the transactions tell who takes part
+		if len(found) > 1 { // a single folder does not identify the other participants
 			members = append(members, name)
 		}
 	}
 	return banks, members, nil
 }
 
-// configured returns the bank of a configuration, and the members of its consortium, whose threshold
-// becomes the default of the terms.
+// banksFromConfig returns the bank named in o.Config, and members extended by the consortium's
+// roster. It sets t's hub limit, and defaults t's threshold to the consortium's.
 func (o Options) configured(members []string, t *terms) ([]bank, []string, error) {
 	party, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
@@ -225,7 +225,7 @@ func (o Options) configured(members []string, t *terms) ([]bank, []string, error
 	t.hubLimit = party.HubLimit
 	consortium, err := config.Load(party.Consortium, config.ParseConsortium)
 	if party.Invitation != nil {
-		_, ofMonth, _ := party.Invitation.Month(t.Covers) // nil unless the session covers one of its months
+		_, ofMonth, _ := party.Invitation.Month(t.Covers) // nil unless the session covers a month of the invitation
 		consortium = cmp.Or(ofMonth, consortium)
 	}
 	if err == nil {
@@ -234,7 +234,7 @@ func (o Options) configured(members []string, t *terms) ([]bank, []string, error
 	if err == nil {
 		members = append(members, consortium.Roster().Names()...)
 		t.Threshold = cmp.Or(t.Threshold, uint32(consortium.Threshold))
-	} else if !errors.Is(err, os.ErrNotExist) { // there need not be a consortium yet
+	} else if !errors.Is(err, os.ErrNotExist) { // the consortium file may not exist yet
 		return nil, nil, err
 	}
 	var dir string
@@ -246,7 +246,7 @@ func (o Options) configured(members []string, t *terms) ([]bank, []string, error
 	return []bank{{name: party.Name, folder: dir}}, members, err
 }
 
-// read reads the data of a bank. If they have problems, it notes these and leaves b.ledger nil.
+// read loads b's data. If they are invalid, it records the problems and leaves b.ledger nil.
 func (r *report) read(u *ui.UI, b *bank, members []string, t terms) (err error) {
 	u.Show("  reading %s …", b.folder)
 	if b.input, err = config.ReadBank(b.folder); err != nil {
@@ -260,7 +260,8 @@ func (r *report) read(u *ui.UI, b *bank, members []string, t terms) (err error) 
 	members = append(slices.Clone(members), b.name)
 	slices.Sort(members)
 	b.members = slices.Compact(members)
-	// All that can count is read, so that it can be said how much of it does.
+	// Include own funds and income from non-members even if the session ignores them, so that their
+	// shares can be reported.
 	all := propagate.Rules(t.PropagateManifest).WithHubLimit(t.hubLimit)
 	all.OwnFunds, all.Outside = true, true
 	l, err := cache.Reader{Progress: u.ShowReading}.Ledger(b.input, all.Compacted(), b.name, b.members)
@@ -272,8 +273,8 @@ func (r *report) read(u *ui.UI, b *bank, members []string, t terms) (err error) 
 	return nil
 }
 
-// look says what is in the data of a bank, and returns them. With guessed, its members are those
-// that the data name.
+// inspect prints b's statistics, records its problems and returns its ledger. guessed indicates
+// that b.members was inferred from the transactions.
 func (r *report) look(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledger, error) {
 	l, members := b.ledger, b.members
 	t.members = members
@@ -302,7 +303,9 @@ func (r *report) look(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledger, 
 		u.Say("This assumes that all other banks in the data (%d) take part. Use --with to list the participants.",
 			len(f.Peers))
 	}
-	if t.fromFile && f.Periods > int(t.Periods) { // the later ones may have only what the session does not count
+	// The extra periods may hold only transactions that the session ignores, so reread the data
+	// under the session's rules.
+	if t.fromFile && f.Periods > int(t.Periods) {
 		if l, err = b.input.Read(propagate.Rules(t.PropagateManifest).Compacted(), b.name, members); err != nil {
 			return nil, err
 		}
@@ -320,8 +323,7 @@ func (r *report) look(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledger, 
 	return l, nil
 }
 
-// refusals are the reasons for which a party with these data would not begin the session, or end
-// it.
+// refusals returns the reasons why a party with these data would refuse or abort the session.
 func (f *facts) refusals(t terms) (reasons []string) {
 	add := func(format string, args ...any) { reasons = append(reasons, fmt.Sprintf(format, args...)) }
 	switch {

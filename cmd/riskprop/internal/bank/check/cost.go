@@ -13,24 +13,26 @@ import (
 	"riskprop/schema"
 )
 
-// runCost is what a run costs the bank.
+// runCost is the estimated cost of a run to one bank.
 type runCost struct {
-	Written int64   `json:"bytes_written"` // to the log
-	Read    int64   `json:"bytes_read"`    // from it
+	Written int64   `json:"bytes_written"` // bytes written to the log
+	Read    int64   `json:"bytes_read"`    // bytes read from the log
 	Others  int     `json:"assumed_other_accounts"`
 	Guessed bool    `json:"other_accounts_guessed"`
 	Memory  int64   `json:"peak_bytes"`
 	CPU     float64 `json:"cpu_seconds"`
-	KeyRead int     `json:"key_bytes_read"` // the part of Read for the mean search
+	KeyRead int     `json:"key_bytes_read"` // portion of Read due to an average key generation
 
-	// Parts of Written, in protocol 6.
-	Key        int `json:"key_bytes,omitempty"`     // the mean
-	KeyHigh    int `json:"key_bytes_p99,omitempty"` // the 99th percentile
+	// Bytes written for key generation and comparison, from protocol 6 on. Written includes Key and
+	// Comparison.
+	Key        int `json:"key_bytes,omitempty"`     // mean for key generation
+	KeyHigh    int `json:"key_bytes_p99,omitempty"` // 99th percentile for key generation
 	Comparison int `json:"comparison_bytes,omitempty"`
 }
 
-// accountsBefore returns the accounts of the n members before this bank in the cyclic roster, and
-// whether it had to guess any. Members that are missing from the roster count as large as this bank.
+// accountsBefore returns the total account count of the n members that precede this bank in the
+// cyclic roster, and whether any count was guessed. If the roster is too short, the missing members
+// are assumed to be this bank's size.
 func (f *facts) accountsBefore(t terms, n int) (total int, guessed bool) {
 	at := slices.Index(t.members, f.Bank)
 	unknown := make([]string, n)
@@ -46,8 +48,8 @@ func (f *facts) accountsBefore(t terms, n int) (total int, guessed bool) {
 	return total, guessed
 }
 
-// guessAccounts assumes that the same share of every bank's accounts are sources for this one. If
-// the data have too few sources, the banks count as equal.
+// guessAccounts estimates bank's account count, assuming that the same fraction of every bank's
+// accounts pass scores to f.Bank. If the sample is too small, it returns f.Accounts.
 func (f *facts) guessAccounts(bank string) int {
 	const leastSample = 10
 	if f.sources[f.Bank] < leastSample || f.sources[bank] == 0 {
@@ -56,8 +58,8 @@ func (f *facts) guessAccounts(bank string) int {
 	return f.Accounts * f.sources[bank] / f.sources[f.Bank]
 }
 
-// cost estimates the cost of a run. The bytes follow from party/PROTOCOL.md, sections 2 to 4. The
-// time is that for a key of 2048 bits.
+// cost estimates the cost of a run. Byte counts follow party/PROTOCOL.md, sections 2 to 4. The CPU
+// time of propagation assumes a 2048-bit key.
 func (f *facts) cost(t terms, keyBits int) runCost {
 	residue := keyBits / 8
 	ciphertext := keyBits / 4
@@ -69,7 +71,7 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	}
 	per, err := propagate.PerCiphertext(t.PropagateManifest, keyBits)
 	if err != nil {
-		per = 1 // refused elsewhere
+		per = 1 // facts.refusals reports this error
 	}
 	packed := func(accounts int) int { return (t.Opened(accounts) + per - 1) / per }
 	banks := min(max(3, len(t.members)), schema.MaxMembers)
@@ -80,17 +82,21 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	if schema.VersionFeatures(t.Version).PlainInitial {
 		perAccount += 8 - ciphertext
 	}
-	// A bank gets as many tags as it sends, and reads back its own messages and its broadcasts.
+	// These bytes are both written and read: a bank receives as many tags as it sends, and reads
+	// back its broadcasts and its messages to itself.
 	both := tags*shared + f.Accounts*perAccount + packed(f.Accounts)*(ciphertext+2*residue)
-	// Further residues of the opening: partial decryptions, and the other banks' lists.
+	// Count the remaining residues exchanged to decrypt the scores: partial decryptions and the
+	// other banks' lists.
 	written := threshold * packed(others) / (banks - 1)
 	read := threshold*packed(f.Accounts+others) + packed(others)
-	if t.AlertShare > 0 { // a helper also broadcasts one half of each mask, and sends the owner the other
+	// A bank that helps to decrypt another's scores also broadcasts one half of each mask, and
+	// sends the other half to the scores' owner.
+	if t.AlertShare > 0 {
 		helped, _ := f.accountsBefore(t, threshold)
 		written = 3 * packed(helped)
 		read += threshold * (packed(f.Accounts+others) + packed(f.Accounts))
 	}
-	key, keyHigh := cost.Key(t.Keygen(), banks) // a key from an earlier session is read again
+	key, keyHigh := cost.Key(t.Keygen(), banks) // reusing a key also requires reading its key generation
 	comparison, shares := cost.Comparison(t.PropagateManifest, banks, (f.Accounts+others)/banks)
 	c := runCost{
 		Written: int64(both + t.Iterations()*f.sent*ciphertext + written*residue),
@@ -110,8 +116,8 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	return c
 }
 
-// warnings reports a key and a comparison that can take more than the default quota, and more than
-// twice the rest of the run.
+// warnings returns a warning if key generation and comparison together may write more than the
+// default quota, and more than twice as much as the rest of the run.
 func (c runCost) warnings() []string {
 	most := int64(c.KeyHigh + c.Comparison)
 	if most <= max(1e9, 2*(c.Written-int64(c.Key+c.Comparison))) {
@@ -122,13 +128,13 @@ func (c runCost) warnings() []string {
 		human.Size(most))}
 }
 
-// milliseconds estimates the computing time.
+// milliseconds estimates the CPU time of propagation at speed s.
 func (f *facts) milliseconds(t terms, s cost.Speed) float64 {
 	accounts, steps := float64(f.Accounts), float64(t.Iterations()*int(t.Periods))
 	if !t.Neighbourhood {
 		return accounts*(s.Account+steps*s.Update) + float64(t.Iterations()*f.Edges)*s.Edge
 	}
-	// The last step and the opening are for the opened accounts only.
+	// The last step and the decryption process only the accounts whose scores are released.
 	share := float64(t.Opened(f.Accounts)) / max(1, accounts)
 	return accounts*(share*s.Account+steps*s.Update) + (steps-1+share)*float64(2*f.terms)*s.Edge
 }

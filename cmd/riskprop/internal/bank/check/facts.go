@@ -9,44 +9,49 @@ import (
 	"riskprop/party/plain"
 )
 
-// facts are what there is to say about the data of a bank, and its part of the JSON object.
+// facts holds the statistics of one bank's data, and is that bank's entry in the JSON report.
 type facts struct {
-	Bank       string        `json:"bank"`
-	Accounts   int           `json:"accounts"`
-	Scored     int           `json:"accounts_with_score"` // an initial one above 0
-	WithIncome int           `json:"accounts_with_income"`
-	Edges      int           `json:"transactions"` // added up by accounts and period
-	Periods    int           `json:"periods"`
-	Own        float64       `json:"income_own_funds"`
-	Inside     float64       `json:"income_own_bank"`
-	Outside    float64       `json:"income_outside"`             // from banks that do not take part
-	Peers      []peer        `json:"peers"`                      // the other banks that take part, those that pay most first
-	Payers     [most + 1]int `json:"accounts_by_foreign_payers"` // the last: with most or more
-	Withheld   map[int]int   `json:"withheld_by_min_sources"`
-	Opened     int           `json:"opened,omitempty"` // with open_share: the accounts among which the two above count
-	Budget     int           `json:"alert_budget,omitempty"`
-	Small      int           `json:"edges_below_min_amount,omitempty"`
-	Cost       runCost       `json:"cost"`
-	Warnings   []string      `json:"warnings,omitempty"`
+	Bank       string  `json:"bank"`
+	Accounts   int     `json:"accounts"`
+	Scored     int     `json:"accounts_with_score"` // accounts with a positive initial score
+	WithIncome int     `json:"accounts_with_income"`
+	Edges      int     `json:"transactions"` // count after aggregating by payer, payee and period
+	Periods    int     `json:"periods"`
+	Own        float64 `json:"income_own_funds"`
+	Inside     float64 `json:"income_own_bank"`
+	Outside    float64 `json:"income_outside"` // income from non-member banks
+	Peers      []peer  `json:"peers"`          // other members, by descending Income
+	// Payers[n] is the number of accounts with n payers at other banks. The last element covers
+	// payerCap or more.
+	Payers   [most + 1]int `json:"accounts_by_foreign_payers"`
+	Withheld map[int]int   `json:"withheld_by_min_sources"`
+	// Opened is the number of accounts released under open_share. If it is nonzero, Payers and
+	// Withheld cover only these accounts.
+	Opened   int      `json:"opened,omitempty"`
+	Budget   int      `json:"alert_budget,omitempty"`
+	Small    int      `json:"edges_below_min_amount,omitempty"`
+	Cost     runCost  `json:"cost"`
+	Warnings []string `json:"warnings,omitempty"`
 
-	terms    int            // of all weighted sums in an iteration of the neighbourhood method
-	sent     int            // encrypted scores that others need in an iteration of every period
-	received int            // those that this bank needs
-	sources  map[string]int // by bank, also this one: its accounts whose scores this bank needs
+	terms    int            // total terms in the weighted sums of one neighbourhood iteration
+	sent     int            // encrypted scores sent per iteration, summed over all periods
+	received int            // encrypted scores received per iteration, summed over all periods
+	sources  map[string]int // scores needed from each bank, including this one, summed over all periods
 	counts   ledger.Counts
 }
 
-// most is the number of payers at other banks from which accounts are not told apart.
+// payerCap is the last index of facts.Payers. Accounts with at least this many payers at other
+// banks are grouped together.
 const most = 4
 
-// peer is another bank.
+// peer summarizes the payments exchanged with another member.
 type peer struct {
 	Name   string  `json:"bank"`
-	Income float64 `json:"income"` // that it pays to accounts of the bank
-	Edges  int     `json:"edges"`  // in both directions
+	Income float64 `json:"income"` // total paid from the peer to this bank's accounts
+	Edges  int     `json:"edges"`  // number of edges to or from the peer
 }
 
-// factsOf counts what is in a ledger that has all that can count.
+// factsOf computes the statistics of l, which must include own funds and income from non-members.
 func factsOf(l *ledger.Ledger, t terms) *facts {
 	l = l.Compact()
 	f := &facts{Bank: l.Bank, Accounts: len(l.Accounts), Edges: l.Len(), Periods: l.Periods(),
@@ -62,7 +67,7 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 	return f
 }
 
-// countIncome adds up the money and the edges by their origin.
+// countIncome totals the bank's income by origin, and counts the edges shared with each peer.
 func (f *facts) countIncome(l *ledger.Ledger, t terms) {
 	peers, income := make(map[string]*peer), make([]bool, len(l.Accounts))
 	for i, e := range l.All() {
@@ -71,9 +76,9 @@ func (f *facts) countIncome(l *ledger.Ledger, t terms) {
 			if peers[other] == nil {
 				peers[other] = &peer{Name: other}
 			}
-			peers[other].Edges++ // one that is left out is compared as well
+			peers[other].Edges++ // excluded edges are still compared with the peer
 		}
-		if t.Neighbourhood && !l.Feeds(e) { // own funds or money from outside, which the session does not read
+		if t.Neighbourhood && !l.Feeds(e) { // this method ignores own funds and income from non-members
 			f.Edges--
 		}
 		if e.LeftOut {
@@ -95,7 +100,8 @@ func (f *facts) countIncome(l *ledger.Ledger, t terms) {
 			peers[other].Income += amount
 		}
 	}
-	// the margin has tags too, and max_edges counts it
+	// Entries in the margin (the days around a period) are compared too, so they count towards
+	// max_edges.
 	for _, e := range l.SharedOf(int(t.Periods), l.Len(), l.Entries()) {
 		if p := peers[l.Peer(e)]; p != nil {
 			p.Edges++
@@ -109,7 +115,8 @@ func (f *facts) countIncome(l *ledger.Ledger, t terms) {
 	})
 }
 
-// countArcs counts the scores that the bank sends, gets and adds up, if the others list the same.
+// countArcs counts the scores that the bank sends, receives and sums, assuming that its peers list
+// the same edges.
 func (f *facts) countArcs(l *ledger.Ledger) {
 	type sending struct {
 		source int
@@ -117,7 +124,7 @@ func (f *facts) countArcs(l *ledger.Ledger) {
 	}
 	all := l.Unmatched()
 	f.sources = make(map[string]int)
-	seen := make([]int, l.Endpoints()) // the last period with the account as a source, plus 1
+	seen := make([]int, l.Endpoints()) // per account: 1 + the last period in which it was a source
 	for period := range l.Periods() {
 		sent := make(map[sending]bool)
 		first, end := l.Period(period)
@@ -140,9 +147,9 @@ func (f *facts) countArcs(l *ledger.Ledger) {
 	}
 }
 
-// countPayers counts the accounts that are opened by their sources at other banks, and those that
-// would not learn their scores with some values of min_sources. Sources are payers and, with the
-// neighbourhood method, payees.
+// countPayers tallies the released accounts by their number of sources at other banks, and counts
+// how many would be withheld at several values of min_sources. Sources are payers and, with the
+// neighbourhood method, also payees.
 func (f *facts) countPayers(l *ledger.Ledger, t terms) {
 	var opened []int
 	if t.OpenShare > 0 {

@@ -10,7 +10,7 @@ import (
 	"riskprop/party/human"
 )
 
-// say says what is in the data, what a run costs, and what its scores reveal.
+// say prints the bank's statistics, the estimated cost of a run, and what the scores could reveal.
 func (f *facts) say(u *ui.UI, folder string, t terms) {
 	u.Say("%s: %s and %s in %s, aggregated by payer, payee and period. Periods: %d.",
 		f.Bank, human.Count(f.Accounts, "account"), human.Count(f.Edges, "transaction"), folder, f.Periods)
@@ -56,7 +56,7 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 	f.sayPayers(u, t)
 }
 
-// maxPeers is the number of other banks that are shown.
+// maxPeers is the maximum number of peers listed by name in the income table.
 const maxPeers = 5
 
 // sayIncome shows where the income of the bank's accounts comes from.
@@ -97,7 +97,8 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 	}
 }
 
-// sayPayers shows which scores could reveal those of others.
+// sayPayers prints how many accounts have so few sources at other banks that their scores could
+// reveal the sources' scores.
 func (f *facts) sayPayers(u *ui.UI, t terms) {
 	switch {
 	case f.Payers[0] == f.Accounts:
@@ -133,12 +134,12 @@ func (f *facts) sayPayers(u *ui.UI, t terms) {
 	}
 }
 
-// share returns a number of accounts as a part of all that are opened.
+// share formats accounts as a percentage of the accounts whose scores are released.
 func (f *facts) share(accounts int) string {
 	return percent(float64(accounts), float64(cmp.Or(f.Opened, f.Accounts)))
 }
 
-// percent returns a part of a whole in words.
+// percent formats part as a percentage of whole.
 func percent(part, whole float64) string {
 	if whole == 0 {
 		return human.Unknown

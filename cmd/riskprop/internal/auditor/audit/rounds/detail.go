@@ -12,18 +12,18 @@ import (
 	"riskprop/schema"
 )
 
-// maxListed is how many of the parts that a head lists are shown.
+// maxListed is the maximum number of parts shown for each head.
 const maxListed = 10
 
 // detail shows the decoded events of a round.
 type detail struct {
 	ui    Printer
 	round int
-	title string // of the session, until its round is shown
+	title string // session title; cleared once printed
 	shown bool
 }
 
-// NewDetail returns the view of --round.
+// NewDetail returns the view for --round, which decodes one round's events.
 func NewDetail(u Printer, round int) View { return &detail{ui: u, round: round} }
 
 func (d *detail) Begin(s *session.Description) { d.title = title(s) }
@@ -53,7 +53,7 @@ func (d *detail) End() {
 	}
 }
 
-// fieldList is the lines below an event.
+// fieldList holds the name-value lines printed below an event.
 type fieldList []schema.Field
 
 // add adds a line, unless its value is empty.
@@ -63,11 +63,11 @@ func (l *fieldList) add(name, value string) {
 	}
 }
 
-// fields returns the content of an event, and the state after it.
+// fields returns lines describing e's content and the reducer's resulting state.
 func fields(e audit.Event) (l fieldList) {
 	if e.Kind == "sealed" {
 		l.add("content", strings.TrimPrefix(e.Content+", sealed for "+e.To, ", "))
-		return l // the reducer of an auditor does not read it
+		return l // an auditor's reducer does not read sealed parts, so there is no new state
 	}
 	l.add("content", e.Content)
 	if e.Head != nil {
@@ -129,7 +129,7 @@ func state(s party.State) string {
 	add("heads of %s", s.Heads)
 	add("votes of %s", s.Votes)
 	if len(s.Waiting) > 0 && slices.Contains(s.Heads, s.Waiting[0]) {
-		add("waiting for more from %s", s.Waiting) // votes, or withheld parts
+		add("waiting for more from %s", s.Waiting) // the head has arrived, but a vote or withheld part has not
 	} else {
 		add("waiting for %s", s.Waiting)
 	}
@@ -142,7 +142,7 @@ func state(s party.State) string {
 	return strings.Join(facts, "; ")
 }
 
-// short shortens a digest in hex, and returns any other text as it is.
+// short abbreviates text if it is a 64-digit hex digest, and otherwise returns it unchanged.
 func short(text string) string {
 	const digest, edge = 64, 8
 	if len(text) != digest || strings.Trim(text, "0123456789abcdef") != "" {

@@ -9,18 +9,18 @@ import (
 	"riskprop/party/human"
 )
 
-// stall is how long a session stands still before a line says for whom it waits.
+// stallDelay is how long a session may be idle before Live prints which members it is waiting for.
 const stall = 5 * time.Second
 
-// Live adds to a view for whom a running session waits: in the status line of a terminal, and once
-// in a line of its own if that takes long.
+// Live wraps a view to show which members a running session is waiting for. It updates the
+// terminal's status line, and also prints a permanent line after stallDelay.
 type Live struct {
 	audit.View
 	ui    *ui.UI
-	timer *time.Timer // of the last wait; nil before the first
+	timer *time.Timer // prints the "waiting for" line; nil before the first wait
 }
 
-// Follow returns a view of a running session. The caller calls Stop.
+// Follow wraps view to follow a running session. The caller must call Stop.
 func Follow(u *ui.UI, view audit.View) *Live { return &Live{View: view, ui: u} }
 
 // Event implements audit.View.
@@ -35,7 +35,7 @@ func (l *Live) Event(e audit.Event) {
 	l.timer = time.AfterFunc(stall, func() { l.ui.Say("   %s", line) })
 }
 
-// Stop ends the waiting.
+// Stop cancels any pending "waiting for" line.
 func (l *Live) Stop() {
 	if l.timer != nil {
 		l.timer.Stop()

@@ -9,10 +9,10 @@ import (
 // list shows a line for each message.
 type list struct {
 	ui    Printer
-	width int // of the longest name; 0 before the first session
+	width int // width of the from and to columns; 0 before the first session
 }
 
-// NewList returns the view of --all.
+// NewList returns the view for --all, which lists every message.
 func NewList(u Printer) View { return &list{ui: u} }
 
 func (l *list) Begin(s *session.Description) {
@@ -27,7 +27,7 @@ func (l *list) Begin(s *session.Description) {
 }
 
 func (l *list) Event(e audit.Event) {
-	if e.Bytes > 0 { // a fault may only point to a record
+	if e.Bytes > 0 { // skip fault events that merely refer to a record
 		l.ui.Say("%5d  %-12s  %-8s  %-*s → %-*s  %8s  %s",
 			e.Round, e.Name, e.Kind, l.width, e.From, l.width, e.To, human.Size(int64(e.Bytes)), human.Uncut(e.Subject))
 	}

@@ -7,21 +7,21 @@ import (
 	"riskprop/party/session"
 )
 
-// maxNotes limits the lines about records that do not count. Any member can write such records.
+// maxNotes limits how many ignored records are listed, since any member can write such records.
 const maxNotes = 5
 
-// stageRow fits into 80 columns with a summary of 30.
+// stageRow is the table's row format. With a 30-character summary, it fits in 80 columns.
 const stageRow = "%7s  %-12s  %-16s %8s  %s"
 
 // overview shows a line for each phase and each stage.
 type overview struct {
 	ui      Printer
-	phase   string   // of the last row; empty before the first
-	remarks []string // for after the row of the current stage
+	phase   string   // phase of the last row printed; empty before a session's first row
+	remarks []string // lines to print after the current stage's row
 	notes   int
 }
 
-// NewOverview returns the view that tells a session on about one screen.
+// NewOverview returns a view that summarizes a session in about one screen.
 func NewOverview(u Printer) View { return &overview{ui: u} }
 
 func (o *overview) Begin(s *session.Description) {

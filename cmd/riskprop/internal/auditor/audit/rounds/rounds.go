@@ -1,5 +1,5 @@
-// Package rounds has the views of a replay, for replay and audit --follow. Each appends to its output
-// as the audit goes on, and keeps no more than a few lines.
+// Package rounds renders the output of "replay" and "audit --follow". Each view prints as the audit
+// proceeds, and retains only a few lines.
 package rounds
 
 import (
@@ -12,31 +12,31 @@ import (
 	"riskprop/schema"
 )
 
-// Mark begins the line of a fault.
+// Mark is the prefix of a line that reports a fault.
 const Mark = "!!"
 
 // View shows a replay.
 type View interface {
 	audit.View
-	End() // is called after the audit, before the verdict is shown
+	End() // called after the audit, before the verdict is shown
 }
 
-// title names a session and its members.
+// title returns a heading that names the session and its members.
 func title(s *session.Description) string {
 	text := "Propagation"
 	if s.Proto == schema.Keygen {
 		text = "Key generation"
 	}
-	if s.ID != s.Proto { // the demo's sessions have their kinds as ids
+	if s.ID != s.Proto { // demo sessions use their kind as their ID, so avoid repeating it
 		text += " " + s.ID
 	}
 	return fmt.Sprintf("%s of %s, protocol %d", text, human.List(s.Roster.Names()), s.Protocol())
 }
 
-// remark returns a line with the fault or the note of an event, or "".
+// remark formats e's fault or note as a line. It returns "" if e has neither.
 func remark(e audit.Event) string {
 	where := fmt.Sprintf("round %d (%s)", e.Round, e.Name)
-	if e.Subject != "" && !e.Completes { // what follows from a complete round is not its last record's
+	if e.Subject != "" && !e.Completes { // do not attribute a whole round's outcome to its last record
 		where += ", " + e.Subject
 	}
 	switch {
@@ -48,7 +48,8 @@ func remark(e audit.Event) string {
 	return ""
 }
 
-// Only passes on the events of one round, if it has one, and all faults.
+// Only is a View that forwards faults and the events of Round. If Round is nil, it forwards every
+// event.
 type Only struct {
 	View
 	Round *int
@@ -67,7 +68,7 @@ func (o *Only) Event(e audit.Event) {
 	}
 }
 
-// Err returns an error if no session had the round.
+// Err returns an error if the requested round did not occur in any session.
 func (o *Only) Err() error {
 	if o.Round == nil || o.found {
 		return nil
@@ -79,7 +80,7 @@ func (o *Only) Err() error {
 // jsonLines writes a line for each event.
 type jsonLines struct{ ui *ui.UI }
 
-// NewJSON returns the view of --json.
+// NewJSON returns the view for --json, which prints one JSON line per event.
 func NewJSON(u *ui.UI) View { return jsonLines{u} }
 
 func (j jsonLines) Event(e audit.Event) {
