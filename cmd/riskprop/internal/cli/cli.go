@@ -1,9 +1,9 @@
 // Package cli is the command line of riskprop: it parses the arguments, runs the command, and turns
 // its error into an exit status.
 //
-// Every command is a struct: its fields are the flags, and its method Run does the work. The
-// sibling folders group the commands by who runs them, and commands.go names the package of each.
-// The packages below cli have what commands share, and those below engine work without flags or a
+// Each command is a struct whose fields are its flags and whose Run method does the work. The
+// sibling directories group commands by user role, and commands.go lists them all. Packages under
+// cli hold code shared by commands; packages under engine are independent of flags and the
 // terminal. Examples and exit statuses are in help.txt.
 package cli
 
@@ -40,7 +40,7 @@ const (
 	StatusEnded
 )
 
-// statusOf returns the exit status of a run that ended with an error.
+// statusOf returns the exit status for a command that failed with err.
 func statusOf(err error) int {
 	if errors.Is(err, monitor.ErrNoInvitation) {
 		return StatusUsage
@@ -53,45 +53,45 @@ func statusOf(err error) int {
 	return StatusFailed
 }
 
-// Main runs the command line of the process, and exits with its status.
+// Main runs the command given in os.Args and exits with its status.
 func Main() {
-	harden()                       // before anything secret is read
-	debug.SetTraceback("crash")    // die of SIGABRT: by default a crash exits with StatusUsage
-	signal.Ignore(syscall.SIGPIPE) // so that a write to a closed pipe returns an error, and the run cleans up
-	signal.Ignore(syscall.SIGHUP)  // only a server listens for it
+	harden()                       // must run before any secret is read
+	debug.SetTraceback("crash")    // crash with SIGABRT, since Go's default exit status 2 equals StatusUsage
+	signal.Ignore(syscall.SIGPIPE) // make writes to a closed pipe return an error, so that cleanup still runs
+	signal.Ignore(syscall.SIGHUP)  // only the server command handles SIGHUP
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second signal has its default effect
+	context.AfterFunc(ctx, stop) // let a second signal kill the process
 	os.Exit(Run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// thousands matches a flag with an amount such as 1.500, which may be meant as 1500.
+// ambiguousAmount matches a flag with an amount such as 1.500, where the user may have meant 1500.
 var thousands = regexp.MustCompile(`--(min-amount|min-turnover|quota)[ =][1-9]\d{0,2}\.\d{3}\b`)
 
-// Run runs a command line until it is done or ctx ends, and returns the exit status.
+// Run executes the command line args until it finishes or ctx is done, and returns the exit status.
 func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	u := ui.New(stdout, stderr, cancel)
 
 	var line commandLine
-	printed := false // help or the version, and there is nothing else to do
+	printed := false // set once kong has handled --help or --version
 	parser := newParser(&line, skipOtherCommands(args), kong.Bind(u), kong.Writers(stdout, stderr),
 		kong.Exit(func(int) { printed = true }))
 	if len(args) == 0 {
 		parser.Stdout = stderr
-		_, _ = parser.Parse([]string{"--help"}) // fails for lack of a command, after the help
+		_, _ = parser.Parse([]string{"--help"}) // prints the help, then fails because no command is given
 		return StatusUsage
 	}
 	command, err := parser.Parse(args)
 	if printed {
 		return StatusOK
 	}
-	if errors.Is(err, syscall.EPIPE) { // while printing the help
+	if errors.Is(err, syscall.EPIPE) { // stdout was closed while the help was being printed
 		return StatusUsage
 	}
 	if unread, ok := errors.AsType[configError](err); ok {
 		u.Error(adviseConfig(unread.error))
-		return StatusUsage // --session is missing
+		return StatusUsage // --session was omitted and could not be read from the configuration
 	}
 	if err != nil {
 		u.Error(usageError(args, err))
@@ -114,7 +114,8 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	deletes := line.Forget.Yes
 	incremental := deletes || command.Selected().Name == "monthly"
 	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {
-		// A reader such as head may stop early. That needs a message only if files are then missing.
+		// A reader such as head(1) may close the pipe early. Report that only if it may have left
+		// file changes incomplete.
 		if deletes || !outputIsAnswer || !stoppedByReader(ctx, err) {
 			u.Error(stopped(ctx, adviseConfig(err), incremental))
 		}
@@ -129,7 +130,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return StatusOK
 }
 
-// Parse checks a command line without running it, for the tests of the manual.
+// Parse validates a command line without running it. Tests use it to check the manual's examples.
 func Parse(args []string) error {
 	_, err := newParser(new(commandLine), skipOtherCommands(args)).Parse(args)
 	if _, unread := errors.AsType[configError](err); unread {
@@ -138,11 +139,12 @@ func Parse(args []string) error {
 	return err
 }
 
-// newParser returns the parser of command lines. It panics if a tag of commandLine is wrong.
+// newParser returns a parser that fills in line. It panics if commandLine has an invalid struct
+// tag.
 func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 	options = append(flags.Decimal(), options...)
 	return kong.Must(line, append([]kong.Option{
-		kong.Bind(ui.New(io.Discard, io.Discard, nil)), // unless the options bind another one
+		kong.Bind(ui.New(io.Discard, io.Discard, nil)), // default UI, which options may override
 		kong.Name("riskprop"),
 		kong.Description(
 			"Propagate anti-money-laundering risk scores across banks, using secure multi-party computation."),
@@ -166,8 +168,8 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 	}, options...)...)
 }
 
-// stopped returns the error of a run as a user should read it if the run was interrupted.
-// An incremental command may already have changed files.
+// explainInterruption adds an explanation for the user if err was caused by cancelling ctx.
+// incremental indicates that the command may already have changed files and can be resumed.
 func stopped(ctx context.Context, err error, incremental bool) error {
 	format := "stopped, nothing was written: %w"
 	if incremental {
@@ -179,7 +181,7 @@ func stopped(ctx context.Context, err error, incremental bool) error {
 		return err
 	case errors.Is(err, cause):
 		return fmt.Errorf(format, err)
-	case errors.Is(err, context.Canceled): // from a call that does not return the cause
+	case errors.Is(err, context.Canceled): // a callee returned ctx.Err() instead of the cause
 		return fmt.Errorf(format, cause)
 	}
 	return err

@@ -29,9 +29,9 @@ import (
 	"riskprop/party/config"
 )
 
-// commandLine has the flags that all commands share, and the commands in the order of the manual.
-// The tag main marks those that --help lists. The tag answer marks those whose whole text is their
-// answer, which --quiet keeps.
+// commandLine defines the global flags and the commands, in the manual's order. Commands tagged
+// "main" appear in the top-level --help. The "answer" tag marks commands whose printed output is
+// their result, so --quiet does not suppress it.
 type commandLine struct {
 	Quiet   bool             `short:"q" help:"Print only results, warnings and errors."`
 	Verbose bool             `short:"v" help:"Print details, and log JSON lines to standard error. Secrets, account ids and scores are never logged."`
@@ -82,13 +82,11 @@ type commandLine struct {
 	PrepareExport prepare.Child  `cmd:"" name:"prepare-export" hidden:"" help:"Convert an export for monthly: see docs/formats.md."`
 }
 
-// requestCommand is the subcommand request.
 type requestCommand struct {
 	Write results.RequestOptions `cmd:"" default:"withargs" help:"Write a request to each bank (default subcommand)."`
 	Read  results.AskedOptions   `cmd:"" answer:"" help:"Show the accounts that another bank asks about, with their cases."`
 }
 
-// logCommand is the subcommand log.
 type logCommand struct {
 	Create  logadmin.CreateOptions  `cmd:"" help:"Create the log, or update its members, quotas and replicas."`
 	Watch   logadmin.WatchOptions   `cmd:"" help:"Create the log, monitor it, and repair it after server failures."`
@@ -98,14 +96,12 @@ type logCommand struct {
 	Retire  logadmin.RetireOptions  `cmd:"" help:"Delete an old log, or consent to its deletion as a member."`
 }
 
-// keyCommand is the subcommand key.
 type keyCommand struct {
 	Show   participate.KeyOptions    `cmd:"" answer:"" help:"Show the key shared by version 1 or 2 sessions."`
 	Export participate.ExportOptions `cmd:"" help:"Back up the member's key share to an encrypted file."`
 	Import participate.ImportOptions `cmd:"" help:"Import a key share from a backup file."`
 }
 
-// auditCommand is the subcommand audit.
 type auditCommand struct {
 	Replay   audit.Options       `cmd:"" default:"withargs" answer:"" help:"Replay and verify sessions (default subcommand)."`
 	Sessions audit.ListOptions   `cmd:"" answer:"" help:"List the sessions, and compare each month with the invitation."`
@@ -113,9 +109,10 @@ type auditCommand struct {
 	Grant    audit.GrantOptions  `cmd:"" help:"Let a supervisor replay a member's side of one session."`
 }
 
-// skipOtherCommands has the parser build only the command that the first argument names. Building
-// the flags of all commands would take a third of the program's start. The group "other", which has
-// help and completion, gets them all, and so does an argument that names no command.
+// skipOtherCommands returns an option that makes the parser skip commands other than args[0], since
+// building them all would take a third of the startup time. The "other" group, which includes help
+// and completion, is always built. If args[0] is in that group or is not a command, nothing is
+// skipped.
 func skipOtherCommands(args []string) kong.Option {
 	var others []string
 	named := false
@@ -135,7 +132,6 @@ func skipOtherCommands(args []string) kong.Option {
 	return kong.IgnoreFields(`^commandLine\.(` + strings.Join(others, "|") + `)$`)
 }
 
-// versionPrint is the subcommand version.
 type versionPrint struct{}
 
 // Run prints the version.
@@ -144,7 +140,7 @@ func (versionPrint) Run(u *ui.UI) error {
 	return nil
 }
 
-// version returns this build in one line.
+// version returns a one-line description of this build.
 func version() string {
 	return fmt.Sprintf("riskprop %s, %s %s/%s", config.Build(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }

@@ -16,14 +16,16 @@ import (
 	"riskprop/party/config"
 )
 
-// configVariable stands in for --config, except for server, whose configuration is no party's.
+// configVariable is the environment variable that supplies a default for --config. The server
+// command ignores it, since it takes a NATS configuration.
 const configVariable = "RISKPROP_CONFIG"
 
-// defaultConfig, as init writes it, stands in for the variable if the current folder has it.
+// defaultConfig is the configuration file that "riskprop init" writes. It is looked up in the
+// current folder if configVariable is unset.
 const defaultConfig = "config.yaml"
 
-// describeConfig lets a party's --config take the party's folder, and names the variable in its
-// help.
+// extendConfigFlags makes every --config flag except the server's accept a folder, and mentions
+// that and configVariable in its help.
 func describeConfig(k *kong.Kong) error {
 	for _, command := range k.Model.Leaves(false) {
 		for _, flag := range command.Flags {
@@ -45,7 +47,7 @@ func decodeConfig(c *kong.DecodeContext, target reflect.Value) error {
 	return err
 }
 
-// configIn returns the configuration in a folder, and any other path as it is.
+// configIn returns path/config.yaml if path is a folder, and path otherwise.
 func configIn(path string) string {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return filepath.Join(path, defaultConfig)
@@ -57,13 +59,14 @@ func hasArgument(c *kong.Context) bool {
 	return slices.ContainsFunc(c.Path, func(p *kong.Path) bool { return p.Positional != nil })
 }
 
-// readsFiles reports whether the call audits or replays evidence files, in place of a log.
+// readsEvidenceFiles reports whether the invocation audits or replays evidence files rather than
+// the log.
 func readsFiles(c *kong.Context) bool {
 	replays := slices.Contains([]string{"audit replay", "replay"}, c.Selected().Path())
 	return replays && (hasArgument(c) || flags.Given(c, "file") != nil)
 }
 
-// resolveFlag supplies --config and --session if the command line lacks them.
+// resolveFlag supplies defaults for --config and --session when they are omitted.
 func resolveFlag(c *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
 	var value string
 	var err error
@@ -79,8 +82,8 @@ func resolveFlag(c *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
 	return value, nil
 }
 
-// impliedConfig returns the configuration of the environment or the current folder, but only to a
-// call that would fail without it.
+// impliedConfig returns the default for --config, from the environment or the current folder. It
+// returns "" if there is none, or if the invocation takes its input from elsewhere.
 func impliedConfig(c *kong.Context) string {
 	given := func(name string) bool { return flags.Given(c, name) != nil }
 	switch command := c.Selected().Path(); {
@@ -97,9 +100,9 @@ func impliedConfig(c *kong.Context) string {
 	return file
 }
 
-// impliedSession returns the session that the configuration names, unless the call selects sessions
-// in another way. A configuration that cannot be read is an error only if the command needs a
-// session: any other command reports it itself.
+// impliedSession returns the session named in the configuration, unless the invocation selects
+// sessions another way. An unreadable configuration is an error here only if the command requires a
+// session; other commands report the failure themselves.
 func impliedSession(c *kong.Context) (string, error) {
 	command := c.Selected().Path()
 	needed := slices.Contains([]string{"party", "replay", "audit replay", "audit export", "audit grant"}, command)
@@ -111,7 +114,8 @@ func impliedSession(c *kong.Context) (string, error) {
 	if flag := flags.Given(c, "config"); flag != nil {
 		file = c.FlagValue(flag).(string)
 	}
-	if info, err := os.Stat(file); file == "" || (err == nil && !info.Mode().IsRegular()) { // a pipe is read only once
+	// Skip non-regular files: a pipe can be read only once, and the command still needs it.
+	if info, err := os.Stat(file); file == "" || (err == nil && !info.Mode().IsRegular()) {
 		return "", nil
 	}
 	p, err := config.Load(file, config.ParseParty)
@@ -124,14 +128,14 @@ func impliedSession(c *kong.Context) (string, error) {
 	return "", nil
 }
 
-// configError is a configuration that could not be read for its session. The command line may be
-// right.
+// configError reports a failure to load the configuration while looking up the default --session.
+// The command line itself may be valid.
 type configError struct{ error }
 
 const addConfig = "add -c FOLDER, with the folder that riskprop init created"
 
-// adviseConfig adds a remedy to an error about a missing configuration or consortium file of the
-// default name, unless the error already ends with one.
+// adviseConfig appends a remedy to an error about a missing config.yaml or consortium.yaml, unless
+// it already ends with one.
 func adviseConfig(err error) error {
 	failed, ok := errors.AsType[*fs.PathError](err)
 	if !ok || !errors.Is(failed, fs.ErrNotExist) || !strings.HasSuffix(err.Error(), failed.Error()) {

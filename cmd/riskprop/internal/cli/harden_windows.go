@@ -1,4 +1,4 @@
 package cli
 
-// harden does nothing: Windows writes no core dump unless it is told to.
+// harden does nothing, because Windows writes no core dumps by default.
 func harden() {}

@@ -12,7 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 )
 
-// helpText has what follows the flags in each command's help, under a line "== COMMAND".
+// helpText holds the text printed after each command's flags, in sections headed "== COMMAND".
 //
 //go:embed help.txt
 var helpText string
@@ -28,8 +28,8 @@ func epilogue(command *kong.Node) string {
 	return strings.TrimSpace(section)
 }
 
-// printHelp prints kong's help and then the epilogue, whose lines kong would reflow. The help of
-// the program itself lists only the main commands.
+// printHelp prints kong's help, then prints the epilogue separately so that kong does not reflow
+// it. The top-level help lists only the main commands.
 func printHelp(options kong.HelpOptions, c *kong.Context) error {
 	if command := c.Selected(); command != nil {
 		return writeHelp(options, c, epilogue(command))
@@ -49,7 +49,6 @@ func writeHelp(options kong.HelpOptions, c *kong.Context, epilogue string) error
 	return err
 }
 
-// helpCommand is the subcommand help.
 type helpCommand struct {
 	Command []string `arg:"" optional:"" help:"A command, such as party or log backup."`
 	All     bool     `help:"List all commands and exit statuses."`
@@ -63,7 +62,7 @@ func (h helpCommand) Validate(c *kong.Context) error {
 	return nil
 }
 
-// Run does what COMMAND --help does, or lists all commands.
+// Run prints the same help as COMMAND --help, or lists all commands.
 func (h helpCommand) Run(c *kong.Context) error {
 	if h.All && h.Command == nil {
 		root, err := kong.Trace(c.Kong, nil)
@@ -72,11 +71,12 @@ func (h helpCommand) Run(c *kong.Context) error {
 		}
 		return writeHelp(helpOptions, root, epilogue(c.Model.Node))
 	}
-	_, _ = c.Kong.Parse(append(h.Command, "--help")) // fails for lack of required flags, after the help
+	_, _ = c.Kong.Parse(append(h.Command, "--help")) // prints the help, then may fail on missing required flags
 	return nil
 }
 
-// descend follows the words as long as they name subcommands, and returns the others.
+// descend walks down from node while words name subcommands. It returns the node reached and the
+// remaining words.
 func descend(node *kong.Node, words []string) (*kong.Node, []string) {
 	for _, child := range node.Children {
 		if len(words) > 0 && child.Name == words[0] {
@@ -86,13 +86,13 @@ func descend(node *kong.Node, words []string) (*kong.Node, []string) {
 	return node, words
 }
 
-// completionCommand is the subcommand completion.
 type completionCommand struct {
 	Shell string  `arg:"" enum:"bash,zsh,fish" help:"bash, zsh or fish."`
 	Line  *string `hidden:"" help:"Print the completions of a command line, for the script."`
 }
 
-// completionScripts ask the program for candidates, and complete file names if it has none.
+// completionScripts holds each shell's completion script. The scripts ask riskprop for candidates,
+// and fall back to file names.
 var completionScripts = map[string]string{
 	"bash": `_riskprop() {
 	local words=($(riskprop completion bash --line="${COMP_LINE:0:COMP_POINT}" 2>/dev/null))
@@ -111,7 +111,7 @@ end
 complete -c riskprop -f -n '__riskprop >/dev/null' -a '(__riskprop)'`,
 }
 
-// Run prints the shell's script, or the candidates that it asks for.
+// Run prints the shell's completion script or, with --line, the completions for that line.
 func (o completionCommand) Run(c *kong.Context, u *ui.UI) error {
 	if o.Line == nil {
 		u.Verbatim(completionScripts[o.Shell])

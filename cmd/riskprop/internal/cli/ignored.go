@@ -12,13 +12,14 @@ import (
 // ignoredFlags are flags that have no effect in one mode of a command.
 type ignoredFlags struct {
 	command string
-	active  bool   // the command line selects the mode
-	mode    string // completes "--flag has no effect"
-	names   string // separated by spaces
+	active  bool   // whether the command line selects this mode
+	mode    string // description of the mode, appended to "--flag has no effect"
+	names   string // space-separated flag names
 }
 
-// ignoredFlags lists the combinations that released versions accept. Refusing them would break
-// scripts, so they get a warning. A new flag should use the tag xor or a Validate method instead.
+// ignoredFlags lists the ineffective flag combinations that released versions accept. Rejecting
+// them would break scripts, so they only cause a warning. New flags should use kong's xor tag or a
+// Validate method instead.
 func (l *commandLine) ignoredFlags() []ignoredFlags {
 	e, audit := l.Evaluate, l.Audit.Replay
 	return []ignoredFlags{

@@ -15,7 +15,7 @@ import (
 	"riskprop/party/human"
 )
 
-// shortFlags has the short form of a flag, in every command that has the flag.
+// shortFlags maps flag names to the short forms used by all commands.
 var shortFlags = map[string]rune{"config": 'c', "out": 'o'}
 
 func addShortFlags(k *kong.Kong) error {
@@ -29,8 +29,8 @@ func addShortFlags(k *kong.Kong) error {
 	return nil
 }
 
-// guessedCommands has advice for commands that people know from other tools. The parser suggests
-// only similar spellings.
+// guessedCommands maps command names that users may expect from other tools to advice. The parser
+// itself suggests only similar spellings.
 var guessedCommands = map[string]string{
 	"run":    "riskprop demo runs all banks, and riskprop party runs one",
 	"verify": "riskprop audit verifies a session, and riskprop check validates a bank's data",
@@ -38,7 +38,7 @@ var guessedCommands = map[string]string{
 	"keygen": "riskprop init creates a party's own keys, and riskprop party generates the joint key in each session",
 }
 
-// usageError adds advice to the parser's error about a command line, which has at least one word.
+// usageError adds advice to the parse error err. args must not be empty.
 func usageError(args []string, err error) error {
 	if advice, ok := guessedCommands[args[0]]; ok {
 		return fmt.Errorf("unknown command %q: %s", args[0], advice)
@@ -52,7 +52,7 @@ func usageError(args []string, err error) error {
 	return fmt.Errorf("%s (see %s --help)", reword(err.Error()), command)
 }
 
-// rewordings are patterns of the parser's errors, with their replacements.
+// rewordings pairs regular expressions matching kong's errors with their replacements.
 var rewordings = [][2]string{
 	{`^(--[\w-]+): expected [\w ]+ but got ".*" \((?:<EOL>|\w+ flag)\)`, "$1: missing value"},
 	{`expected a float but got (".*%") \(string\)`, "expected a number without %, such as 0.02 for 2%, got $1"},
@@ -74,7 +74,8 @@ func reword(text string) string {
 	return text
 }
 
-// adviseFolder extends the error about a party's folder that was given without -c.
+// adviseFolder adds a hint to use -c if err is about an unexpected argument that names a party's
+// folder.
 func adviseFolder(command *kong.Node, err error) error {
 	argument, unexpected := strings.CutPrefix(err.Error(), "unexpected argument ")
 	takesConfig := slices.ContainsFunc(command.Flags, func(f *kong.Flag) bool { return f.Name == "config" })

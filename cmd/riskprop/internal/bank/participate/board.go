@@ -16,32 +16,33 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// board has the metrics of all months that a call of monthly serves.
+// board holds the metrics of all months that one invocation of monthly processes.
 type board struct {
 	party  string
-	folder string // for node_exporter; empty: none
+	folder string // node_exporter textfile directory, or empty if disabled
 	warn   func(error)
 
 	mu     sync.Mutex
 	months map[string]monthMetrics
-	labels *riskprop.LabelState // nil until they are read
+	labels *riskprop.LabelState // nil until the bank's labels have been read
 	warned bool
 }
 
 type monthMetrics struct {
 	state           string
 	since, deadline time.Time
-	startBy         time.Time   // zero unless the month can go on without a bank
-	view            *month.View // nil unless a run follows the log, or has found that the bank gets no result
-	session         *metrics    // nil unless the month is at work
+	startBy         time.Time // when the month may proceed without absent banks; zero if never
+	// view is the month's status as last read from the log, or nil. After a run ends, it is kept
+	// only if it shows that the bank gets no result.
+	view    *month.View
+	session *metrics // nil unless the month is running
 }
 
 func newBoard(party, folder string, warn func(error)) *board {
 	return &board{party: party, folder: folder, warn: warn, months: make(map[string]monthMetrics)}
 }
 
-// setState records that a month's run has started or ended. The session's metrics are nil at the
-// end.
+// setState records that a month's run has started or ended. session is nil if it has ended.
 func (b *board) setState(m *riskprop.Month, state string, session *metrics) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -72,12 +73,12 @@ func (b *board) setLabels(state riskprop.LabelState) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.labels = &state
-	if len(b.months) > 0 { // a refused --accept leaves the file as it is
+	if len(b.months) > 0 { // a rejected --accept must leave the metrics file unchanged
 		b.write()
 	}
 }
 
-// registry returns the present series of the months. The caller holds the lock.
+// registry returns a snapshot of the per-month and label metrics. b.mu must be held.
 func (b *board) registry() *prometheus.Registry {
 	registry := prometheus.NewRegistry()
 	var views []month.View
@@ -108,7 +109,7 @@ func (b *board) registry() *prometheus.Registry {
 	return registry
 }
 
-// write tells node_exporter where the months stand. The caller holds the lock.
+// write updates the metrics file for node_exporter, if enabled. b.mu must be held.
 func (b *board) write() {
 	if b.folder == "" {
 		return
@@ -120,7 +121,7 @@ func (b *board) write() {
 	}
 }
 
-// current returns the series of the months, and those of the sessions at work, the latest first.
+// current returns the per-month metrics and the metrics of each running session, newest first.
 func (b *board) current() (months *prometheus.Registry, sessions []*metrics) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -132,7 +133,7 @@ func (b *board) current() (months *prometheus.Registry, sessions []*metrics) {
 	return b.registry(), sessions
 }
 
-// serve serves /metrics for all months, and /readyz for the latest one at work.
+// serve serves /metrics for all months, and /readyz for the newest running month.
 func (b *board) serve(address string) (stop func(), err error) {
 	return serve(address, func(w http.ResponseWriter, r *http.Request) {
 		months, sessions := b.current()
@@ -140,7 +141,8 @@ func (b *board) serve(address string) (stop func(), err error) {
 		for _, session := range sessions {
 			all = append(all, session.registry)
 		}
-		// Every session repeats the series of the process, and the first copy is served.
+		// Each session's registry duplicates the process metrics. ContinueOnError serves the first
+		// copy.
 		promhttp.HandlerFor(all, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, r)
 	}, func(w http.ResponseWriter, r *http.Request) {
 		_, sessions := b.current()

@@ -7,11 +7,11 @@ import (
 	"riskprop/party/node"
 )
 
-// cpuHook adds cpu_seconds to the log line of each complete round: the CPU time of this process
-// since the session began. Rounds that are replayed before, to recover the key, have none.
+// cpuHook adds cpu_seconds, the process's CPU time since the session began, to the log line of each
+// completed round. Rounds replayed earlier to recover the key do not get the field.
 type cpuHook struct{ before *float64 }
 
-// start notes the beginning of the session. Only the first call counts.
+// start records the CPU time at the start of the session. Later calls do nothing.
 func (h *cpuHook) start() {
 	if h.before == nil {
 		h.before = new(usage.CPU())

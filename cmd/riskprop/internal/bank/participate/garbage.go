@@ -7,26 +7,26 @@ import (
 	"time"
 )
 
-// Most of a large party's heap is edges, tags and ciphertexts, which live long and hold no pointers.
-// Collecting often then costs little time, and saves nearly half of the memory. With a small heap it
-// would save little and cost much.
+// A large party's heap consists mostly of edges, tags and ciphertexts, which are long-lived and
+// pointer-free. Frequent garbage collection is therefore cheap, and nearly halves memory use. On a
+// small heap it would be expensive and save little.
 const (
-	smallHeap                 = 80 << 20 // bytes up to which the heap may grow by mostGarbage
-	leastGarbage, mostGarbage = 10, 200  // per cent of the live heap
+	smallHeap                 = 80 << 20 // target heap size in bytes, subject to the bounds below
+	leastGarbage, mostGarbage = 10, 200  // bounds on GOGC, as a percentage of the live heap
 )
 
 const heapPollInterval = 50 * time.Millisecond
 
-// garbagePercent returns the setting of the garbage collector for the size of the live heap.
+// garbagePercent returns the GOGC value to use when the live heap has the given size in bytes.
 func garbagePercent(live uint64) int {
 	return min(max(int(100*smallHeap/max(live, 1))-100, leastGarbage), mostGarbage)
 }
 
-// limitGarbage keeps the collector at garbagePercent until stop is called. It does nothing if GOGC
-// is set in the environment.
+// limitGarbage keeps adjusting the garbage collector to garbagePercent until stop is called. It
+// does nothing if GOGC is set in the environment.
 //
-// It polls, because a cleanup that renews itself misses the collections that are already running,
-// such as the one that loading a ledger starts.
+// It polls because a self-renewing runtime cleanup would miss collections that are already in
+// progress, such as the one triggered by loading a ledger.
 func limitGarbage() (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}

@@ -12,11 +12,12 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// heartbeatEvery is well below the age at which RiskpropPartyKilled fires.
+// heartbeatInterval is well below the heartbeat age that triggers the RiskpropPartyKilled alert.
 const heartbeatEvery = 30 * time.Second
 
-// startHeartbeat refreshes a file for node_exporter until stop removes it. A killed party leaves
-// the file behind: it either goes stale, or tells the next run of the crash.
+// startHeartbeat periodically rewrites a node_exporter file until stop removes it. A killed party
+// leaves the file behind, so the crash is detected when the file goes stale or the next run finds
+// it.
 func startHeartbeat(folder string, o riskprop.Outcome, report func(error)) (stop func()) {
 	if folder == "" {
 		return func() {}

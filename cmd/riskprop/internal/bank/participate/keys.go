@@ -15,29 +15,28 @@ import (
 	"riskprop/schema"
 )
 
-// KeyOptions say which key is meant.
+// KeyOptions holds the flags that select a key for "key show" and "key export".
 type KeyOptions struct {
 	Config  string        `required:"" placeholder:"FILE" help:"The bank's configuration file."`
 	Session flags.Session `required:"" placeholder:"FILE|ID" help:"Session file or id of the key generation."`
 	ui.Format
 }
 
-// ExportOptions are those of the command key export.
+// ExportOptions holds the flags of the "key export" command.
 type ExportOptions struct {
 	KeyOptions
 	Out            string `required:"" aliases:"file" placeholder:"FILE" help:"File to create for the key share."`
 	PassphraseFile string `placeholder:"FILE" help:"Read the new passphrase from the first line of this file (mode 0600) instead of prompting."`
 }
 
-// ImportOptions are those of the command key import.
+// ImportOptions holds the flags of the "key import" command.
 type ImportOptions struct {
 	Config         string `required:"" placeholder:"FILE" help:"The bank's configuration file, which must set keys."`
 	In             string `required:"" aliases:"file" placeholder:"FILE" help:"File written by riskprop key export."`
 	PassphraseFile string `placeholder:"FILE" help:"Read the share's passphrase from the first line of this file (mode 0600) instead of prompting."`
 }
 
-// readKey returns the member's share of the key that a session has generated, as its party would
-// use it.
+// readKey loads the member's share of the key generated in o.Session, the same way the party does.
 func readKey(
 	ctx context.Context, u *ui.UI, logger zerolog.Logger, o KeyOptions,
 ) (config.KeyShare, *schema.Roster, error) {
@@ -62,7 +61,7 @@ func readKey(
 	return share, c.Consortium.Roster(), err
 }
 
-// Run shows what is public about a key.
+// Run prints the key's public information.
 func (o KeyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	share, roster, err := readKey(ctx, u, logger, o)
 	if err != nil {
@@ -71,7 +70,7 @@ func (o KeyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) er
 	return sayKey(u, share, roster)
 }
 
-// sayKey shows what is public about a key.
+// printKey prints a key's public information.
 func sayKey(u *ui.UI, share config.KeyShare, roster *schema.Roster) error {
 	u.Say("key        %x", share.ID)
 	u.Say("session    %s", share.Session)
@@ -108,9 +107,9 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	return err
 }
 
-// Run copies an exported share into the member's folder for key shares. It stays encrypted:
-// with the passphrase of the member's identity if the configuration names a file for that, or else
-// with its own.
+// Run copies an exported share into the member's keys folder. The copy is encrypted with the
+// identity's passphrase if the configuration sets passphrase_file or passphrase_command, and
+// otherwise keeps the passphrase it was exported with.
 func (o ImportOptions) Run(ctx context.Context, u *ui.UI) error {
 	p, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {

@@ -20,11 +20,11 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// metrics are the Prometheus series of a party in one session. The label round is the kind of a
-// round, so that the number of series does not grow with the rounds.
+// metrics holds a party's Prometheus metrics for one session. The "round" label is the round's kind
+// rather than its full name, which keeps the number of series bounded.
 type metrics struct {
 	registry *prometheus.Registry
-	labelled prometheus.Registerer // adds the labels of the session
+	labelled prometheus.Registerer // wraps registry, adding session, protocol and party labels
 
 	round                                 prometheus.Gauge
 	awaited                               *prometheus.GaugeVec
@@ -36,26 +36,26 @@ type metrics struct {
 
 	now       func() time.Time
 	self      string
-	connected func() bool // reports whether the log answers; nil: it always does
-	preparing atomic.Bool // the party reads its data, and has not tried to connect yet
-	deadline  time.Time   // of the session; zero: none
+	connected func() bool // reports whether the log is reachable; nil means always
+	preparing atomic.Bool // true while the party loads its data, before it tries to connect
+	deadline  time.Time   // session deadline, or zero if none
 
 	mu           sync.Mutex
 	state        health
-	waitingSince time.Time                // zero if the party does not wait for heads
-	counted      map[string]time.Duration // by peer: how much of this wait is in the series
-	heard        map[string]bool          // by peer: its head of the current round was read
+	waitingSince time.Time                // when the wait for this round's heads began; zero until then
+	counted      map[string]time.Duration // per peer, this round's wait time already added to m.waited
+	heard        map[string]bool          // peers whose head for the current round has arrived
 }
 
-// health is the body of /readyz.
+// health is the JSON response of /readyz.
 type health struct {
 	Session   string `json:"session"`
-	Round     string `json:"round"`     // empty while the key is read from the log
-	Running   bool   `json:"running"`   // takes part in the session, or reads its key
-	Connected bool   `json:"connected"` // the log answers
+	Round     string `json:"round"`     // current round; empty while the key is being read from the log
+	Running   bool   `json:"running"`   // whether the party is running the session or reading its key
+	Connected bool   `json:"connected"` // whether the log is reachable
 }
 
-// newMetrics returns the series of one session.
+// newMetrics creates and registers the metrics for one session.
 func newMetrics(session, protocol, party string) *metrics {
 	m := &metrics{
 		registry: service.NewRegistry(), now: time.Now, self: party,
@@ -104,14 +104,15 @@ func newMetrics(session, protocol, party string) *metrics {
 	return m
 }
 
-// replaceCounter registers a counter in place of any earlier one: monthly connects anew after a join.
+// replaceCounter registers a counter, replacing any with the same name. This is needed because
+// monthly reconnects after "riskprop join".
 func replaceCounter(registry prometheus.Registerer, name, help string, value func() float64) {
 	counter := prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, value)
 	registry.Unregister(counter)
 	registry.MustRegister(counter)
 }
 
-// addLog adds the counters of the connection to the log.
+// addLog registers counters for the log's connection statistics.
 func (m *metrics) addLog(log *jet.Log) {
 	counter := func(name, help string, value func() float64) {
 		replaceCounter(m.registry, "riskprop_log_"+name, help, value)
@@ -124,7 +125,7 @@ func (m *metrics) addLog(log *jet.Log) {
 		func() float64 { return float64(log.Stats().Noise) })
 }
 
-// addJobs adds the counters of a party with workers.
+// addJobs registers the job counters of a party that uses workers.
 func (m *metrics) addJobs(count func() riskprop.Jobs) {
 	counter := func(name, help string, value func() float64) {
 		replaceCounter(m.labelled, "riskprop_"+name, help, value)
@@ -139,13 +140,13 @@ func (m *metrics) addJobs(count func() riskprop.Jobs) {
 		func() float64 { return float64(len(count().Wrong)) })
 }
 
-// roundKind returns the kind of a round: scores for scores.3.2.
+// roundKind returns the first component of a round name, such as "scores" for "scores.3.2".
 func roundKind(name string) string {
 	first, _, _ := strings.Cut(name, ".")
 	return first
 }
 
-// observe counts an event of the node.
+// observe updates the metrics for a node event.
 func (m *metrics) observe(e node.Event) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -164,7 +165,7 @@ func (m *metrics) observe(e node.Event) {
 		m.recordsWritten.Add(float64(e.Records))
 		m.waitingSince = m.now()
 	case node.Waiting:
-		if m.waitingSince.IsZero() { // its head was sent before a restart
+		if m.waitingSince.IsZero() { // this party sent its head before a restart
 			m.waitingSince = m.now().Add(-e.Duration)
 		}
 		m.countWait(e.Awaited...)
@@ -180,7 +181,7 @@ func (m *metrics) observe(e node.Event) {
 	}
 }
 
-// countHead counts a peer's head, and the time for which it was awaited.
+// countHead records the bytes and parts listed in a peer's head, and the time spent waiting for it.
 func (m *metrics) countHead(e node.Event) {
 	if e.Party == m.self {
 		return
@@ -194,7 +195,7 @@ func (m *metrics) countHead(e node.Event) {
 	}
 }
 
-// countWait adds the time of waiting for peers that is not in the series yet.
+// countWait adds each peer's not yet recorded wait time to m.waited.
 func (m *metrics) countWait(peers ...string) {
 	if m.waitingSince.IsZero() {
 		return
@@ -208,14 +209,14 @@ func (m *metrics) countWait(peers ...string) {
 	}
 }
 
-// started notes that the party takes part.
+// started marks the party as running.
 func (m *metrics) started() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.state.Running = true
 }
 
-// ended notes the end of the session, and counts its verdict.
+// ended marks the party as stopped, and records the session's verdict and any blamed party.
 func (m *metrics) ended(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -227,7 +228,7 @@ func (m *metrics) ended(err error) {
 	}
 }
 
-// serve serves /metrics, /livez and /readyz at an address, until the returned function is called.
+// serve serves /metrics, /livez and /readyz at address until the returned function is called.
 func (m *metrics) serve(address string) (func(), error) {
 	return serve(address, promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{}).ServeHTTP, m.readyz)
 }
@@ -235,15 +236,14 @@ func (m *metrics) serve(address string) (func(), error) {
 func serve(address string, series, readyz http.HandlerFunc) (func(), error) {
 	mux := http.NewServeMux()
 	mux.Handle("/metrics", series)
-	mux.HandleFunc("/livez", func(http.ResponseWriter, *http.Request) {}) // any answer shows that it is alive
+	mux.HandleFunc("/livez", func(http.ResponseWriter, *http.Request) {}) // any response proves liveness
 	mux.Handle("/readyz", readyz)
 	return service.Serve(address, mux)
 }
 
-// isConnected reports whether the log answers.
+// isConnected reports whether the log is reachable.
 func (m *metrics) isConnected() bool { return m.connected == nil || m.connected() }
 
-// number returns 1 for true.
 func number(b bool) float64 {
 	if b {
 		return 1
@@ -251,8 +251,8 @@ func number(b bool) float64 {
 	return 0
 }
 
-// readyz answers whether the party takes part in its session. The party is not ready while the log
-// is unreachable.
+// readyz handles /readyz. It responds with 503 unless the party is running and the log is
+// reachable.
 func (m *metrics) readyz(w http.ResponseWriter, _ *http.Request) {
 	m.mu.Lock()
 	state := m.state

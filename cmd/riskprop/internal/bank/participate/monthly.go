@@ -17,7 +17,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// MonthlyOptions are those of the command monthly.
+// MonthlyOptions holds the flags of the monthly command.
 type MonthlyOptions struct {
 	Code    string `arg:"" optional:"" help:"With --accept: the code that was shown with the alarms."`
 	Config  string `default:"config.yaml" placeholder:"FILE" help:"The bank's configuration file (default: ${default})."`
@@ -29,7 +29,7 @@ type MonthlyOptions struct {
 	ui.LogOptions
 }
 
-// Validate implements kong's check of the command line.
+// Validate rejects an alarm code given without --accept. It is called by kong.
 func (o MonthlyOptions) Validate() error {
 	if o.Code != "" && !o.Accept {
 		return fmt.Errorf("unexpected argument %.40q: use --accept CODE or --month MONTH", o.Code)
@@ -37,14 +37,15 @@ func (o MonthlyOptions) Validate() error {
 	return nil
 }
 
-// monthlyReport is the JSON object of monthly: the latest month, and any others that the call has served.
+// monthlyReport is the JSON output of monthly: the outcomes of the latest month and of any earlier
+// months processed.
 type monthlyReport struct {
 	*riskprop.MonthOutcome
 	Earlier []*riskprop.MonthOutcome `json:"earlier,omitempty"`
 }
 
-// Run does the remaining work of the due months, with metrics for the operator. It returns the
-// error of the latest month.
+// Run processes the pending months and exports metrics about them. If several months run, only the
+// latest month's error is returned.
 func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	logger = u.LogWith(logger, o.LogOptions)
 	latest, err := riskprop.LoadMonth(o.Config, cmp.Or(o.Month, "last"))
@@ -74,18 +75,18 @@ func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 	return errors.Join(last.err, u.Report(report))
 }
 
-// monthlyCall is one call of the command.
+// monthlyInvocation holds the state of one invocation of the monthly command.
 type monthlyCall struct {
 	MonthlyOptions
 	ui      *ui.UI
 	logger  zerolog.Logger
 	party   string
 	board   *board
-	several atomic.Bool // it serves more than one month
+	several atomic.Bool // whether the invocation covers more than one month
 }
 
-// due returns the months to serve now, oldest first. A long call asks repeatedly, and so picks up
-// the months that become due meanwhile.
+// pendingMonths returns the months to process now, oldest first. A long-running invocation calls it
+// repeatedly to pick up new months.
 func (c *monthlyCall) due(first *riskprop.Month) []string {
 	months := []string{first.Name()}
 	if c.Month == "" && !c.DryRun && !c.Accept {
@@ -96,7 +97,7 @@ func (c *monthlyCall) due(first *riskprop.Month) []string {
 	if !slices.Equal(months, []string{first.Name()}) {
 		c.several.Store(true)
 	}
-	// A node adds the party and the session to its own lines.
+	// Add these fields to the UI's logger only: the node adds them to its own log lines.
 	fields := c.logger.With().Str("party", c.party)
 	if !c.several.Load() {
 		fields = fields.Str("session", first.Session.ID)
@@ -105,7 +106,7 @@ func (c *monthlyCall) due(first *riskprop.Month) []string {
 	return months
 }
 
-// run runs one month. It calls prepared when the month has read its data.
+// run processes the named month, and calls prepared once its data is loaded.
 func (c *monthlyCall) run(ctx context.Context, name string, prepared func()) monthResult {
 	m, err := riskprop.LoadMonth(c.Config, name)
 	if err == nil {
@@ -122,7 +123,7 @@ func (c *monthlyCall) run(ctx context.Context, name string, prepared func()) mon
 	m.Watch = c.board.setView
 	m.WatchLabels = c.board.setLabels
 	s := newSupervisor(&m.Party, c.ui, c.logger, "")
-	startHeartbeat := sync.OnceFunc(s.startHeartbeat) // a call that skips the session needs no heartbeat
+	startHeartbeat := sync.OnceFunc(s.startHeartbeat) // started lazily, since the session may be skipped
 	m.Trace.Loaded = func(*ledger.Ledger) {
 		startHeartbeat()
 		prepared()
@@ -133,7 +134,7 @@ func (c *monthlyCall) run(ctx context.Context, name string, prepared func()) mon
 	}
 	outcome, err := m.Run(ctx)
 	series.ended(err)
-	if outcome.State == "done" { // take over any heartbeat file of a killed call, so that it is removed
+	if outcome.State == "done" { // adopt any heartbeat file left by a killed process, so that it is removed
 		startHeartbeat()
 	}
 	if outcome.Run != nil {

@@ -10,23 +10,23 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// monthResult is how a run of a month has ended.
+// monthResult is the result of running one month.
 type monthResult struct {
 	outcome *riskprop.MonthOutcome
 	err     error
 }
 
-// A timer does not start monthly again while a call is still waiting for one month, so that call
-// polls for other due months itself. The interval doubles from firstLook to lastLook, which is the
-// delay after which the shipped systemd units restart a failed call.
+// The systemd timer does not start monthly while an invocation is still waiting on a month, so that
+// invocation polls for other pending months itself. The interval doubles from minPollInterval to
+// maxPollInterval, which matches the restart delay of the shipped systemd units.
 const (
 	firstLook = 10 * time.Second
 	lastLook  = 5 * time.Minute
 )
 
-// serveMonths runs the due months concurrently, until none is running. They prepare their data one
-// after another, since each month builds on the earlier ones. It returns the last result of each
-// month, oldest first.
+// serveMonths concurrently runs the months listed by pending, until none is left running. Data
+// preparation is sequential, since each month builds on the earlier ones. It returns the last
+// result of each month, oldest first.
 func serveMonths(ctx context.Context, due func() []string,
 	run func(ctx context.Context, month string, prepared func()) monthResult,
 ) (all []monthResult) {

@@ -1,5 +1,6 @@
-// Package participate has the commands with which a bank takes part in sessions, monthly and party,
-// and their metrics. It also has the command key, which manages the bank's key share.
+// Package participate implements the monthly and party commands, which a bank uses to take part in
+// sessions, and their metrics. It also implements the key command, which manages the bank's key
+// share.
 package participate
 
 import (
@@ -13,7 +14,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// Options are those of the command party.
+// Options holds the flags of the party command.
 type Options struct {
 	Config  string `required:"" placeholder:"FILE" help:"The bank's configuration file."`
 	Session string `required:"" placeholder:"FILE" help:"Session file, identical at all banks (default: from --config). For a recurring session, select the month with FILE@2026-11 or FILE@last."`
@@ -23,14 +24,14 @@ type Options struct {
 	ui.LogOptions
 }
 
-// report is the JSON object of party.
+// report is the JSON output of the party command.
 type report struct {
 	*riskprop.Outcome
-	CPU  float64 `json:"cpu_seconds"` // of the process
-	Peak int64   `json:"peak_bytes"`  // largest resident set of the process
+	CPU  float64 `json:"cpu_seconds"` // CPU time used by the process
+	Peak int64   `json:"peak_bytes"`  // peak resident set size of the process
 }
 
-// Run takes part in a session until it has ended, with metrics for the operator.
+// Run takes part in a session until it ends, exporting metrics along the way.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	logger = u.LogWith(logger, o.LogOptions)
 	p, err := riskprop.LoadParty(o.Config, o.Session)
@@ -38,7 +39,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		return err
 	}
 	p.DryRun = o.DryRun
-	// A node adds the party and the session to its own lines.
+	// Add these fields to the UI's logger only: the node adds them to its own log lines.
 	u.LogWith(logger.With().Str("party", p.Config.Name).Str("session", p.Session.ID).Logger(), o.LogOptions)
 	s := newSupervisor(p, u, logger, o.Metrics)
 	s.startHeartbeat()

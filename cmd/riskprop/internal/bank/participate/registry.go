@@ -10,8 +10,8 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// writeEnd writes how a session has ended to a folder from which node_exporter reads files, since the
-// party's own metrics end with it. The file about the last success stays when a session fails.
+// writeEnd records a session's outcome in node_exporter's textfile folder, because the party's own
+// metrics disappear when it exits. A failed session leaves the last-success file unchanged.
 func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
 	if folder == "" {
 		return nil
@@ -31,7 +31,8 @@ func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
 		prometheus.Labels{"party": o.Party, "protocol": o.Protocol})
 }
 
-// register adds a gauge with a Unix time, or with 0 for the zero time.
+// registerTimestamp registers a gauge set to the given time in Unix seconds, or to 0 for the zero
+// time.
 func register(registry *prometheus.Registry, name, help string, labels prometheus.Labels, at time.Time) {
 	gauge := prometheus.NewGauge(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels})
 	gauge.Set(float64(max(0, at.Unix())))

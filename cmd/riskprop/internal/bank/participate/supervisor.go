@@ -15,16 +15,16 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// supervisor gives a party its logs and metrics.
+// supervisor sets up logging and metrics for a party.
 type supervisor struct {
 	party         *riskprop.Party
 	ui            *ui.UI
-	address       string // for /metrics, /livez and /readyz; empty: none
-	folder        string // for node_exporter; empty: none
+	address       string // listen address for /metrics, /livez and /readyz, or empty if disabled
+	folder        string // node_exporter textfile directory, or empty if disabled
 	stopHeartbeat func()
 }
 
-// newSupervisor sets the party's hooks. A dry run has no metrics.
+// newSupervisor installs p's hooks and returns its supervisor. A dry run exports no metrics.
 func newSupervisor(p *riskprop.Party, u *ui.UI, logger zerolog.Logger, address string) *supervisor {
 	p.Hooks = u.Hooks(logger)
 	s := &supervisor{party: p, ui: u, stopHeartbeat: func() {}}
@@ -36,7 +36,7 @@ func newSupervisor(p *riskprop.Party, u *ui.UI, logger zerolog.Logger, address s
 
 func (s *supervisor) warn(err error) { s.ui.Warn("cannot write to the metrics folder: %v", err) }
 
-// outcome returns what is known of a session from its error alone.
+// outcome returns a minimal Outcome that identifies the session and gives the verdict for err.
 func (s *supervisor) outcome(err error) riskprop.Outcome {
 	p := s.party
 	return riskprop.Outcome{
@@ -73,7 +73,8 @@ func (s *supervisor) monitor(run func() error) error {
 	return err
 }
 
-// instrument returns metrics that follow the party's next run.
+// instrument installs trace hooks on the party and returns the metrics that its next run will
+// update.
 func (s *supervisor) instrument() *metrics {
 	p := s.party
 	var log atomic.Pointer[jet.Log]

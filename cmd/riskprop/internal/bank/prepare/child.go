@@ -14,7 +14,7 @@ import (
 // Child is the hidden command that [export.Prepare] starts.
 type Child struct{}
 
-// Run answers the request on standard input.
+// Run reads a conversion request from standard input and replies on standard output.
 func (Child) Run(ctx context.Context) error {
 	return export.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, r export.Request) export.Reply {
 		var warnings []string
@@ -27,7 +27,7 @@ func (Child) Run(ctx context.Context) error {
 	})
 }
 
-// answer converts an export, and returns its rows and alarms.
+// handleRequest converts the export named in r and returns its row counts and alarms.
 func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply, err error) {
 	if r.Export == "" || r.Mapping == "" || r.Out == "" {
 		return reply, errors.New("the request is missing export, mapping or out")
@@ -51,10 +51,10 @@ func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply
 	for _, a := range totals.Alarms {
 		reply.Alarms = append(reply.Alarms, a.Message)
 	}
-	if r.Previous == "" && result.ExportedTwice { // with a previous month, the comparison raises the alarm
+	if r.Previous == "" && result.ExportedTwice { // given r.Previous, the month-on-month check raises this alarm
 		reply.Alarms = append(reply.Alarms, "a quarter or more of the rows repeat earlier ones, and two files have "+
 			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
 	}
-	totals.Alarms = nil // they are in the reply, and the report would repeat them as warnings
+	totals.Alarms = nil // already in the reply; report would repeat them as warnings
 	return reply, report(u, r.Out, result, false)
 }

@@ -9,7 +9,7 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Labels is the hidden command that writes labels in xlsx or Parquet as CSV.
+// Labels is the hidden command that converts an xlsx or Parquet labels file to CSV.
 type Labels struct {
 	File  string   `arg:"" help:"The table."`
 	ID    string   `arg:"" help:"The column of the account."`
@@ -17,19 +17,20 @@ type Labels struct {
 	Dates []string `arg:"" help:"The names that the column of the date may have."`
 }
 
-// Run writes the rows, a zero byte, and the warnings and problems.
+// Run prints the CSV rows, then a zero byte, then the warnings and problems as JSON.
 func (l Labels) Run() error {
 	out := tabular.NewWriter(os.Stdout)
 	warnings, problems := l.convert(out)
 	if err := out.Flush(); err != nil {
 		return err
 	}
-	reply, _ := json.Marshal(map[string][]string{"warnings": warnings, "problems": problems}) // texts can be encoded
+	reply, _ := json.Marshal(map[string][]string{"warnings": warnings, "problems": problems}) // cannot fail for strings
 	_, err := os.Stdout.Write(append([]byte{0}, reply...))
 	return err
 }
 
-// convert writes each row on the line with its number, and leaves the unused columns empty.
+// convert copies the table to out, inserting blank lines so that rows keep their original line
+// numbers. Unused columns are left empty.
 func (l Labels) convert(out *tabular.Writer) (warnings, problems []string) {
 	t, err := tables.Open(l.File, tables.Options{Options: tabular.Options{IsHeader: tabular.HasColumns(l.ID, l.Label)}})
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"riskprop/schema"
 )
 
-// nextCommand returns the command that converts the files with a drafted mapping.
+// nextCommand returns the command line to suggest for converting o.Files with the draft mapping.
 func (o Options) nextCommand(draft string) string {
 	words := []string{"riskprop prepare --map mapping.yaml"}
 	if o.Bank != "" || hasStatements(draft) {
@@ -26,14 +26,16 @@ func (o Options) nextCommand(draft string) string {
 	return strings.Join(words, " ")
 }
 
-// hasStatements reports whether a draft describes a table that belongs to one bank.
+// hasStatements reports whether the draft mapping describes account statements, which belong to a
+// single bank.
 func hasStatements(draft string) bool {
 	m, err := config.ParseMap("", []byte(draft))
 	isStatement := func(s config.Source) bool { return s.Transactions.Account != "" }
 	return err == nil && (m.Transactions.Account != "" || slices.ContainsFunc(m.Sources, isStatement))
 }
 
-// reportNext says what would spoil a result from the folders in dir, and which command computes it.
+// reportNext points out issues that would degrade scores computed from the data in dir, and
+// suggests the next command.
 func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 	if r.Dealt {
 		u.Say("The mapping names no banks, so the accounts were divided among made-up ones. To use the real banks, " +

@@ -1,6 +1,6 @@
-// Package prepare is the command prepare: its flags, the entry of the child process that monthly
-// starts, and the printed report. Package convert does the conversion, and package sniff drafts
-// mappings.
+// Package prepare implements the prepare command: its flags, its printed report, and the entry
+// point of the child process that monthly starts. Package convert does the conversion, and package
+// sniff drafts mappings.
 package prepare
 
 import (
@@ -22,7 +22,7 @@ import (
 	"riskprop/schema"
 )
 
-// Options are those of the command prepare.
+// Options holds the flags of the prepare command.
 type Options struct {
 	From        string       `placeholder:"PRESET" xor:"map" required:"" help:"Built-in mapping for a known data set: ${presets}. reference is the format of TNO's library."`
 	Map         string       `placeholder:"FILE" xor:"map" required:"" help:"Mapping that describes your own tables, instead of --from."`
@@ -39,10 +39,11 @@ type Options struct {
 	Files       []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx, or folders of them. Each is recognised by its header."`
 	ui.Format
 
-	Serial bool `kong:"-"` // parse without forks, for tests to compare with
+	Serial bool `kong:"-"` // disables parallel parsing, so that tests can compare both modes
 }
 
-// Run reads the tables and writes the folders of the banks.
+// Run converts the input tables into one data folder per bank or, with --suggest, prints a draft
+// mapping.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	files, err := tables.Files(o.Files)
 	if err != nil {
@@ -69,10 +70,11 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	return report(u, string(o.Out), result, o.Bank == "")
 }
 
-// formatMismatch matches the problems that a mapping's decimal mark or date layout can cause.
+// formatMismatch matches error messages that a wrong decimal mark or date layout in the mapping can
+// cause.
 var formatMismatch = regexp.MustCompile(`the decimal mark is set to|time\.layout`)
 
-// convert loads the mapping, and has the banks' folders written.
+// convert loads the mapping and uses it to convert files into per-bank folders.
 func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 	show func(activity string, percent int)) (*convert.Result, error) {
 	mapping, err := preset.Load(o.From)
@@ -97,7 +99,7 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 	if refused, ok := errors.AsType[*convert.InputError](err); ok {
 		if o.Map != "" && formatMismatch.MatchString(fmt.Sprint(refused.Problems.First)) {
 			defer u.Note("if the data are right, correct decimal or time.layout in %s, "+
-				"or redraft it with riskprop prepare --suggest", o.Map) // below the list of problems
+				"or redraft it with riskprop prepare --suggest", o.Map) // deferred so that it prints after the problems
 		}
 		return nil, reportProblems(u, refused.Problems)
 	}
@@ -123,7 +125,8 @@ func (o Options) complete(mapping *config.Map) error {
 	return nil
 }
 
-// controlTotal is a number from the system that wrote an export, in any form that amounts have.
+// controlTotal is an expected row count or sum, supplied by the exporting system. It accepts the
+// same number formats as amounts.
 type controlTotal struct{ value *big.Rat }
 
 // UnmarshalText implements [encoding.TextUnmarshaler].

@@ -11,8 +11,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// report says what was read, what was left out, and what was written to dir. pooled says that the
-// tables are those of all banks.
+// report prints a summary of the rows read and skipped and the folders written to dir. pooled is
+// true if the input covers all banks.
 func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
 	span := "from " + r.FirstDay + " to " + r.LastDay
 	switch {
@@ -55,7 +55,8 @@ func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
 		"totals": records})
 }
 
-// reportLeftOut says why rows were left out, and returns their counts by JSON key.
+// reportLeftOut prints the number of rows skipped for each reason, and returns the counts by JSON
+// key.
 func reportLeftOut(u *ui.UI, rows convert.LeftOut) map[string]int {
 	leftOut := make(map[string]int)
 	for _, left := range []struct {
@@ -80,7 +81,7 @@ func reportLeftOut(u *ui.UI, rows convert.LeftOut) map[string]int {
 	return leftOut
 }
 
-// reportTotals shows the figures with which a bank reconciles its export.
+// reportTotals prints the totals that a bank needs to reconcile its export.
 func reportTotals(u *ui.UI, r *convert.Result) {
 	table := new(human.Table)
 	table.Add("", "rows", "money")
@@ -94,7 +95,7 @@ func reportTotals(u *ui.UI, r *convert.Result) {
 	u.Say("Control sum of the amounts as exported: %s.", r.ControlSum.FloatString(2))
 }
 
-// reportSources shows what each source has delivered.
+// reportSources prints the file count, row count and total amount for each source.
 func reportSources(u *ui.UI, r *convert.Result) {
 	table := new(human.Table)
 	table.Add("source", "files", "rows", "money")
@@ -125,7 +126,8 @@ func reportFolders(u *ui.UI, folders []convert.Folder) {
 	u.Table(table)
 }
 
-// reportProblems shows the first problems, and returns the error that ends the run.
+// reportProblems returns an error summarizing p. If there are several problems, it also prints
+// p.First.
 func reportProblems(u *ui.UI, p *ledger.Problems) error {
 	if p.Count == 1 {
 		return fmt.Errorf("%v; nothing was written", p.First[0])

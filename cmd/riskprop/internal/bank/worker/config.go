@@ -23,7 +23,7 @@ import (
 //go:embed workers.conf.tmpl
 var serverTemplate string
 
-// ConfigOptions are those of the command worker-config.
+// ConfigOptions holds the flags of the worker-config command.
 type ConfigOptions struct {
 	Out  flags.Folder `required:"" placeholder:"DIR" help:"Output folder; created if missing."`
 	Host string       `default:"127.0.0.1" placeholder:"HOST" help:"Host name or IP address at which the party and the workers reach the server (default: ${default})."`
@@ -32,7 +32,8 @@ type ConfigOptions struct {
 	ui.Format
 }
 
-// Run writes the server's configuration, its certificate and the credentials, or nothing.
+// Run writes the server's configuration, certificate and credentials. It creates either all of the
+// files or none.
 func (o ConfigOptions) Run(u *ui.UI) error {
 	address := net.JoinHostPort(o.Host, strconv.Itoa(int(o.Port)))
 	workers := config.Workers{Servers: []string{"tls://" + address}, Credentials: "worker.nk"}
@@ -103,7 +104,7 @@ func (o ConfigOptions) files(address string) ([]disk.File, error) {
 	}, err
 }
 
-// newUser returns the public key of a new NATS user, and the file with its seed.
+// newUser creates a NATS user key, and returns the public key and the contents of its seed file.
 func newUser() (public string, file []byte, err error) {
 	key, err := nkeys.CreateUser()
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package worker has the commands with which a bank adds machines to its party: worker and
-// worker-config.
+// Package worker implements the worker and worker-config commands, which spread a bank's
+// computation over additional machines.
 package worker
 
 import (
@@ -14,7 +14,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// Options are those of the command worker.
+// Options holds the flags of the worker command.
 type Options struct {
 	Server      []string `required:"" placeholder:"tls://HOST:PORT" help:"The workers' server inside the bank; repeat it for a cluster."`
 	CA          string   `name:"ca" placeholder:"FILE" help:"CA certificate for the server (default: the system roots)."`
@@ -22,9 +22,9 @@ type Options struct {
 	ui.LogOptions
 }
 
-// Run computes jobs until ctx ends, which is not an error.
+// Run processes jobs until ctx is done. Cancellation is not an error.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	if os.Getenv("GOGC") == "" { // with so small a heap, every job would start a collection
+	if os.Getenv("GOGC") == "" { // the heap is so small that, by default, every job would trigger a GC
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
 	}
 	server := config.Workers{Servers: o.Server, CA: o.CA, Credentials: o.Credentials}

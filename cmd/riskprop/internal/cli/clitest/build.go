@@ -7,16 +7,16 @@ import (
 	"riskprop/party/partytest/hermetic"
 )
 
-// StockServer is the package of the unmodified nats-server.
+// StockServer is the import path of the unmodified nats-server.
 const StockServer = "github.com/nats-io/nats-server/v2"
 
-// Build returns the path of a package's binary. go run keeps that in the build cache, so it
-// is linked only once.
+// Build builds the package at path and returns the location of its binary. It uses "go run", which
+// caches the binary, to avoid relinking.
 func Build(t testing.TB, path string) string {
 	t.Helper()
 	var out []byte
 	var err error
-	for range 2 { // the run that links uses a temporary copy
+	for range 2 { // an uncached run prints a temporary path; the second prints the cached one
 		if out, err = hermetic.Go("run", "-exec", "echo", path).Output(); err != nil {
 			t.Fatalf("%s: %v", path, err)
 		}

@@ -1,5 +1,5 @@
-// Package clitest runs the command line for the tests of the commands: in the test's process, or in
-// scripts, where each call is a process of its own.
+// Package clitest runs riskprop commands in tests, either in-process or from scripts, where each
+// invocation is a separate process.
 package clitest
 
 import (
@@ -18,8 +18,9 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// Main is the TestMain of a package that starts the program. It puts the test binary on the PATH as
-// riskprop, and makes passphrases cheap, except for the fixtures of a release.
+// Main implements TestMain for packages that execute riskprop. It puts the test binary on the PATH
+// under that name. It also weakens passphrase encryption for speed, unless RELEASE is set to
+// generate release fixtures.
 func Main(m *testing.M) {
 	if os.Getenv("RELEASE") == "" {
 		testbed.UseWeakEncryption()
@@ -27,11 +28,11 @@ func Main(m *testing.M) {
 	testscript.Main(m, map[string]func(){"riskprop": cli.Main})
 }
 
-// MaxStore is the storage limit of the tests' servers. Streams reserve gigabytes that no test writes,
-// so the default limit, which follows the free space, would make tests fail on a small disk.
+// MaxStore is the storage limit for test servers. Streams reserve gigabytes that no test uses, so
+// the default limit, which depends on free space, would make tests fail on a small disk.
 const MaxStore = "100GB"
 
-// Outcome is what a command leaves.
+// Outcome is a command's exit status and output.
 type Outcome struct {
 	Status         int
 	Stdout, Stderr string
@@ -54,8 +55,8 @@ func MustRun(t testing.TB, args ...string) string {
 	return got.Stdout
 }
 
-// Serve runs a server in this process, and returns when it is ready. It must stop in order, at the
-// end of the test at the latest.
+// Serve starts an in-process server configured by file, and waits until it is ready. The test fails
+// unless the server shuts down cleanly when stop is called or the test ends.
 func Serve(t testing.TB, file string) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -76,12 +77,12 @@ func Serve(t testing.TB, file string) (stop func()) {
 	})
 	t.Cleanup(stop)
 	if !<-ready {
-		t.FailNow() // stop tells why
+		t.FailNow() // stop reports the reason during cleanup
 	}
 	return stop
 }
 
-// Check fails the test on an error.
+// Check fails the test if err is not nil.
 func Check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -89,7 +90,7 @@ func Check(t testing.TB, err error) {
 	}
 }
 
-// FreePorts returns the first of n ports in a row that nobody uses at the moment.
+// FreePorts returns the first of n consecutive ports that are currently unused.
 func FreePorts(t testing.TB, n int) int {
 	t.Helper()
 	first, err := linktest.FreePorts(n)
@@ -97,14 +98,14 @@ func FreePorts(t testing.TB, n int) int {
 	return first
 }
 
-// ChdirTemp makes a new folder current, with another one inside for temporary files.
+// ChdirTemp changes to a new temporary folder and points TMPDIR at a subfolder of it.
 func ChdirTemp(t testing.TB) {
 	t.Chdir(t.TempDir())
 	Check(t, os.Mkdir("tmp", 0o700))
 	t.Setenv("TMPDIR", "tmp")
 }
 
-// NothingLeft checks that the current folder is as [ChdirTemp] made it.
+// NothingLeft checks that no files remain in the folders created by [ChdirTemp].
 func NothingLeft(t testing.TB) {
 	t.Helper()
 	for pattern, want := range map[string][]string{"*": {"tmp"}, "tmp/*": nil} {

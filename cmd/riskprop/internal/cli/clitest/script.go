@@ -18,9 +18,9 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Scripts runs scripts, by default with [Commands], each after setup in its folder. In a script,
-// $EXAMPLE is the folder exampledata, [long] holds if the slow tests run, and [race] under the race
-// detector.
+// Scripts runs test scripts, calling setup, if non-nil, before each. $EXAMPLE is set to the
+// exampledata folder. By default, scripts can use [Commands] and the conditions "long" (slow tests
+// are enabled) and "race" (the race detector is on).
 func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env) error) {
 	t.Helper()
 	dir, err := os.Getwd()
@@ -46,7 +46,7 @@ func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env
 	testscript.Run(t, scripts)
 }
 
-// Conditions lets scripts ask for the known conditions.
+// Conditions returns a testscript condition function that looks names up in known.
 func Conditions(known map[string]bool) func(string) (bool, error) {
 	return func(name string) (bool, error) {
 		holds, ok := known[name]
@@ -57,10 +57,10 @@ func Conditions(known map[string]bool) func(string) (bool, error) {
 	}
 }
 
-// Command is a command of a script. neg is set if the line begins with "!".
+// Command implements a script command. neg is true if the line begins with "!".
 type Command = func(ts *testscript.TestScript, neg bool, args []string)
 
-// Commands returns the commands that every script has.
+// Commands returns the default script commands.
 func Commands() map[string]Command {
 	return map[string]Command{
 		"status":  Strict(statusIs, 1, math.MaxInt),
@@ -73,7 +73,7 @@ func Commands() map[string]Command {
 	}
 }
 
-// Strict makes a command refuse what it would ignore: a negation, or a wrong number of arguments.
+// Strict wraps command to reject negation and argument counts outside [minArgs, maxArgs].
 func Strict(command Command, least, most int) Command {
 	return func(ts *testscript.TestScript, neg bool, args []string) {
 		if neg {
@@ -86,7 +86,7 @@ func Strict(command Command, least, most int) Command {
 	}
 }
 
-// statusIs: status N ARGS... runs riskprop with ARGS, which must exit with status N.
+// statusIs implements "status N ARGS...", which runs riskprop with ARGS and expects exit status N.
 func statusIs(ts *testscript.TestScript, _ bool, args []string) {
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
@@ -97,8 +97,8 @@ func statusIs(ts *testscript.TestScript, _ bool, args []string) {
 // stackTrace matches what the Go runtime prints when a program crashes.
 var stackTrace = regexp.MustCompile(`(?m)^goroutine \d+ .*\]:$`)
 
-// Exited checks that a process, whose run returned err, has exited with the wanted status. It must
-// not have crashed: the status of a panic is that of a usage error.
+// Exited checks that err, the result of running a process, indicates exit status want. It also
+// rejects a stack trace in stderr, since a panic can exit with the same status as a usage error.
 func Exited(err error, stderr string, want int) error {
 	got := 0
 	if err != nil {
@@ -117,19 +117,19 @@ func Exited(err error, stderr string, want int) error {
 	return nil
 }
 
-// writeText: write FILE 'TEXT' writes a text with the escapes of a Go string.
+// writeText implements "write FILE 'TEXT'". TEXT may contain Go string escapes.
 func writeText(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(unquoted(ts, args[1])), 0o666))
 }
 
-// unquoted is a text with the escapes of a Go string.
+// unquoted returns text with its Go string escapes expanded.
 func unquoted(ts *testscript.TestScript, text string) string {
 	text, err := strconv.Unquote(`"` + strings.ReplaceAll(text, `"`, `\"`) + `"`)
 	ts.Check(err)
 	return text
 }
 
-// near: near FILE FILE compares two files of scores, up to 1e-9.
+// near implements "near FILE FILE", which checks that two score files agree to within 1e-9.
 func near(ts *testscript.TestScript, _ bool, args []string) {
 	var scores [2][]ledger.Score
 	for i := range scores {
@@ -140,7 +140,7 @@ func near(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(SameScores(scores[0], scores[1], 1e-9))
 }
 
-// SameScores compares scores, up to a limit. There must be some.
+// SameScores checks that a and b are non-empty and equal, allowing final scores to differ by limit.
 func SameScores(a, b []ledger.Score, limit float64) error {
 	if len(a) != len(b) || len(a) == 0 {
 		return fmt.Errorf("%d scores and %d", len(a), len(b))
@@ -153,7 +153,7 @@ func SameScores(a, b []ledger.Score, limit float64) error {
 	return nil
 }
 
-// empty: empty FOLDER... checks that there is nothing in the folders.
+// empty implements "empty FOLDER...", which checks that the folders are empty.
 func empty(ts *testscript.TestScript, _ bool, args []string) {
 	for _, folder := range args {
 		entries, err := os.ReadDir(ts.MkAbs(folder))
@@ -164,8 +164,8 @@ func empty(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// replace: replace FILE OLD 'NEW' changes a text in a file, wherever it is; NEW has the escapes of
-// a Go string.
+// replace implements "replace FILE OLD 'NEW'", which replaces every occurrence of OLD in FILE. NEW
+// may contain Go string escapes.
 func replace(ts *testscript.TestScript, _ bool, args []string) {
 	text := ts.ReadFile(args[0])
 	changed := strings.ReplaceAll(text, args[1], unquoted(ts, args[2]))
@@ -175,7 +175,8 @@ func replace(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(changed), 0o600))
 }
 
-// cut: cut N FILE NEW makes a file of the first N bytes of another one, which has more.
+// cut implements "cut N FILE NEW", which copies the first N bytes of FILE to NEW. FILE must be
+// longer than that.
 func cut(ts *testscript.TestScript, _ bool, args []string) {
 	n, err := strconv.Atoi(args[0])
 	ts.Check(err)
@@ -186,7 +187,7 @@ func cut(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[2]), []byte(text[:n]), 0o600))
 }
 
-// mode: mode MODE PATH... checks who may do what with files and folders.
+// mode implements "mode MODE PATH...", which checks that each PATH has the octal permissions MODE.
 func mode(ts *testscript.TestScript, _ bool, args []string) {
 	want, err := strconv.ParseUint(args[0], 8, 32)
 	ts.Check(err)

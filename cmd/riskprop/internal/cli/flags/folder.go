@@ -1,4 +1,4 @@
-// Package flags has the flags that several commands share.
+// Package flags defines flags shared by several commands.
 package flags
 
 import (
@@ -10,17 +10,18 @@ import (
 	"riskprop/bus/disk"
 )
 
-// Folder is the path of a folder, as a user gives it on the command line.
+// Folder is a folder path given on the command line.
 type Folder string
 
-// UnmarshalText refuses the empty path, which is a mistake such as a variable that is not set.
+// UnmarshalText sets f. It rejects an empty path, which indicates a mistake such as an unset shell
+// variable.
 func (f *Folder) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
 		return errors.New("folder path must not be empty")
 	}
 	path := string(text)
-	// filepath.Join resolves ".." lexically, while the system follows links first. Without this, a
-	// command could check one folder and then write into another.
+	// filepath.Join resolves ".." lexically, whereas the OS follows symlinks first. Clean the path
+	// now, or a command could check one folder and then write to another.
 	if strings.Contains(path, "..") {
 		path = filepath.Clean(path)
 	}
@@ -28,8 +29,8 @@ func (f *Folder) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Results returns where results go. In a folder that the user has named, nothing is overwritten.
-// Without one, they go to the folder usual, and replace earlier results.
+// Results returns the destination for result files. If f is set, they go there and nothing is
+// overwritten. Otherwise they go to defaultDir, replacing earlier results.
 func (f Folder) Results(usual string) disk.Output {
 	return disk.Output{Dir: cmp.Or(string(f), usual), New: f != "", Private: true}
 }

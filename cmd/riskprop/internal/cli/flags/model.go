@@ -10,7 +10,7 @@ import (
 	"riskprop/schema"
 )
 
-// Model has the parameters of the computation, for commands that run without a session file.
+// Model holds the propagation parameters for commands that run without a session file.
 type Model struct {
 	Method     string         `enum:"flow,neighbourhood" default:"flow" help:"How risk spreads: flow (from payer to payee) or neighbourhood (both ways, in a single period)."`
 	MinAmount  fixed.Amount   `default:"0" placeholder:"AMOUNT" help:"Ignore pairs of accounts whose payments in a period total less than this."`
@@ -22,7 +22,7 @@ type Model struct {
 	Outside    string         `enum:"income,ignore" default:"income" help:"Whether money from non-member banks counts as income, with a score of 0 (${enum})."`
 }
 
-// Parameters returns the flags as the library takes them.
+// Parameters validates the flags and converts them to [config.Parameters].
 func (m Model) Parameters() (config.Parameters, error) {
 	if m.Iterations < 1 || m.Iterations > schema.MaxIterations {
 		return config.Parameters{}, fmt.Errorf("--iterations must be between 1 and %d, got %d",

@@ -13,8 +13,9 @@ import (
 	"riskprop/party/config"
 )
 
-// ServerAddresses returns the addresses given with --server, or else those of env without their
-// logins. As in other NATS clients, env.TLS or one tls:// address turns on TLS for all.
+// ServerAddresses returns the addresses given with --server, falling back to the addresses in env
+// with credentials removed. As in other NATS clients, env.TLS or any tls:// address enables TLS for
+// all of them.
 func ServerAddresses(given []string, env config.Environment, allowNonTLS bool) ([]string, error) {
 	source, list := "--server", strings.Join(given, ",")
 	if given == nil {
@@ -43,7 +44,8 @@ func ServerAddresses(given []string, env config.Environment, allowNonTLS bool) (
 	return addresses, nil
 }
 
-// ReadCertificates returns the certificates of a CA's file, without any private key beside them.
+// ReadCertificates returns the PEM certificates in a CA file, omitting other blocks such as private
+// keys.
 func ReadCertificates(file string) (certificates []byte, err error) {
 	data, err := client.ReadRoots(file)
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {

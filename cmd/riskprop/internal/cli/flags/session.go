@@ -11,11 +11,11 @@ import (
 	"riskprop/schema"
 )
 
-// Session names a session by its file or by its id.
+// Session is a flag value holding either a session file's path or a session id.
 type Session string
 
-// Resolve returns the session's id, and its parameters if it is named by its file. A regular file
-// takes precedence over an id of the same name. Without a name, the id is empty.
+// Resolve returns the session id and, if s names a file, its parsed contents. A regular file takes
+// precedence over an id of the same name. If s is empty, so is the id.
 func (s Session) Resolve() (id string, file *config.Session, err error) {
 	if s == "" {
 		return "", nil, nil
@@ -48,10 +48,10 @@ func (s Session) Terms() *config.Terms {
 	return &terms
 }
 
-// Month is a month, such as 2026-11.
+// Month is a flag value holding a month as YYYY-MM.
 type Month string
 
-// UnmarshalText also takes the word last, for the month before this one in UTC.
+// UnmarshalText parses YYYY-MM or "last", which means the previous month in UTC.
 func (m *Month) UnmarshalText(text []byte) error {
 	*m = Month(text)
 	if *m == "last" {
