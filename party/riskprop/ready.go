@@ -15,20 +15,20 @@ import (
 	"riskprop/schema"
 )
 
-// readiness is what another member has said about a session before it begins. Members say so in
-// notes, so that no session is spent on a file that differs.
+// readiness describes another member's latest announcement about a session. Members announce their
+// terms in notes beforehand, so that mismatched session files do not waste a session.
 type readiness struct {
 	at       time.Time
 	software string
 	outline  string
-	began    bool // it has sent something in the session itself
+	began    bool // the member has already written to the session itself
 }
 
-// differences returns the names of the fields in which a manifest differs from another one, of which
-// there is an outline. The result is false if that cannot be said.
+// differences returns the names of the fields in which manifest differs from other, the
+// [client.Outline] of another member's manifest. ok is false if the two cannot be compared.
 func differences(manifest []schema.Field, other string) (names []string, ok bool) {
 	own := client.Outline(manifest)
-	if len(own) != len(other) { // the first field is the version, which decides which others there are
+	if len(own) != len(other) { // compare just the first field, the version, which determines the other fields
 		return []string{manifest[0].Name}, len(other) >= 4 && own[:4] != other[:4]
 	}
 	for i, f := range manifest {
@@ -39,7 +39,7 @@ func differences(manifest []schema.Field, other string) (names []string, ok bool
 	return names, true
 }
 
-// dryRun says to the other members that this one is ready, and compares its file with theirs.
+// dryRun announces that this member is ready and compares its manifest with the other members'.
 func (r *run) dryRun(ctx context.Context, log bus.Log) error {
 	if deadline := r.session.Deadline; !deadline.IsZero() && r.hasPassed(ctx, deadline) {
 		return fmt.Errorf("the deadline of %s passed at %s: agree on a later one, "+
@@ -57,7 +57,7 @@ func (r *run) dryRun(ctx context.Context, log bus.Log) error {
 	return r.compare(manifest, others)
 }
 
-// sayCanTakePart reports that the bank's own checks have passed, and whether the terms agree.
+// reportReadiness tells the user that the bank's own checks passed, and whether the terms agree.
 func (r *run) sayCanTakePart(agreed bool) {
 	if !agreed {
 		r.Notify(Info, "%s passed its own checks for the session %s, but not the comparison with the other banks.",
@@ -71,7 +71,7 @@ func (r *run) sayCanTakePart(agreed bool) {
 	r.Notify(Info, "%s can take part in the session %s%s.", r.Config.Name, r.session.ID, until)
 }
 
-// announce writes the note that this member is ready, and returns its manifest.
+// announce publishes a note that this member is ready, and returns its manifest.
 func (r *run) announce(ctx context.Context, log bus.Log) ([]schema.Field, error) {
 	manifest, err := r.manifest(ctx, log)
 	if err != nil {
@@ -91,8 +91,7 @@ func (r *run) announce(ctx context.Context, log bus.Log) ([]schema.Field, error)
 	return manifest, log.Append(ctx, slot.Subject(), note)
 }
 
-// manifest returns what this member would say first in the session, after all checks that it makes
-// before it says so.
+// manifest builds and validates the manifest that this member would publish to start the session.
 func (r *run) manifest(ctx context.Context, log bus.Log) ([]schema.Field, error) {
 	if r.session.Kind == schema.Keygen {
 		manifest, err := r.session.KeygenManifest(r.Consortium)
@@ -105,7 +104,7 @@ func (r *run) manifest(ctx context.Context, log bus.Log) ([]schema.Field, error)
 	return setup.Manifest.Fields(), setup.Validate()
 }
 
-// listen returns what the other members have said last about the session.
+// readReadiness reads the other members' readiness from the log, keyed by name.
 func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, error) {
 	others := make(map[string]readiness)
 	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(record bus.Record) error {
@@ -145,7 +144,8 @@ func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, er
 	return others, nil
 }
 
-// compare says which members are ready, and returns an error if the file of one of them differs.
+// compare shows each peer's readiness. It returns an error if a peer's announced manifest differs
+// from manifest or cannot be compared with it.
 func (r *run) compare(manifest []schema.Field, others map[string]readiness) error {
 	var differ, lines []string
 	for _, name := range r.others() {

@@ -22,12 +22,13 @@ import (
 	"riskprop/schema"
 )
 
-// unrankedFile has the scores alone, if the data have changed during the session.
+// unrankedFile holds the raw scores when the session's original data cannot be reloaded for
+// ranking.
 const unrankedFile = "scores-unranked.csv"
 
-// results returns the files to write, the scores first. To say what the scores mean, it reads the
-// data again, the labels and the previous run. If that fails it returns an error too, and only the
-// files that do not depend on what is missing.
+// results returns the result files to write, scores first. To interpret the scores, it reloads the
+// data and reads the labels and the previous run. If a read fails, it returns an error along with
+// the files that can still be produced.
 func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *propagate.Done) ([]disk.File, error) {
 	l, err := r.reloadLedger(propagate.Rules(manifest).WithHubLimit(done.Report.HubLimit).Itemized(), digest)
 	if err != nil {
@@ -42,13 +43,15 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	result.Folder = string(dir)
 	result.RunFolder = r.output.Path(r.session.ID)
 	r.outcome.Result = result
-	if result.WhyEmpty() != "" { // the reason is about scores, which stay out of logs
+	if result.WhyEmpty() != "" { // omit the exact reason, to keep information about scores out of logs
 		r.Notify(Warning, "the result is empty, since there was no risk to rank by: see the report for what to do")
 	}
 	if r.labels != nil {
-		r.outcomes = r.labels.Read() // some may have arrived during the session
+		r.outcomes = r.labels.Read() // new labels may have arrived during the session
 		result.Limits.Capacity = r.Config.Monthly.Alerts
-	} else if r.Config.Session != "" { // as in a trial, which is run from outside the banks' folders
+		// Commands suggested in the report need the configuration's path: a trial, for example, is run
+		// from outside the banks' folders.
+	} else if r.Config.Session != "" {
 		result.Config = r.Config.File
 	}
 	unfollowed := monthreport.FollowPrevious(result, r.Config.Scores, r.Hooks)
@@ -70,8 +73,8 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	return files, nil
 }
 
-// readLabels reads the labels in the bank's folder. Its reports and errors name no account: they
-// may go to a log.
+// readLabels returns the bank's labels from r.outcomes, if set, or from the data folder. Its
+// messages and errors may be logged, so they omit account IDs.
 func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	if r.outcomes != nil {
 		return r.outcomes.Labels(l, r.outcome.Result.Concerns()), nil
@@ -93,7 +96,7 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	return labels, nil
 }
 
-// reloadLedger reads the data again, and checks that they are those with which the session began.
+// reloadLedger rereads the data and checks them against digest, taken when the session began.
 func (r *run) reloadLedger(rules ledger.Rules, digest [32]byte) (*ledger.Ledger, error) {
 	l, err := r.loadLedger(rules)
 	if err == nil && l.Digest() != digest {
@@ -102,8 +105,8 @@ func (r *run) reloadLedger(rules ledger.Rules, digest [32]byte) (*ledger.Ledger,
 	return l, err
 }
 
-// writeUnmatched writes unmatched.csv for a session that ended after the matching, so that the
-// banks can find the cause.
+// writeUnmatched writes unmatched.csv for a session that failed after matching payments, so that
+// the banks can find the cause.
 func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte, m ledger.Matching) {
 	if r.Config.Scores == "" {
 		return
@@ -123,7 +126,7 @@ func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte,
 		r.output.Path(r.session.ID, analysis.UnmatchedFile))
 }
 
-// reportMatching says how the bank's payments match those of each peer.
+// reportMatching records and shows how well the bank's payments match each peer's.
 func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matching) {
 	rules := propagate.Rules(manifest)
 	r.outcome.Matching = analysis.Matches(rules, m)
@@ -141,8 +144,8 @@ func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matchin
 	}
 }
 
-// finish writes the results, and says what is worth knowing about them. It returns an error unless
-// they are complete.
+// finish writes the results and summarizes them for the user. It returns an error if they are
+// incomplete.
 func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32]byte, done *propagate.Done) error {
 	const remedy = "fix this and run the command again to recover the scores from the log"
 	if err := r.Config.Store().ClaimRunDir(r.session.ID, notify.Moved(r.Hooks)); err != nil {
@@ -185,16 +188,16 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	}
 	if r.Config.Scores != "" {
 		r.outcome.Scores = r.output.Path(r.session.ID, config.ScoresFile)
-		_ = os.Remove(r.output.Path(r.session.ID, unrankedFile)) // rarely there, and in nobody's way
+		_ = os.Remove(r.output.Path(r.session.ID, unrankedFile)) // usually absent, and harmless if left behind
 	}
-	if r.Config.Scores != "" && r.labels == nil { // monthly names the report when the month is done
+	if r.Config.Scores != "" && r.labels == nil { // riskprop monthly prints the report's path itself
 		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
 	}
 	return nil
 }
 
-// writeResults writes the files, unless they would replace those of another bank. Banks that share
-// a folder by mistake finish at the same moment, so it locks the folder where the system can.
+// writeResults writes files, refusing to overwrite another bank's results. It tries to lock the
+// folder first, because banks that share one by mistake finish at the same moment.
 func (r *run) writeResults(ctx context.Context, files []disk.File) error {
 	if folder, err := os.Open(r.Config.Scores); err == nil {
 		defer disk.UnlockAndClose(folder)
@@ -210,7 +213,8 @@ func (r *run) writeResults(ctx context.Context, files []disk.File) error {
 	return r.output.Write(files...)
 }
 
-// reportSingleSources says how many accounts could reveal the score of one foreign account.
+// reportSingleSources tells the user how many accounts have scores that could reveal the score of
+// an individual account at another bank.
 func (r *run) reportSingleSources(m schema.PropagateManifest, accounts int) {
 	if accounts == 0 {
 		return
@@ -223,7 +227,7 @@ func (r *run) reportSingleSources(m schema.PropagateManifest, accounts int) {
 		"single %s at another bank).", human.Count(accounts, "account"), source)
 }
 
-// reportPayments says which payments were left out.
+// reportPayments shows how many transactions with each peer were excluded, and why.
 func (r *run) reportPayments(m schema.PropagateManifest, peers []propagate.PeerCounts) {
 	why := "with a kind in leave_out"
 	switch {
@@ -242,14 +246,14 @@ func (r *run) reportPayments(m schema.PropagateManifest, peers []propagate.PeerC
 					"check that both banks' files cover the same months and format accounts and amounts alike", a.Peer)
 			}
 		}
-		if a.LeftOut > 0 { // the other bank alone may have said so
+		if a.LeftOut > 0 { // may be caused solely by the peer's records
 			r.Notify(Info, "Transactions with %s excluded because one of the two banks lists them %s: %d",
 				a.Peer, why, a.LeftOut)
 		}
 	}
 }
 
-// reportMembers says which members have left or were excluded.
+// reportMembers records and warns about members that left the session or were excluded.
 func (r *run) reportMembers(report propagate.Report) {
 	for _, reason := range report.Left {
 		r.Notify(Warning, "the scores are complete, but %v", reason)

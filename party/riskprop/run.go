@@ -28,41 +28,43 @@ import (
 	"riskprop/schema"
 )
 
-// run is a member's part in one session.
+// run holds a member's state for one session.
 type run struct {
 	*member
-	*client.Client // the member's, with the consortium of this session
+	*client.Client // copy of the member's client, using this session's consortium
 	session        *config.Session
 	source
 	loaded
 
-	patience time.Duration // see sent.OpenWatermark
+	patience time.Duration // wait for an apparently rolled-back log; 0 means one minute
 	start    time.Time
-	phases   *phaseLog // of the node that runs
+	phases   *phaseLog // shows the running node's phases
 	outcome  Outcome
-	outcomes *outcomes.Snapshot // from labels, as the report has them
+	outcomes *outcomes.Snapshot // snapshot of the labels used in the report
 
-	// guard may be nil. It is called before this process's first write in each round, up to the first
-	// score, but not for an abort. Its error ends the run, and nothing more is written.
-	guard   func(scores bool) error
-	sending func() error // may be nil; called between the run's record and its first score
+	// guard, if non-nil, is called before this process's first write in each round, up to the first
+	// round that sends scores. Aborts bypass it. An error ends the run without further writes.
+	guard func(scores bool) error
+	// beforeScores, if non-nil, is called after the run is recorded on disk and before its first
+	// score is sent.
+	sending func() error
 }
 
-// source says where a run finds the bank's data and labels.
+// source specifies where a run reads the bank's data and labels.
 type source struct {
-	data   Data             // nil: the configuration's folder
-	cache  cache.Reader     // of monthly, for data that are a Dir
-	labels *outcomes.Reader // of monthly; nil: the labels of the data
+	data   Data             // if nil, the configured data folder is used
+	cache  cache.Reader     // set in monthly runs; used when data is a Dir
+	labels *outcomes.Reader // set in monthly runs; if nil, labels come from the data folder
 }
 
-// loaded is what [run.load] has read and checked for a propagation.
+// loaded holds the state that [run.load] prepares for a propagation.
 type loaded struct {
 	ledger *ledger.Ledger
-	covers string      // what its data are to cover
-	output disk.Output // for its scores
+	covers string      // time span that the data must cover, usually a month
+	output disk.Output // destination of the result files
 }
 
-// newRun returns the member's run of a session among the banks of a consortium.
+// newRun returns a run in which m takes part in session with the banks of consortium.
 func (m *member) newRun(consortium *config.Consortium, session *config.Session, from source) *run {
 	c := *m.client
 	c.Consortium = consortium
@@ -70,8 +72,8 @@ func (m *member) newRun(consortium *config.Consortium, session *config.Session, 
 		outcome: Outcome{Party: c.Config.Name, Session: session.ID, Protocol: session.Kind}}
 }
 
-// successor returns the run of another attempt at the same month. It inherits the loaded data if it
-// has the same banks: a ledger distinguishes members from outside banks.
+// successor returns a run for another attempt at the same month. It reuses the loaded data only if
+// the roster is unchanged, because a ledger distinguishes members from outside banks.
 func (r *run) successor(consortium *config.Consortium, session *config.Session, from source) *run {
 	next := r.newRun(consortium, session, from)
 	if next.roster().Digest() == r.roster().Digest() {
@@ -80,10 +82,10 @@ func (r *run) successor(consortium *config.Consortium, session *config.Session, 
 	return next
 }
 
-// unload frees the data. A session needs another [run.load] after that.
+// unload releases the ledger. Call [run.load] again before running a session.
 func (r *run) unload() { r.ledger = nil }
 
-// conclude completes the outcome.
+// conclude records the duration and verdict in o and, for some failures, suggests a remedy.
 func (o *Outcome) conclude(hooks Hooks, begun time.Time, err error) {
 	o.Seconds = time.Since(begun).Seconds()
 	o.Verdict = party.VerdictOf(err)
@@ -126,7 +128,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	return r.runSession(ctx, r.log)
 }
 
-// load reads the data, and makes all checks that need no log.
+// load reads the data and performs the checks that precede a session.
 func (r *run) load(ctx context.Context) error {
 	if err := r.prepare(); err != nil {
 		return err
@@ -155,7 +157,7 @@ func (r *run) checkState() error {
 	return nil
 }
 
-// prepare checks the session and the folder for the state, and reads the data.
+// prepare validates the session and the state folder and, for a propagation, reads the data.
 func (r *run) prepare() error {
 	if r.session.Kind == schema.Keygen {
 		if _, err := r.session.KeygenManifest(r.Consortium); err != nil {
@@ -221,7 +223,7 @@ func (r *run) prepareScores() error {
 	if r.session.Kind == schema.Keygen || r.Config.Scores == "" {
 		return nil
 	}
-	if err := disk.MakeFolder(r.Config.Scores); err != nil { // stays, since other parties may write beside it
+	if err := disk.MakeFolder(r.Config.Scores); err != nil { // not removed afterwards: other parties may be using it
 		return fmt.Errorf("cannot create the scores folder: %w", err)
 	}
 	if err := r.Config.Store().CheckRunOwner(r.session.ID); err != nil {
@@ -231,7 +233,7 @@ func (r *run) prepareScores() error {
 	return r.output.Check(analysis.JointPaths(r.session.ID)...)
 }
 
-// runSession runs the session on a log.
+// runSession runs a key generation or a propagation, depending on the session's kind.
 func (r *run) runSession(ctx context.Context, log bus.Log) error {
 	if r.session.Kind == schema.Keygen {
 		return r.generateKey(ctx, log)
@@ -239,8 +241,8 @@ func (r *run) runSession(ctx context.Context, log bus.Log) error {
 	return r.propagate(ctx, log)
 }
 
-// runWithGuard runs the session on the member's log. The gate asks guard before each round that
-// leads to the scores, and once more between the run's record and its first score.
+// runWithGuard runs the session on the member's log. It calls guard before each round up to the
+// first that sends scores, and again after recording the run, just before the first score is sent.
 func (r *run) runWithGuard(ctx context.Context, guard func(scores bool) error) error {
 	r.start = time.Now()
 	r.guard = guard
@@ -267,7 +269,7 @@ func (r *run) generateKey(ctx context.Context, log bus.Log) error {
 	if err := r.runNode(ctx, log, machine); err != nil {
 		return err
 	}
-	done := machine.Round().(*keygen.Done) // the session has ended with a result
+	done := machine.Round().(*keygen.Done) // runNode succeeded, so the machine is in its final state
 	r.outcome.setKey(done)
 	r.Notify(Info, "Key generation %s is complete: %d bits, id %s. Any %d of the %d members can decrypt.",
 		r.session.ID, r.outcome.KeyBits, r.outcome.Key, done.Key.Threshold+1, r.roster().Len())
@@ -277,13 +279,13 @@ func (r *run) generateKey(ctx context.Context, log bus.Log) error {
 	return nil
 }
 
-// setKey describes the key that the session has generated.
+// setKey records the generated key's ID, size and generation statistics in o.
 func (o *Outcome) setKey(done *keygen.Done) {
 	o.Key, o.KeyBits = fmt.Sprintf("%x", done.ID), done.Key.N.BitLen()
 	o.Keygen = &done.Stats
 }
 
-// setup returns what this member brings to a propagation.
+// setup returns this member's configuration for a propagation and checks the limit on runs.
 func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) {
 	var key config.KeyShare
 	if id := r.session.KeySession(); id != "" {
@@ -301,7 +303,7 @@ func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) 
 	return setup, r.limit().CheckEarly(ctx, log, manifest)
 }
 
-// runNode runs the session's machine to its end, and shows what happens.
+// runNode runs the session's state machine to completion, reporting progress.
 func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) error {
 	guarded, err := r.newGatedLog(log, machine)
 	if err != nil {
@@ -334,7 +336,7 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 		// The node wraps this error with "run the same command to resume", which is wrong here.
 		return guarded.refused
 	}
-	if errors.Is(err, party.ErrInput) && errors.Is(err, schema.ErrDisagree) { // with its own earlier manifest
+	if errors.Is(err, party.ErrInput) && errors.Is(err, schema.ErrDisagree) { // this party's manifest has changed
 		return fmt.Errorf("%w (in its earlier run); to change the terms, all banks must use a new session id", err)
 	}
 	var aborted *party.Aborted
@@ -357,7 +359,8 @@ func (r *run) others() []string {
 	return slices.DeleteFunc(r.roster().Names(), func(name string) bool { return name == r.Config.Name })
 }
 
-// show shows an event: the current round in place, a line for every finished phase and every wait.
+// show reports a node event to the user. The current round appears as a status update; finished
+// phases, votes and waits each get a line.
 func (r *run) show(e node.Event) {
 	if r.trace.Observe != nil {
 		r.trace.Observe(e)
@@ -382,7 +385,7 @@ func (r *run) show(e node.Event) {
 
 func (r *run) roster() *schema.Roster { return r.Consortium.Roster() }
 
-// named returns the session as the log names it.
+// logSession returns the protocol, ID and roster that identify the session in the log.
 func (r *run) named() party.Session {
 	return party.Session{Proto: r.session.Kind, ID: r.session.ID, Roster: r.roster()}
 }

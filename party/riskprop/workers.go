@@ -9,20 +9,19 @@ import (
 	"riskprop/schema"
 )
 
-// Work computes jobs for the parties of one bank until ctx ends, which is not an error. It is the
-// command worker. A party hands out jobs if its configuration has Workers.
+// Work computes jobs for one bank's parties until ctx is cancelled, which is not an error. It
+// implements riskprop worker. A party distributes jobs if its configuration sets Workers.
 func Work(ctx context.Context, server config.Workers, hooks Hooks) error {
 	return workers.Serve(ctx, server, hooks)
 }
 
-// FindWorkers connects to the workers' server as a party does, and returns the names of the workers
-// that are there. One of them computes a test job.
-// It is exported for riskprop's own commands.
+// FindWorkers connects to the workers' server as a party would, and returns the names of the
+// available workers. One of them computes a test job. It is exported for riskprop's own commands.
 func FindWorkers(ctx context.Context, server config.Workers, hooks Hooks) ([]string, error) {
 	return workers.Find(ctx, server, "probe", hooks)
 }
 
-// Jobs counts what a party with workers has had computed.
+// Jobs holds the job statistics of a party that uses workers.
 type Jobs struct {
 	Remote   int64    `json:"remote"`          // jobs whose answer came from a worker
 	Repeated int64    `json:"repeated"`        // attempts without a usable answer
@@ -30,8 +29,8 @@ type Jobs struct {
 	Wrong    []string `json:"wrong,omitempty"` // workers that have given a wrong answer
 }
 
-// useWorkers starts the workers of a propagation, if there are any. A dry run only checks them.
-// Stopping them counts their jobs in the outcome.
+// useWorkers starts the worker pool for a propagation, if one is configured. A dry run only checks
+// the workers. Calling stop records the pool's job statistics in outcome.
 func (m *member) useWorkers(ctx context.Context, outcome *Outcome) (stop func(), err error) {
 	switch {
 	case m.client.Config.Workers == nil || outcome.Protocol != schema.Propagate:
@@ -42,7 +41,8 @@ func (m *member) useWorkers(ctx context.Context, outcome *Outcome) (stop func(),
 	return m.startWorkers(ctx, outcome), nil
 }
 
-// startWorkers connects to the workers' server. The result disconnects, and reports the jobs.
+// startWorkers connects to the workers' server. Calling stop disconnects and reports job
+// statistics.
 func (m *member) startWorkers(ctx context.Context, outcome *Outcome) (stop func()) {
 	pool := workers.Start(ctx, *m.client.Config.Workers, m.client.Config.Name, m.client.Hooks)
 	m.workers = pool

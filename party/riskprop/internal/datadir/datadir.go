@@ -1,6 +1,7 @@
-// Package datadir gives one call access to the folders of a bank's prepared data. Package store
-// knows where they are. This package adds the rules for using them: a folder changes only under its
-// month's lock, a forgotten month stays deleted, and a dry run works on temporary folders.
+// Package datadir manages an invocation's access to a bank's prepared data folders. Package store
+// defines their layout; this package enforces the rules for using them: a folder changes only under
+// its month's lock, a month deleted by riskprop forget stays deleted, and a dry run uses temporary
+// folders.
 package datadir
 
 import (
@@ -19,14 +20,14 @@ import (
 	"riskprop/party/riskprop/internal/notify"
 )
 
-// Folders are the folders of a bank's months, as one call sees them.
+// Folders gives one invocation access to a bank's monthly data folders.
 type Folders struct {
 	Config      *config.Party
 	Hooks       client.Hooks
 	DryRun      bool
-	CacheFailed func(error) // see cache.Reader.Failed
+	CacheFailed func(error) // if non-nil, called when a cache write fails
 
-	staged map[store.Month]string // in a dry run: the temporary folders
+	staged map[store.Month]string // temporary data folders of a dry run
 }
 
 // Stage makes a dry run use a temporary folder in place of a month's data.
@@ -45,21 +46,22 @@ func (f *Folders) Dir(month store.Month) string {
 	return cmp.Or(f.staged[month], f.Config.Store().DataDir(month))
 }
 
-// Record reads the record in a month's [Folders.Dir].
+// Record reads the state record stored in month's data folder; see [Folders.Dir].
 func (f *Folders) Record(month store.Month) (step.Record, error) {
 	return store.ReadRecord(f.Dir(month))
 }
 
-// Cache returns the reader for a folder of data. A dry run adds no entry.
+// Cache returns a cache reader for the data in dir. In a dry run it is read-only.
 func (f *Folders) Cache(dir string) cache.Reader {
 	return cache.Reader{Dir: cache.Dir(dir), Write: !f.DryRun, Progress: notify.Reading(f.Hooks), Failed: f.CacheFailed}
 }
 
-// LabelsPath returns the path by which the record in dir names the bank's labels file. It is
-// relative if possible, so that a bank's folders can move together. The parent of dir must exist.
+// LabelsPath returns the path of the bank's labels file, for storing in dir's record. It is
+// relative to dir if possible, so that the bank's folders can be moved together. The parent of dir
+// must exist.
 func (f *Folders) LabelsPath(dir string) string {
 	resolve := func(path string) string {
-		path, _ = filepath.Abs(path) // after an error, the path's readers fail
+		path, _ = filepath.Abs(path) // a failure surfaces later, when the path is opened
 		if parent, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
 			return filepath.Join(parent, filepath.Base(path))
 		}
@@ -72,9 +74,9 @@ func (f *Folders) LabelsPath(dir string) string {
 	return filepath.ToSlash(labels)
 }
 
-// PointToLabels updates the record in dir with the configured labels file, train_on and capacity.
-// Release 0.3.0 put a link to the labels into the folder instead. That link, or a copy that a
-// restore has made of it, is then no longer read.
+// PointToLabels updates the record in dir with the configured labels file, train_on and alert
+// capacity. Afterwards, the labels link that release 0.3.0 placed in dir is ignored, as is a copy
+// of it restored from a backup.
 func (f *Folders) PointToLabels(dir string, record *step.Record) error {
 	if record.LabelsFile == f.LabelsPath(dir) && slices.Equal(record.TrainOn, f.Config.Monthly.TrainOn) &&
 		record.Alerts == f.Config.Monthly.Alerts {
@@ -91,8 +93,8 @@ func (f *Folders) PointToLabels(dir string, record *step.Record) error {
 	return store.WriteRecord(dir, *record)
 }
 
-// WithLock calls work while no other call can change a month's folder. It refuses a forgotten
-// month. A dry run changes no folder, and so takes no lock.
+// WithLock calls work while holding the lock on month's folder. It fails if riskprop forget has
+// deleted the month. A dry run changes no folder, so it calls work directly.
 func (f *Folders) WithLock(month store.Month, work func() error) error {
 	if f.DryRun {
 		return work()
@@ -111,7 +113,7 @@ func (f *Folders) WithLock(month store.Month, work func() error) error {
 	return work()
 }
 
-// Replace moves a folder to the place of a month's data.
+// Replace installs the given folder as month's data folder.
 func (f *Folders) Replace(month store.Month, with string) error {
 	if err := f.Config.Store().Replace(month, with); err != nil {
 		return err
@@ -119,7 +121,7 @@ func (f *Folders) Replace(month store.Month, with string) error {
 	return f.settle(month)
 }
 
-// settle completes the replacement of a month's folder, which a killed call may have begun.
+// finishReplace cleans up after a replacement of month's folder, including an interrupted one.
 func (f *Folders) settle(month store.Month) error {
 	kept, err := f.Config.Store().Settle(month, notify.Moved(f.Hooks))
 	if kept != "" && err == nil {
@@ -128,8 +130,9 @@ func (f *Folders) settle(month store.Month) error {
 	return err
 }
 
-// Sweep removes the temporary files of killed calls, and completes their replacements in the months
-// before current. It also removes the caches of months that are too old for training.
+// Sweep cleans up after killed invocations: it removes temporary files and completes interrupted
+// folder replacements for months before current. It also removes the caches of months too old for
+// training.
 func (f *Folders) Sweep(current store.Month) error {
 	files := f.Config.Store()
 	months, err := files.Months()
@@ -148,10 +151,10 @@ func (f *Folders) Sweep(current store.Month) error {
 	return errors.Join(errs...)
 }
 
-// ErrForgotten is wrapped by the error about a month that the bank has deleted.
+// ErrForgotten indicates that a month was deleted with riskprop forget.
 var ErrForgotten = errors.New("was deleted with riskprop forget and cannot be rebuilt or run again")
 
-// CheckKept returns an error that wraps ErrForgotten if the bank has forgotten a month.
+// CheckKept returns an error wrapping ErrForgotten if month was deleted with riskprop forget.
 func CheckKept(c *config.Party, month store.Month) error {
 	forgotten, err := c.Forgotten()
 	if forgotten.Has(string(month)) {

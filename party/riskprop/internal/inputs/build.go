@@ -21,13 +21,13 @@ import (
 	"riskprop/party/riskprop/internal/notify"
 )
 
-// Builder makes the data of a month, and of the earlier months that it needs.
+// Builder prepares the data for a month and for the earlier months on which it depends.
 type Builder struct {
 	Options
 	program string // the riskprop binary
 
 	unprepared map[store.Month]error  // why an earlier month could not be prepared in this Build
-	refused    map[store.Month]string // Record.Refused of earlier months, which a dry run does not store
+	refused    map[store.Month]string // in-memory Record.Refused by month, since dry runs do not save it
 	cleanups   []func()
 }
 
@@ -44,16 +44,16 @@ func (b *Builder) Close() {
 	}
 }
 
-// Build performs a step of kind Prepare or Reuse. late says that the month's deadline has passed,
-// which affects the month to which a report without a date is assigned.
+// Build builds the month's data according to next, which must be a Prepare or Reuse step. late
+// indicates that the deadline has passed, which affects the month assigned to undated reports.
 func (b *Builder) Build(ctx context.Context, next step.Step, training Training, late bool) error {
 	clear(b.unprepared)
 	s := &scorer{Options: b.Options, training: training, late: late, earlierFolder: b.earlierFolder}
 	return b.build(ctx, b.Month, next, s)
 }
 
-// build makes a month's data in a temporary folder, and then moves that into place, so that nobody
-// sees incomplete data. The scorer is nil for an earlier month, which needs no initial scores.
+// build writes month's data to a temporary folder and then moves it into place, so that readers
+// never see incomplete data. s is nil for an earlier month, which needs no initial scores.
 func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, s *scorer) error {
 	old, err := b.Folders.Record(month)
 	if err != nil {
@@ -70,7 +70,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	}
 	b.cleanups = append(b.cleanups, func() {
 		remove()
-		_ = os.Remove(parent) // only if it is empty
+		_ = os.Remove(parent) // fails harmlessly unless the folder is empty
 	})
 	dir := filepath.Join(stage, b.Config.Name)
 	alarms := old.Alarms.OfKind(alarm.Export)
@@ -83,7 +83,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		alarms, err = b.prepare(ctx, month, stage)
 		if b.Exports.changed(month, listed, next.Inputs.Export) {
 			remove()
-			return context.Cause(ctx) // the next step prepares it again
+			return context.Cause(ctx) // nil unless cancelled; the next step prepares the changed export
 		}
 	}
 	if err != nil {
@@ -119,10 +119,11 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	return b.Folders.Replace(month, dir)
 }
 
-// HasModelScores reports whether the initial scores in a folder of data come from a model.
+// HasModelScores reports whether the initial scores in dir come from a model.
 func HasModelScores(dir string) bool { return store.Exists(filepath.Join(dir, config.ReasonsFile)) }
 
-// copyPrepared copies the files that prepare has written.
+// copyPrepared copies the output of [Builder.prepare] between folders, preferring the unscaled
+// accounts file if there is one.
 func copyPrepared(from, to string) error {
 	accounts := filepath.Join(from, store.UnscaledFile)
 	if !store.Exists(accounts) {
@@ -137,7 +138,7 @@ func copyPrepared(from, to string) error {
 	return disk.Output{Dir: to, Private: true}.Write(files...)
 }
 
-// copyOf returns the file at a path, to be written under a name.
+// copyOf returns a disk.File called name whose content is copied from path.
 func copyOf(path, name string) disk.File {
 	return disk.File{Path: name, Text: func(out io.Writer) error {
 		in, err := os.Open(path)
@@ -150,8 +151,8 @@ func copyOf(path, name string) disk.File {
 	}}
 }
 
-// prepare has a child process convert an export, and compare it with the latest usable month
-// before. The child gets neither the configuration nor the identity.
+// prepare runs a child process that converts month's export and compares it with the latest usable
+// earlier month. The child receives neither the bank's configuration nor its identity.
 func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (alarms alarm.List, err error) {
 	previous, err := b.baseline(ctx, month)
 	if err != nil {
@@ -197,9 +198,9 @@ func (b *Builder) TryExport(ctx context.Context) (alarms alarm.List, err error) 
 	return b.prepare(ctx, b.Month, stage)
 }
 
-// carryOver keeps the acceptance of old alarms for the new data in dir, which have the same export
-// files or the same payments as the old data. A new alarm needs a person again. In an earlier
-// month, an alarm that differs only in its figures is not new.
+// carryOverAcceptance copies the user's acceptance of alarms from old to record, unless record has
+// a new alarm. For an earlier month, an alarm that differs only in its figures is not new. The
+// rebuilt data in dir must have the same export files or payments as the old data.
 func (b *Builder) carryOver(month store.Month, dir string, old step.Record, record *step.Record) {
 	earlier := month != b.Month
 	isNew := func(a alarm.Alarm) bool {
@@ -216,7 +217,7 @@ func (b *Builder) carryOver(month store.Month, dir string, old step.Record, reco
 	}
 }
 
-// samePayments reports whether two folders of data have the same transactions.
+// samePayments reports whether folders a and b have identical transactions files.
 func samePayments(a, b string) bool {
 	return hashFile(filepath.Join(a, config.TransactionsFile)) == hashFile(filepath.Join(b, config.TransactionsFile))
 }

@@ -22,12 +22,12 @@ func (r *Reader) readExperience() (files []ledger.File, err error) {
 	}
 	for _, entry := range listed {
 		file := ledger.File{Name: filepath.Join(r.Config.Monthly.Experience, entry.Name)}
-		if strings.Contains(entry.Name, "/") { // such as an archive of older files
+		if strings.Contains(entry.Name, "/") { // in a subfolder, such as an archive of older files
 			r.Notifier.WarnOnce("ignoring %s: experience files in subfolders are not read", filepath.Dir(file.Name))
 			continue
 		}
 		file.Data, err = config.ReadFile(file.Name, 64<<10)
-		x, invalid := learn.ParseExperience(file) // for a JSON file, training reports the error
+		x, invalid := learn.ParseExperience(file) // invalid .json files are reported later, during training
 		switch {
 		case invalid != nil && !strings.EqualFold(filepath.Ext(file.Name), ".json"):
 			r.Notifier.WarnOnce("ignoring %s: not a valid experience file", file.Name)
@@ -43,7 +43,7 @@ func (r *Reader) readExperience() (files []ledger.File, err error) {
 	return files, nil
 }
 
-// listExperience lists the folder that the configuration names.
+// listExperience lists the files in the configured experience folder.
 func (r *Reader) listExperience() ([]export.File, error) {
 	dir := r.Config.Monthly.Experience
 	usual := filepath.Join(filepath.Dir(r.ConfigFile), "experience")

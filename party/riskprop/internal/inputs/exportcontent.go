@@ -16,25 +16,26 @@ import (
 	"riskprop/party/internal/store"
 )
 
-// list lists a month's export, with the times of [Exports.backdate].
+// list lists month's export files, with modification times adjusted by [Exports.backdate].
 func (e *Exports) list(month store.Month) ([]export.File, error) {
 	files, err := export.List(e.dir(month))
 	return e.backdate(month, files, false), err
 }
 
-// Rehash hashes every file of a month's export, so that later listings show an edit that has
-// kept size and time. It returns the files with their real times.
+// Rehash hashes every file in month's export, so that later listings detect edits that preserved
+// size and modification time. It returns the files with their actual modification times.
 func (e *Exports) Rehash(month store.Month) []export.File {
-	files, _ := export.List(e.dir(month)) // the next snapshot reports the error
+	files, _ := export.List(e.dir(month)) // the next call to Digest reports the error
 	e.backdate(month, files, true)
 	return files
 }
 
-// HashAtStart does the hashing that is due once in each call. It rehashes the export of the current
-// month, unless that is finished and this is no dry run: a timer's calls must stay cheap. It also
-// hashes the exports that an earlier release prepared, while their times still identify them.
+// HashAtStart performs the hashing required once per invocation. It rehashes the current month's
+// export, but skips a finished month (except in a dry run) to keep scheduled invocations cheap. It
+// also hashes exports prepared by an earlier release, while their modification times still identify
+// them.
 func (e *Exports) HashAtStart(current store.Month) {
-	months, _ := e.config.Store().Months() // these errors show when a month is needed
+	months, _ := e.config.Store().Months() // read errors here resurface when a month is used
 	for _, month := range months {
 		record, _ := store.ReadRecord(e.config.Store().DataDir(month))
 		switch {
@@ -47,9 +48,10 @@ func (e *Exports) HashAtStart(current store.Month) {
 	}
 }
 
-// backdate gives each file the time at which the bank first saw its content. A digest of names,
-// sizes and these times thus depends only on the bytes, and still equals the one that an earlier
-// release stored. Unless reread is set, it hashes only the files whose size or time has changed.
+// backdate returns a copy of files in which each modification time is the one first recorded for
+// that file's content. Touching a file therefore does not change a digest of names, sizes and
+// times, and digests stored by earlier releases stay valid. Unless reread is set, only files whose
+// size or time has changed are hashed.
 func (e *Exports) backdate(month store.Month, files []export.File, reread bool) []export.File {
 	seen, unsaved := e.unsaved[month]
 	if !unsaved {
@@ -58,7 +60,7 @@ func (e *Exports) backdate(month store.Month, files []export.File, reread bool) 
 	}
 	files = slices.Clone(files)
 	for i, file := range files {
-		name := strings.ToValidUTF8(file.Name, "?") // as JSON can store it
+		name := strings.ToValidUTF8(file.Name, "?") // JSON keys must be valid UTF-8
 		last := seen[name]
 		unchanged := last.Size == file.Size && last.Time == file.ModTime.UnixNano()
 		if reread || !unchanged {
@@ -74,7 +76,8 @@ func (e *Exports) backdate(month store.Month, files []export.File, reread bool) 
 			files[i].ModTime = time.Unix(0, last.Times[last.Hash])
 		}
 	}
-	if unsaved && (e.dryRun || e.config.Store().WriteExport(month, seen) != nil) { // a full disk shows elsewhere
+	// If saving fails, keep the hashes in memory. Other writes will report a full disk.
+	if unsaved && (e.dryRun || e.config.Store().WriteExport(month, seen) != nil) {
 		e.unsaved[month] = seen
 	} else {
 		delete(e.unsaved, month)
@@ -82,8 +85,8 @@ func (e *Exports) backdate(month store.Month, files []export.File, reread bool) 
 	return files
 }
 
-// withContent returns a file's record, updated with its present size, time and hash. A new content
-// gets a time that no earlier one has, since the time stands for the content in digests.
+// withContent returns last updated with the file's current size, time and hash. New content gets a
+// timestamp distinct from those of earlier versions, because digests identify content by timestamp.
 func withContent(last store.ExportFile, file export.File, hash string) store.ExportFile {
 	next := store.ExportFile{Size: file.Size, Time: file.ModTime.UnixNano(), Hash: hash}
 	first := next.Time
@@ -95,10 +98,10 @@ func withContent(last store.ExportFile, file export.File, hash string) store.Exp
 	return next
 }
 
-// hashFile returns the HighwayHash of a regular file, or "" if it cannot be read. It only compares
-// the bank's own files, and SHA-256 would take several times as long.
+// hashFile returns the HighwayHash of a regular file, or "" if it cannot be read. The hash is only
+// used to compare the bank's own files, and SHA-256 would be several times slower.
 func hashFile(path string) string {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe would block
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // opening a pipe would block
 		return ""
 	}
 	file, err := os.Open(path)
@@ -106,7 +109,7 @@ func hashFile(path string) string {
 		return ""
 	}
 	defer file.Close()
-	hash, _ := highwayhash.New(make([]byte, highwayhash.Size)) // the key has the right size
+	hash, _ := highwayhash.New(make([]byte, highwayhash.Size)) // cannot fail: the key size is correct
 	if _, err := io.Copy(hash, file); err != nil {
 		return ""
 	}

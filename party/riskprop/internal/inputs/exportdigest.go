@@ -29,7 +29,7 @@ type Exports struct {
 	dryRun   bool
 	notifier *notify.Notifier
 
-	// unsaved has the records that are not on the disk, because of a dry run or a failed write.
+	// unsaved holds file hashes not written to disk, because of a dry run or a failed write.
 	unsaved map[store.Month]map[string]store.ExportFile
 }
 
@@ -40,9 +40,9 @@ func NewExports(c *config.Party, dryRun bool, n *notify.Notifier) *Exports {
 
 func (e *Exports) dir(month store.Month) string { return ExportDir(e.config, month) }
 
-// Digest identifies a month's export. It changes with the mapping, the bank codes, and the names
-// and contents of the files, and is empty if there are no files. If the error is
-// [export.ErrUnfinished], it covers the finished ones.
+// Digest returns a digest of month's export, or "" if it has no files. The digest covers the
+// mapping, the bank codes, and the files' names and contents. If the error is
+// [export.ErrUnfinished], it covers only the fully uploaded files.
 func (e *Exports) Digest(month store.Month) (string, error) {
 	dir := e.dir(month)
 	files, unlisted := e.list(month)
@@ -53,7 +53,8 @@ func (e *Exports) Digest(month store.Month) (string, error) {
 	return digest, cmp.Or(err, unlisted)
 }
 
-// earlierDigest is Digest for an earlier month, whose unfinished export counts as none.
+// earlierDigest is like Digest, but for an earlier month. It treats a partly uploaded export as
+// absent.
 func (e *Exports) earlierDigest(month store.Month) (string, error) {
 	if err := datadir.CheckKept(e.config, month); err != nil {
 		return "", err
@@ -66,8 +67,9 @@ func (e *Exports) earlierDigest(month store.Month) (string, error) {
 	return digest, err
 }
 
-// digestWithMapping returns the digest of some files and the mapping. If release 0.3.0 stored
-// another digest for the same export, it returns that one, so that an upgrade outdates no data.
+// digestWithMapping returns the digest of files and the mapping. If release 0.3.0 stored a
+// different digest for the same export, it returns that instead, so that upgrading does not make
+// the data stale.
 func (e *Exports) digestWithMapping(month store.Month, dir string, files []export.File) (string, error) {
 	if len(files) == 0 {
 		return "", nil
@@ -83,7 +85,7 @@ func (e *Exports) digestWithMapping(month store.Month, dir string, files []expor
 		return "", fmt.Errorf("%s: %w", e.config.Monthly.Mapping, err)
 	}
 	digest := listingDigest(mapping, files)
-	stored, _ := store.ReadRecord(e.config.Store().DataDir(month)) // an error shows when the month is needed
+	stored, _ := store.ReadRecord(e.config.Store().DataDir(month)) // errors resurface when the month is used
 	if !stored.Exists() || stored.Export == digest {
 		return digest, nil
 	}
@@ -102,15 +104,17 @@ func listingDigest(mapping *config.Map, files []export.File) string {
 	return store.Digest(listing)
 }
 
-// withMarkers lists an export as release 0.3.0 did, with markers such as _SUCCESS. It returns nil
-// if that list lacks one of the tables, since its digest would miss changes of that table.
+// withMarkers lists the export in dir as release 0.3.0 did, including marker files such as
+// _SUCCESS. It returns nil if any file in tables is not listed, since the digest would miss changes
+// to it.
 func withMarkers(dir string, tables []export.File) (files []export.File) {
 	root := os.DirFS(dir)
 	missed := make(map[string]bool)
 	for _, table := range tables {
 		missed[table.Name] = true
 	}
-	// An unreadable folder is missing from the digest, so the export counts as changed.
+	// Ignore errors: an unreadable folder is omitted from the digest, so the export appears
+	// changed.
 	_ = fs.WalkDir(root, ".", func(name string, _ fs.DirEntry, _ error) error {
 		if info, err := fs.Stat(root, name); err == nil && !info.IsDir() {
 			files = append(files, export.File{Name: name, Size: info.Size(), ModTime: info.ModTime()})
@@ -124,9 +128,9 @@ func withMarkers(dir string, tables []export.File) (files []export.File) {
 	return files
 }
 
-// contentDigest returns the digest of a month's export without the mapping, and whether the data in
-// dataDir were prepared from these files. A record of release 0.3.0 has no such digest. The files
-// then count as the same if none is newer than the data.
+// contentDigest returns the digest of month's export files, excluding the mapping, and reports
+// whether the data in dataDir were prepared from them. Release 0.3.0 did not record this digest;
+// for its records, same is true if no file is newer than the data.
 func (e *Exports) contentDigest(month store.Month, dataDir string, record step.Record) (digest string, same bool) {
 	files, err := e.list(month)
 	if err != nil || files == nil {
@@ -145,12 +149,13 @@ func (e *Exports) contentDigest(month store.Month, dataDir string, record step.R
 // modification times, since a file that was overwritten with the same bytes may have been read
 // while it was incomplete.
 func (e *Exports) changed(month store.Month, listed []export.File, digest string) bool {
-	files, _ := export.List(e.dir(month)) // after an error the export counts as changed
+	files, _ := export.List(e.dir(month)) // a failed listing makes the export appear changed
 	present, _ := e.Digest(month)
 	return present != digest || !slices.Equal(files, listed)
 }
 
-// WarnOfStrayMappings warns of mapping files that lie in a month's export, and so are not applied.
+// WarnOfStrayMappings warns about mapping files inside month's export folder, where they are
+// ignored.
 func (e *Exports) WarnOfStrayMappings(month store.Month) {
 	for _, warning := range export.StrayMappings(e.dir(month), e.config.Monthly.Mapping) {
 		e.notifier.WarnOnce("%s", warning)

@@ -14,11 +14,11 @@ import (
 	"riskprop/party/riskprop/internal/datadir"
 )
 
-// baseline returns the folder with which a month is compared, or "".
+// baseline returns the data folder of the latest usable month before month, or "" if there is none.
 func (b *Builder) baseline(ctx context.Context, month store.Month) (string, error) {
 	for _, earlier := range month.History() {
 		dir, err := b.earlierFolder(ctx, earlier)
-		if err != nil && month != b.Month && ctx.Err() == nil { // an old layout must not stop today's month
+		if err != nil && month != b.Month && ctx.Err() == nil { // an old export format must not block b.Month
 			b.Notifier.WarnOnce("%v; skipping the comparison with that month", err)
 		} else if err != nil || dir != "" {
 			return dir, err
@@ -27,8 +27,8 @@ func (b *Builder) baseline(ctx context.Context, month store.Month) (string, erro
 	return "", nil
 }
 
-// earlierFolder brings the folder of an earlier month up to date, and returns it. It returns "" if
-// there is none, or if its alarms await a person.
+// earlierFolder brings an earlier month's data folder up to date and returns its path. It returns
+// "" if the month has no data or has unaccepted alarms.
 func (b *Builder) earlierFolder(ctx context.Context, month store.Month) (string, error) {
 	for {
 		next, err := b.earlierStep(month)
@@ -43,20 +43,20 @@ func (b *Builder) earlierFolder(ctx context.Context, month store.Month) (string,
 			return "", nil
 		}
 		err = b.Folders.WithLock(month, func() error {
-			next, err := b.earlierStep(month) // that month's own call may just have begun a session
+			next, err := b.earlierStep(month) // recheck: another invocation may have just begun a session
 			if err != nil || next.Kind != step.Prepare {
 				return err
 			}
 			return b.buildEarlier(ctx, month, next)
 		})
-		if errors.Is(err, store.ErrLocked) { // the month's own call prepares it
+		if errors.Is(err, store.ErrLocked) { // another invocation is working on that month
 			err = awaitLock(ctx)
 		}
 		b.unprepared[month] = err
 	}
 }
 
-// awaitLock pauses before the next try to lock a month.
+// lockBackoff pauses between attempts to lock a month.
 func awaitLock(ctx context.Context) error {
 	select {
 	case <-time.After(200 * time.Millisecond):
@@ -72,12 +72,13 @@ func (b *Builder) earlierStep(month store.Month) (step.Step, error) {
 		return step.Step{Kind: step.NoExport}, nil
 	}
 	record, err := b.Folders.Record(month)
-	if err != nil || (!record.Exists() && store.Exists(b.Folders.Dir(month))) { // not made by monthly
+	if err != nil || (!record.Exists() && store.Exists(b.Folders.Dir(month))) { // not created by riskprop monthly
 		return step.Step{Kind: step.Usable}, err
 	}
 	record.Alarms = record.Alarms.OfKind(alarm.Export) // lost labels do not make an earlier export unusable
 	s := step.Snapshot{Mode: step.History, Record: record}
-	if record.Session == "" && slices.Contains(b.Month.History(), month) { // other months are never rebuilt
+	// Rebuild a month only if it is within the history window and no session has used its data.
+	if record.Session == "" && slices.Contains(b.Month.History(), month) {
 		s.Inputs.Export, err = b.Exports.earlierDigest(month)
 	}
 	if digest := s.Inputs.Export; digest != "" && (digest == record.Refused || digest == b.refused[month]) {
@@ -93,13 +94,13 @@ func (b *Builder) earlierStep(month store.Month) (step.Step, error) {
 	return step.Step{}, err
 }
 
-// refusal is the error for an export that the child has read and refused.
+// rejectedExportError indicates that the child process read an export and rejected it.
 type refusal struct{ error }
 
 func (r refusal) Unwrap() error { return r.error }
 
-// buildEarlier prepares an earlier month. If the mapping no longer reads the files that the month
-// was prepared from, its data stay, and the record says so.
+// buildEarlier prepares an earlier month. If the current mapping rejects the files from which the
+// month was prepared, it keeps the existing data and records the rejection in Record.Refused.
 func (b *Builder) buildEarlier(ctx context.Context, month store.Month, next step.Step) error {
 	failure := b.build(ctx, month, next, nil)
 	if !errors.As(failure, new(refusal)) {

@@ -1,12 +1,13 @@
-// Package inputs turns what a bank supplies for a month into the data that a session reads. The
-// inputs are the export with its mapping, the outcomes, the experience files and earlier months.
+// Package inputs converts a bank's monthly inputs into the data that a session reads. The inputs
+// are the export and its mapping, the investigation outcomes, the experience files and earlier
+// months.
 //
 //   - [Exports] identifies each month's export by a digest.
-//   - [Reader] computes the digests of all inputs, by which package step sees that data are stale.
-//   - [Builder] makes the data anew. A child process converts the export, and a model that is
-//     trained on the earlier months gives the accounts their initial scores.
+//   - [Reader] computes the digests of all inputs, which package step uses to detect stale data.
+//   - [Builder] rebuilds the data. A child process converts the export, and a model trained on
+//     earlier months assigns the accounts their initial scores.
 //
-// None of them uses the log or the bank's identity, and none is safe for concurrent use.
+// None of these types uses the log or the bank's identity, and none is safe for concurrent use.
 package inputs
 
 import (
@@ -25,7 +26,7 @@ import (
 	"riskprop/party/riskprop/internal/outcomes"
 )
 
-// Options say which month a [Reader] or a [Builder] works on, and where its files are.
+// Options specify the month that a [Reader] or [Builder] works on and the location of its files.
 type Options struct {
 	Config     *config.Party
 	ConfigFile string
@@ -36,18 +37,18 @@ type Options struct {
 	Notifier   *notify.Notifier
 }
 
-// Training is the content of the files on which a month's model depends, besides the exports.
+// Training is a snapshot of the labels and experience files used to train a month's model.
 type Training struct {
 	outcomes   *outcomes.Snapshot
 	experience []ledger.File
 }
 
-// Reader follows the inputs of a month.
+// Reader reads a month's inputs and computes digests to detect changes.
 type Reader struct {
 	Options
 	labels *outcomes.Reader
 
-	// From the last Read.
+	// Results of the last call to Read.
 	training Training
 	upload   error
 }
@@ -57,15 +58,15 @@ func NewReader(o Options, labels *outcomes.Reader) *Reader {
 	return &Reader{Options: o, labels: labels}
 }
 
-// Training returns the files as the last Read saw them. A model that is trained on them thus
-// matches the digest in its record, even if the files have changed since.
+// Training returns the training inputs captured by the last Read. A model trained on them matches
+// the digest from that Read, even if the files have since changed.
 func (r *Reader) Training() Training { return r.training }
 
-// Upload returns an error that names a file that was still arriving at the last Read, or nil.
+// Upload returns an error naming a file that was still being uploaded at the last Read, or nil.
 func (r *Reader) Upload() error { return r.upload }
 
-// Read returns the digests of the present inputs. It takes the month's current record, since a
-// month with neither data nor an export needs no training inputs.
+// Read returns the digests of the month's inputs. current is the month's stored record; if neither
+// it nor an export exists, Read skips the training digest.
 func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 	r.upload = nil
 	settings := r.Config.Monthly
@@ -79,7 +80,7 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 	}
 	text := fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn)
 	for _, month := range r.Month.History() {
-		// An error shows when the month is needed.
+		// Errors ignored here resurface when the month is used.
 		record, _ := r.Folders.Record(month)
 		digest := record.Export
 		if record.Session == "" { // data that a session has used are never rebuilt
@@ -104,7 +105,8 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 	return in, nil
 }
 
-// noteUpload keeps an error about an unfinished upload for [Reader.Upload], and returns any other.
+// filterUploadError returns err unless it indicates an unfinished upload, in which case it warns,
+// saves err for [Reader.Upload] and returns nil.
 func (r *Reader) noteUpload(err error) error {
 	if !errors.Is(err, export.ErrUnfinished) {
 		return err

@@ -23,14 +23,14 @@ var frozenFields = map[reflect.Type]string{
 	reflect.TypeFor[config.Time]():           "Layout Unit Days Start End Margin Zone ExportZone InFileName",
 }
 
-// encodeMapping returns the bytes that stand for a mapping in the digest of an export. A field that
-// is added to the mapping changes them only if it is not zero, so zero must mean its default.
+// encodeMapping encodes m for the export digest. Fields outside frozenFields are encoded only when
+// non-zero, so the zero value of a new field must select its default behaviour.
 func encodeMapping(m *config.Map) []byte {
 	text := stableJSON(reflect.ValueOf(m))
 	for _, s := range m.Sources {
 		text = fmt.Appendln(text, s.Time.Zone, s.Time.ExportZone)
 	}
-	return fmt.Appendln(text, m.Time.Zone, m.Time.ExportZone) // the JSON of any zone is {}
+	return fmt.Appendln(text, m.Time.Zone, m.Time.ExportZone) // appended because time zones marshal to {}
 }
 
 // stableJSON is like json.Marshal, but writes only the stableFields of each struct.
@@ -57,11 +57,11 @@ func stableJSON(v reflect.Value) []byte {
 		}
 		v = reflect.ValueOf(entries)
 	}
-	text, _ := json.Marshal(v.Interface()) // TestEveryMappingFieldCounts fails for a type without JSON
+	text, _ := json.Marshal(v.Interface()) // TestEveryMappingFieldCounts catches unsupported types
 	return text
 }
 
-// stableFields returns the frozen fields of a struct, and then by name the others that are set.
+// stableFields returns frozen followed by the sorted names of v's other non-zero exported fields.
 func stableFields(v reflect.Value, frozen []string) []string {
 	var added []string
 	for field, value := range v.Fields() {

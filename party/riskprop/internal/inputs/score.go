@@ -29,11 +29,11 @@ type scorer struct {
 	training Training
 	late     bool // the month's deadline has passed
 
-	// earlierFolder returns the up-to-date data of an earlier month, or "" if it has no usable ones.
+	// earlierFolder returns an earlier month's up-to-date data folder, or "" if none is usable.
 	earlierFolder func(context.Context, store.Month) (string, error)
 }
 
-// alarms returns the alarm about the labels, if there is one and they train the model.
+// alarms returns an alarm if training is enabled and the number of reports has fallen sharply.
 func (s *scorer) alarms() alarm.List {
 	if fall := s.training.outcomes.Fall; s.Config.Monthly.Learn && fall != nil {
 		return alarm.List{*fall}
@@ -41,8 +41,8 @@ func (s *scorer) alarms() alarm.List {
 	return nil
 }
 
-// score gives a prepared folder its initial scores: those of a model, or else of the mapping. It
-// scales them to the month's mean_score, if there is one.
+// score sets the initial scores of the prepared data in dir. They come from a model if there is
+// one, and otherwise from the mapping. They are scaled to the month's mean_score, if set.
 func (s *scorer) score(ctx context.Context, dir string, record *step.Record) error {
 	mean := s.Terms.Session.MeanScore
 	if !s.Config.Monthly.Learn && mean == 0 {
@@ -108,9 +108,10 @@ func (s *scorer) writeScores(dir string, accounts, reasons []byte) (err error) {
 	return out.Write(disk.File{Path: config.AccountsFile, Data: accounts})
 }
 
-// learn trains a model and scores the current month. It notes in the record which reports it used.
+// learn trains a model and scores the current month. It stores the number of training reports per
+// month in record.
 func (s *scorer) learn(ctx context.Context, current learn.Month, record *step.Record) (_ *learn.Scoring, err error) {
-	pipeline := learn.Pipeline{Seed: 1, Fallback: true, // the default seed of the command learn
+	pipeline := learn.Pipeline{Seed: 1, Fallback: true, // same seed as riskprop learn uses by default
 		HideReports: s.Config.Monthly.HideReports, MeanScore: s.Terms.Session.MeanScore}
 	pipeline.Experience, err = parseExperience(s.training.experience)
 	if err != nil {
@@ -144,8 +145,8 @@ func parseExperience(files []ledger.File) ([]*learn.Experience, error) {
 	return experience, nil
 }
 
-// runPipeline runs a pipeline on the history. It begins again if it has failed because the call for
-// an earlier month has replaced that month's data.
+// runPipeline reads the history and runs pipeline on it. It retries after a failure if another
+// invocation has replaced an earlier month's data in the meantime.
 func (s *scorer) runPipeline(ctx context.Context, pipeline learn.Pipeline, current learn.Month,
 	record *step.Record) (scoring *learn.Scoring, err error) {
 	const attempts = 3
@@ -163,15 +164,16 @@ func (s *scorer) runPipeline(ctx context.Context, pipeline learn.Pipeline, curre
 	return scoring, err
 }
 
-// hasChanged reports whether a file was replaced after [config.ReadBank], so that reading it fails.
+// hasChanged reports whether reading file fails, as it does if the file was replaced after
+// [config.ReadBank].
 func hasChanged(file ledger.Input) bool {
 	_, content := file.Open()
 	_, err := content.Read(make([]byte, 1))
 	return err != nil && err != io.EOF
 }
 
-// warnOfUnusedWords names the words of train_on that no label has. The command learn refuses them,
-// but here that would hold up the other banks.
+// warnOfUnusedWords warns about train_on entries that match no label. The learn command rejects
+// such entries, but failing here would delay the other banks.
 func (s *scorer) warnOfUnusedWords() {
 	journal := s.training.outcomes.Journal
 	for _, word := range s.Config.Monthly.TrainOn {
@@ -184,23 +186,24 @@ func (s *scorer) warnOfUnusedWords() {
 	}
 }
 
-// addLabels gives the month its labels, and assigns a month to each report without a date. That is
-// the month of the latest run before the report was first seen, since its alerts were then being
-// investigated, or else this month. A month that ended with only a local report counts as a run.
+// addLabels sets m's labels and assigns a month to each undated report. It uses the month of the
+// latest run before the report first appeared, since that run's alerts were then under
+// investigation, or the current month if there was no run. A month that ended with only a local
+// report is treated as a run.
 func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 	journal := s.training.outcomes.Journal
 	m.Labels = journal.Select(m.Ledger, func(id string, reports []ledger.Event, _ ledger.Event) bool {
 		if len(reports) == 0 {
 			return false
 		}
-		_, own := m.Ledger.Index(id) // addClosed adds the accounts of earlier months
+		_, own := m.Ledger.Index(id) // addFormerAccounts handles accounts found only in earlier months
 		return own || reports[0].Date == 0
 	})
 	m.Dates = m.Labels.Dates
 	s.Notifier.WarnRedacted(journal.Name, journal.Strangers(m.Ledger, m.Labels))
 	latest := string(s.Month)
 	seen := make(map[string]string)
-	// The current month counts too: in a repeat it has an earlier run.
+	// Include the current month, which already has a run if it is being repeated.
 	for _, month := range slices.Backward(slices.Insert(s.Month.History(), 0, s.Month)) {
 		earlier, err := store.ReadRecord(s.Config.Store().DataDir(month))
 		if err != nil {
@@ -234,8 +237,8 @@ func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 	return nil
 }
 
-// readHistory reads the earlier months that the reports concern, and lists their accounts files in
-// sources.
+// readHistory builds the training history from current and the earlier months that have reports. It
+// appends the earlier months' accounts files to *sources.
 func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *step.Record,
 	sources *[]ledger.Input) (*learn.History, error) {
 	days := make(map[ledger.Date]bool)
@@ -297,7 +300,7 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 			record.Trained[string(name)] = history.ByMonth[i]
 		}
 	}
-	for _, dates := range current.Labels.Reports { // the history has judged these
+	for _, dates := range current.Labels.Reports { // history.Unplaced already counts the unused ones
 		unplaced -= len(dates)
 	}
 	unplaced += history.Unplaced
@@ -309,7 +312,8 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 	return history, nil
 }
 
-// addClosed adds the reports of the accounts that only an earlier month has.
+// addFormerAccounts extends reports with the report dates of accounts that appear in the earlier
+// month but not in the current one.
 func (s *scorer) addClosed(reports map[string][]ledger.Date, earlier *learn.Features) error {
 	earlier, err := earlier.Loaded(false)
 	if err != nil {
@@ -323,7 +327,7 @@ func (s *scorer) addClosed(reports map[string][]ledger.Date, earlier *learn.Feat
 	return nil
 }
 
-// sayModel says what a model is made of, or that there is none.
+// describeModel tells the user which data the model was trained on, or that there is no model.
 func (s *scorer) sayModel(model *learn.Model, trained map[string]int) {
 	if model == nil {
 		s.Notifier.Notify(client.Info, "Using the initial scores from your export and mapping for %s. "+

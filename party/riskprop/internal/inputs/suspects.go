@@ -16,8 +16,8 @@ import (
 	"riskprop/party/riskprop/internal/datadir"
 )
 
-// Missing names the training inputs that are gone: the labels file, and the earlier months in which
-// reports are dated. Read must have been called.
+// Missing lists missing training inputs. It checks the labels file and each earlier month that has
+// reports. Read must have been called.
 func (r *Reader) Missing() (missing []string) {
 	if !r.Config.Monthly.Learn {
 		return nil
@@ -37,8 +37,8 @@ func (r *Reader) Missing() (missing []string) {
 	return missing
 }
 
-// WrittenSince returns the paths of the inputs that were written after some time, the latest first.
-// The month's record says which earlier exports are among its inputs.
+// WrittenSince returns the paths of inputs modified after since, newest first. record.Trained
+// determines which earlier months' exports are checked.
 func (r *Reader) WrittenSince(since time.Time, record step.Record) (paths []string) {
 	written := make(map[string]time.Time)
 	add := func(path string, files []export.File) {
@@ -60,7 +60,7 @@ func (r *Reader) WrittenSince(since time.Time, record step.Record) (paths []stri
 	}
 	for _, path := range inputs {
 		if info, err := os.Stat(path); err == nil {
-			files, _ := export.List(path) // of a folder
+			files, _ := export.List(path) // include the contents if path is a folder
 			add(path, append(files, export.File{ModTime: info.ModTime()}))
 		}
 	}

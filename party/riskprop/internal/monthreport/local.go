@@ -18,9 +18,9 @@ import (
 	"riskprop/party/riskprop/internal/outcomes"
 )
 
-// Local keeps the report that a bank has from its own data while a month has no joint result. The
-// report states the reason for that. Other members can change the reason, but only a change of the
-// bank's own files has the report computed again. All errors become warnings.
+// Local maintains a report computed from the bank's own data while a month has no joint result. The
+// report states why that result is missing. Other members' actions can change this reason, but only
+// changes to the bank's own files trigger recomputation. All errors are reported as warnings.
 type Local struct {
 	writer *Writer
 	month  store.Month
@@ -30,35 +30,35 @@ type Local struct {
 
 	inputs  string    // digest of the inputs at the last Update
 	retry   time.Time // when a failed Update may be repeated with the same inputs
-	edits   int       // of the reason
-	warning string    // the last one
+	edits   int       // number of times the report's reason was rewritten
+	warning string    // last warning shown, to suppress repeats
 }
 
 const (
 	localRetry = time.Hour
 
-	// After freeEdits, the other members can cause one edit of the reason in each editInterval.
+	// Rate limit for SetWaitReason: freeEdits edits, plus one per elapsed editInterval.
 	freeEdits    = 20
 	editInterval = 30 * time.Second
 )
 
-// Local returns the local report of the month with these terms.
+// Local returns the local report for terms.Month.
 func (w *Writer) Local(terms config.Terms) *Local {
 	month := store.Month(terms.Month)
 	return &Local{writer: w, month: month, terms: terms, dir: w.Config.Store().LocalDir(month), begun: time.Now()}
 }
 
-// Remove deletes the report, once the month has a joint result.
+// Remove deletes the report. Call it once the month has a joint result.
 func (l *Local) Remove() { l.warnOf(l.writer.Config.Store().ReplaceLocal(l.month)) }
 
-// refreshLocal gives the local report of an earlier month today's outcomes.
+// refreshLocal updates an earlier month's local report with the latest outcomes.
 func (w *Writer) refreshLocal(month store.Month, free func()) {
 	terms, err := w.Config.Invitation.Terms(string(month))
 	if err != nil || terms.Consortium == nil || w.Config.Store().LocalPage(month) == "" {
 		return
 	}
 	l := w.Local(terms)
-	_ = w.Folders.WithLock(month, func() error { // if it is locked, its own call updates the report
+	_ = w.Folders.WithLock(month, func() error { // if already locked, the lock holder updates the report
 		if old := analysis.ReadLocal(l.dir); old.Reason != "" {
 			l.Update(strings.TrimSuffix(old.Reason, outdatedNote), free)
 		}
@@ -66,11 +66,11 @@ func (w *Writer) refreshLocal(month store.Month, free func()) {
 	})
 }
 
-// Update computes the report, unless it already matches the present data, labels and terms. Before
-// it reads the data it calls free, so that the caller can drop its own copy of them.
+// Update recomputes the report unless it already matches the current data, labels and terms. It
+// calls free before loading the data, so that the caller can release its own copy.
 func (l *Local) Update(reason string, free func()) {
 	data := l.writer.Config.Store().DataDir(l.month)
-	record, _ := store.ReadRecord(data) // the month's loop reads it too, and reports the error
+	record, _ := store.ReadRecord(data) // the monthly loop also reads this record and reports errors
 	prepared, err := os.Stat(filepath.Join(data, config.AccountsFile))
 	if err != nil || record.Training == "" || l.terms.Consortium == nil { // not prepared for a run
 		return
@@ -92,19 +92,20 @@ func (l *Local) Update(reason string, free func()) {
 	}
 }
 
-// SetWaitReason is SetReason for a reason that depends on other members. It limits the number of
-// edits, so that none of them can keep the bank rewriting its report.
+// SetWaitReason is like SetReason, for reasons that depend on other members. It is rate-limited so
+// that a peer cannot force the bank to rewrite its report continuously.
 func (l *Local) SetWaitReason(reason string) {
 	if l.edits < freeEdits+int(time.Since(l.begun)/editInterval) {
 		l.SetReason(reason)
 	}
 }
 
-// outdatedNote ends the reason of a report whose Update has failed. It is stored with the reason in
-// run.json, and later calls remove it from there, so its wording must not change.
+// outdatedNote is appended to a report's reason when Update has failed. Its wording must not
+// change, because it is stored in run.json and later invocations strip it by exact match.
 const outdatedNote = ". This report is outdated: it could not be rebuilt after the data or the labels changed"
 
-// SetReason replaces the reason in an existing report, without computing it again.
+// SetReason replaces an existing report's explanation of why there is no joint result, without
+// recomputing the report.
 func (l *Local) SetReason(reason string) {
 	mark := analysis.ReadLocal(l.dir)
 	if l.inputs != "" && l.inputs != mark.Inputs {
@@ -138,7 +139,7 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	banks := terms.Consortium.Roster().Names()
 	limit := w.Config.HubLimit
 	if before := store.ReadRun(dir); before.Err == nil && before.Method == manifest.Method() {
-		limit = before.Rules.HubLimit // so that a new outcome does not change the scores
+		limit = before.Rules.HubLimit // keep the original limit, so that new labels do not change the scores
 	}
 	own, err := w.readLedger(data, propagate.Rules(manifest).WithHubLimit(limit).Itemized().Compacted(), banks)
 	if err == nil {

@@ -1,6 +1,6 @@
 // Package monthreport keeps a bank's monthly reports up to date outside a session. A [Writer]
-// rebuilds the report of a finished month when new outcomes arrive. While a month has no joint
-// result, [Local] gives the bank a report from its own data. Package analysis makes the content.
+// rebuilds a finished month's report when new outcomes arrive. While a month has no joint result,
+// [Local] provides a report from the bank's own data. Package analysis generates the content.
 package monthreport
 
 import (
@@ -21,7 +21,7 @@ import (
 	"riskprop/party/riskprop/internal/outcomes"
 )
 
-// Writer writes a bank's reports with its present outcomes.
+// Writer writes a bank's reports using its latest investigation outcomes.
 type Writer struct {
 	Config   *config.Party
 	Folders  *datadir.Folders
@@ -42,12 +42,13 @@ func (w *Writer) Finish(month store.Month, current string) error {
 			}
 		}
 	}
-	return analysis.Supersede(w.Config.Store().RunDir(current), "") // a withdrawn repeat may have marked it
+	// Clear any superseded mark left on the current run by a repeat that was later withdrawn.
+	return analysis.Supersede(w.Config.Store().RunDir(current), "")
 }
 
-// RefreshPrevious rebuilds two reports with the present outcomes: that of the latest run before the
-// current month, and last month's local report. It calls free before it reads the data for the
-// latter.
+// RefreshPrevious applies the latest outcomes to the previous month's local report and to the
+// report of the last finished run before current. It calls free before loading the local report's
+// data.
 func (w *Writer) RefreshPrevious(current store.Month, free func()) {
 	w.refreshLocal(current.Add(-1), free)
 	for _, month := range current.History() {
@@ -63,11 +64,12 @@ func (w *Writer) RefreshPrevious(current store.Month, free func()) {
 	}
 }
 
-// InputsDigest returns a digest of what can change a month's report after its run: the outcomes,
-// the capacity, and the frozen alerts of earlier months, which change with a repeat or a restore.
+// InputsDigest returns a digest of the report inputs that can change after month's run: the
+// outcomes, the alert capacity, and earlier months' frozen alerts, which a repeated run or restored
+// backup can alter.
 func (w *Writer) InputsDigest(month store.Month, o *outcomes.Snapshot) string {
 	text := fmt.Appendln(nil, o.Digest, w.Config.Monthly.Alerts)
-	runs, _ := store.RunHeaders(w.Config.Scores) // a first month has none
+	runs, _ := store.RunHeaders(w.Config.Scores) // the folder may not exist before the first run
 	for _, run := range runs {
 		info, err := os.Stat(run.Path(analysis.FrozenFile))
 		if err == nil && run.Month() < month {
@@ -119,7 +121,8 @@ func (w *Writer) refresh(month store.Month) error {
 	return store.WriteRecord(dir, record)
 }
 
-// FollowPrevious compares a result with the run of the month before, if there is one.
+// FollowPrevious compares result with the most recent earlier month's run in the scores folder, if
+// any.
 func FollowPrevious(result *analysis.Result, scores string, hooks client.Hooks) error {
 	previous := result.FindPrevious(scores)
 	if previous == "" {
@@ -128,7 +131,7 @@ func FollowPrevious(result *analysis.Result, scores string, hooks client.Hooks) 
 	switch err := result.Follow(previous); {
 	case errors.Is(err, analysis.ErrOtherAccounts):
 		hooks.Notify(client.Warning, "skipping the comparison with %s, which has different accounts", previous)
-	case err != nil: // its text may name accounts
+	case err != nil: // do not wrap err, which may contain account IDs
 		return fmt.Errorf("cannot read the previous run in %s (run riskprop report for details)", previous)
 	}
 	return nil

@@ -1,5 +1,5 @@
-// Package notify passes the messages of a month's work to the caller's hooks. It keeps account ids
-// out of logs, and keeps a call that polls from repeating its warnings.
+// Package notify delivers progress messages and warnings to the caller's hooks. It keeps account
+// IDs out of logs and suppresses repeated warnings during polling.
 package notify
 
 import (
@@ -14,12 +14,12 @@ import (
 // Notifier adds redaction and deduplication to hooks. The zero value is silent.
 type Notifier struct {
 	client.Hooks
-	Detailed bool // messages may name accounts
+	Detailed bool // allow account IDs in messages
 
 	warned map[string]bool
 }
 
-// Redact returns err if messages may name accounts, and otherwise an error with the given text.
+// Redact returns err if n.Detailed is set, and otherwise an error containing only text.
 func (n *Notifier) Redact(err error, text string) error {
 	if n.Detailed {
 		return err
@@ -27,11 +27,11 @@ func (n *Notifier) Redact(err error, text string) error {
 	return errors.New(text)
 }
 
-// SeeDetails tells where to find what [Notifier.Detailed] would have shown.
+// SeeDetails tells the user how to view details omitted when [Notifier.Detailed] is false.
 const SeeDetails = "details omitted because they name accounts: run riskprop monthly --dry-run, " +
 	"or riskprop report for a finished month"
 
-// WarnRedacted passes on warnings if messages may name accounts, and otherwise only their number.
+// WarnRedacted emits warnings in full if n.Detailed is set, and otherwise only their count.
 func (n *Notifier) WarnRedacted(about string, warnings []string) {
 	if !n.Detailed && len(warnings) > 0 {
 		warnings = []string{fmt.Sprintf("%s about %s: %s", human.Count(len(warnings), "warning"), about, SeeDetails)}
@@ -41,7 +41,7 @@ func (n *Notifier) WarnRedacted(about string, warnings []string) {
 	}
 }
 
-// WarnOnce passes on a warning, unless it has done so before. It is not safe for concurrent use.
+// WarnOnce emits a warning, suppressing duplicates. It is not safe for concurrent use.
 func (n *Notifier) WarnOnce(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if n.warned[text] {
@@ -66,7 +66,7 @@ func Reading(hooks client.Hooks) func(file string, percent int) {
 	return func(file string, percent int) { Steps(hooks, "reading "+file, percent, 100) }
 }
 
-// Moved returns a callback that warns that a person's folder was renamed.
+// Moved returns a callback that warns when riskprop renames a user's folder.
 func Moved(hooks client.Hooks) store.Moved {
 	return func(from, to string) {
 		hooks.Notify(client.Warning, "renamed %s to %s because riskprop needs the original name", from, to)
