@@ -13,8 +13,8 @@ import (
 	"riskprop/party/riskprop/internal/sent"
 )
 
-// checkConfig makes the checks that a configuration has missed if a program has built it without
-// the parser.
+// checkConfig validates a configuration that a program may have built directly, bypassing the
+// parser's checks.
 func (p *Party) checkConfig() error {
 	c := p.Config
 	switch {
@@ -33,12 +33,13 @@ func (p *Party) checkConfig() error {
 	return nil
 }
 
-// setDefaultState makes the identity's folder the state folder, unless the configuration names one.
+// setDefaultState sets Config.State, if empty, to the identity file's folder, or to the working
+// directory if nothing can be stored there.
 //
-// Releases up to 0.5.0 used the working directory in that case. So the guards in it are adopted,
-// and it remains in use if nothing can be stored beside the identity.
+// Releases up to 0.5.0 defaulted to the working directory, so the rollback and max_runs state files
+// are copied from whichever folder is not chosen.
 func (r *run) setDefaultState() error {
-	c := r.Config // the member's own copy
+	c := r.Config // the member's own copy, so it is safe to modify
 	if c.State != "" {
 		return nil
 	}
@@ -55,8 +56,8 @@ func (r *run) setDefaultState() error {
 	return nil
 }
 
-// canStoreBeside reports whether path is a regular file in a folder that is not read-only. Other
-// errors, such as a full disk, may be temporary, and must not move the guards elsewhere.
+// canStoreBeside reports whether path is a regular file in a writable folder. It ignores possibly
+// temporary errors, such as a full disk, which must not relocate the state files.
 func canStoreBeside(path string) bool {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return false

@@ -16,7 +16,7 @@ import (
 	"riskprop/schema"
 )
 
-// minQuota is the smallest quota in bytes, as for the command log create.
+// minQuota is the smallest quota in bytes, matching "riskprop log create".
 const minQuota = 10_000_000
 
 // CreateLog creates the streams and consumers of a consortium's log, in the account of nc. One
@@ -67,6 +67,6 @@ func createLog(ctx context.Context, nc *nats.Conn, log jet.LogConfig) error {
 		return fmt.Errorf("the log %s has records, but a stream or consumer is missing: "+
 			"run riskprop log create, or choose another name", log.Name)
 	}
-	log.Quota = log.NewQuota // also for the streams that a failed call has left
+	log.Quota = log.NewQuota // also apply the quota to streams left by a failed call
 	return jet.Prepare(ctx, nc, log)
 }

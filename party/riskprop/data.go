@@ -18,9 +18,9 @@ import (
 // Data is a bank's accounts and payments. [Dir] and [Records] implement it, and so does
 // [ledger.Files], for CSV text in memory.
 type Data interface {
-	// Read returns the ledger of bank, which is one of banks, under the rules of a session. These
-	// may ask for a compact ledger, which has no field Edges: to change the edges, clear
-	// rules.Compact first.
+	// Read returns the ledger of bank, which is one of banks, under a session's rules. If
+	// rules.Compact is set, the ledger's Edges field is not populated; clear it first if you need
+	// to modify the edges.
 	Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error)
 }
 
@@ -41,32 +41,32 @@ func (d Dir) read(r cache.Reader, rules ledger.Rules, bank string, banks []strin
 	return r.Ledger(files, rules, bank, banks)
 }
 
-// Records are a bank's data in memory. They pass through the same reader as its files, so they give
-// the same scores and can be audited against such files. An error names the element with index i
-// as line i+2. As in a file, ids lose surrounding spaces, and an account with a placeholder such as
-// N/A for an id is dropped with a warning.
+// Records holds a bank's data in memory. It is parsed by the same reader as CSV files, so it gives
+// the same scores and can be audited against equivalent files. Errors refer to element i as line
+// i+2. As in a file, ids are trimmed of spaces, and an account whose id is a placeholder such as
+// N/A is dropped with a warning.
 type Records struct {
 	Accounts []Account // every account of the bank
-	Payments []Payment // from and to these accounts
-	Margin   []Payment // booked just outside the period; they only confirm those of other banks
+	Payments []Payment // payments from and to the bank's accounts
+	Margin   []Payment // payments just outside the period, used only to confirm other banks' payments
 }
 
 // Account is a row of accounts.csv.
 type Account struct {
 	ID       string
 	Score    float64 // initial risk, from 0 to 1
-	OwnFunds float64 // cash and other income that did not come by a payment
+	OwnFunds float64 // cash and other income not received as a payment
 
-	// PrivateScore is the whole initial risk, if Score is only the part that may reach other banks.
-	// 0: the same as Score.
+	// PrivateScore is the full initial risk, when Score is only the portion that may reach other
+	// banks. If zero, Score is used.
 	PrivateScore float64
 }
 
-// Payment is a row of transactions.csv. Cash has neither From nor FromBank.
+// Payment is a row of transactions.csv. For a cash deposit, From and FromBank are empty.
 type Payment struct {
 	FromBank, From string
 	ToBank, To     string
-	Amount         float64 // its shortest decimal form counts, so round sums to the currency's unit
+	Amount         float64 // read as its shortest decimal form, so round sums to the currency's unit
 	Period         int
 	Kind           string // optional; see Parameters.LeaveOut
 }
@@ -93,7 +93,8 @@ func (r Records) Read(rules ledger.Rules, bank string, banks []string) (*ledger.
 	return files.Read(rules, bank, banks)
 }
 
-// checkIDs refuses the ids that the reader would take for the markup of a spreadsheet.
+// checkIDs rejects ids that the CSV reader would mistake for a spreadsheet's total row or escape
+// sequence.
 func (r Records) checkIDs() error {
 	const remedy = "would be read as a spreadsheet's total or escape: give the id a prefix"
 	for i, a := range r.Accounts {
@@ -111,7 +112,8 @@ func (r Records) checkIDs() error {
 	return nil
 }
 
-// checkNumbers refuses NaN in the optional columns, where the reader takes it for an empty cell.
+// checkNumbers rejects NaN in the optional columns, where the CSV reader would treat it as an empty
+// cell.
 func (r Records) checkNumbers() error {
 	for i, a := range r.Accounts {
 		if math.IsNaN(a.OwnFunds) || math.IsNaN(a.PrivateScore) {
@@ -131,7 +133,8 @@ func table[T any](name, header string, rows []T, cells func(T) []string) ledger.
 	return ledger.File{Name: name, Data: text.Bytes()}
 }
 
-// decimal formats a number exactly, and never with three decimals, which could be thousands.
+// decimal formats x without losing precision. It pads three decimal places to four, so that the
+// point cannot be mistaken for a thousands separator.
 func decimal(x float64) string {
 	text := strconv.FormatFloat(x, 'f', -1, 64)
 	if _, decimals, _ := strings.Cut(text, "."); len(decimals) == 3 {

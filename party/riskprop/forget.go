@@ -16,17 +16,17 @@ import (
 	"riskprop/party/riskprop/internal/outcomes"
 )
 
-// Erasure lists what [Forget] deletes at a bank, and what it leaves. It names no account.
-// It is exported for riskprop's own commands.
+// Erasure lists the files that [Forget] deletes and keeps at a bank. It contains no account ids. It
+// is exported for riskprop's own commands.
 type Erasure struct {
-	Forgotten config.Forgotten `json:"forgotten"` // with the months of earlier calls
+	Forgotten config.Forgotten `json:"forgotten"` // includes previously forgotten months
 	Deleted   []ErasedPath     `json:"deleted"`
-	Rewritten []string         `json:"rewritten"` // files that lose their copies of old outcomes
+	Rewritten []string         `json:"rewritten"` // files from which copies of old outcomes are removed
 	Remaining []RemainingPath  `json:"remaining"`
 	Training  []string         `json:"training,omitempty"` // newly forgotten months that the next model could train on
 }
 
-// ErasedPath is a file of an [Erasure], or a folder that loses riskprop's files.
+// ErasedPath is a file that [Forget] deletes, or a folder from which it deletes riskprop's files.
 type ErasedPath struct {
 	Month string `json:"month"`
 	Path  string `json:"path"`
@@ -40,22 +40,23 @@ type RemainingPath struct {
 	// Kind is one of:
 	//
 	//	export   the bank's export of a forgotten month
-	//	labels   the bank's outcomes, of which Lines concern forgotten months
-	//	foreign  it lies among a forgotten month's files or names it, and riskprop did not write it
-	//	undated  an entry among the results that names no month
-	//	margin   an input of a kept month, with payments from the days around that month
+	//	labels   the bank's labels file; Lines lists the lines about forgotten months
+	//	foreign  not written by riskprop, but stored with or named after a forgotten month
+	//	undated  an entry in the results folder whose month is unknown
+	//	margin   a kept month's input file with payments from adjacent months
 	Kind  string `json:"kind"`
 	Lines []int  `json:"lines,omitempty"`
 
-	// Further labels may be as old: the Undated ones, and those at the first 20 Problems.
+	// Undated counts the labels whose month is unknown, and Problems locates the first 20
+	// unreadable lines. Both may also concern forgotten months.
 	Undated  int      `json:"undated,omitempty"`
 	Problems []string `json:"problems,omitempty"`
 }
 
-// Forget deletes what riskprop has written at a bank about some months, or with dryRun only lists
-// it. It spares held months, and refuses open ones. It first records the months, so that they never
-// run again, and so that any later call completes an interrupted one.
-// It is exported for riskprop's own commands.
+// Forget deletes the files that riskprop wrote at a bank for months, or only lists them if dryRun
+// is set. It skips months on hold, and fails if a month is still open. It records the months before
+// deleting, so that they never run again and any later call completes an interrupted deletion. It
+// is exported for riskprop's own commands.
 func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, error) {
 	earlier, err := c.Forgotten()
 	if err != nil {
@@ -105,7 +106,8 @@ func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, er
 	return e, err
 }
 
-// trainingMonths returns those with data or an export on which the bank's next model can train.
+// trainingMonths returns the months with data or an export on which the bank's next model can
+// train.
 func (m *Month) trainingMonths() (months []string) {
 	if m.Config.Invitation == nil || m.Config.Monthly == nil || !m.Config.Monthly.Learn {
 		return nil
@@ -120,8 +122,8 @@ func (m *Month) trainingMonths() (months []string) {
 	return months
 }
 
-// checkClosed returns an error if one of the months is open, or if a session that cannot start
-// again has begun with their data as its history.
+// checkClosed returns an error if any of months is open, or is needed as history by an unfinished
+// session that cannot be retried.
 func (m *Month) checkClosed(months config.Forgotten) error {
 	if m.Config.Invitation == nil {
 		return nil
@@ -129,8 +131,8 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 	var refused []string
 	for _, name := range m.openBefore(store.Month(dates.Month(time.Now())), true) {
 		month := store.Month(name)
-		record, _ := store.ReadRecord(m.files().DataDir(month)) // monthly reports the error
-		terms, _ := m.Config.Invitation.Terms(name)             // the name is a month
+		record, _ := store.ReadRecord(m.files().DataDir(month)) // "riskprop monthly" reports this error
+		terms, _ := m.Config.Invitation.Terms(name)             // name is known to be a valid month
 		goes := func(month store.Month) bool {
 			return months.Has(string(month)) && store.Exists(m.files().DataDir(month))
 		}
@@ -149,8 +151,8 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 	return nil
 }
 
-// markForgotten records the months while no call works on those with items. From then on, none
-// begins to.
+// markForgotten records months as forgotten. It locks the months that have files to delete, so that
+// no invocation is working on them; later invocations refuse a forgotten month.
 func (m *Month) markForgotten(months config.Forgotten, items []store.Item) error {
 	locked := make(map[store.Month]bool)
 	for _, item := range items {
@@ -167,7 +169,8 @@ func (m *Month) markForgotten(months config.Forgotten, items []store.Item) error
 	return store.Write(m.files().ForgottenFile(), months.Marshal())
 }
 
-// describeErasure divides the items, and adds the other files that concern the months.
+// describeErasure sorts items into deleted and remaining paths, and adds the margin files and
+// exports that concern months.
 func (m *Month) describeErasure(months config.Forgotten, items []store.Item) *Erasure {
 	e := &Erasure{Forgotten: months, Deleted: []ErasedPath{}, Rewritten: []string{}, Remaining: []RemainingPath{}}
 	leave := func(kind string, paths ...string) {
@@ -188,7 +191,7 @@ func (m *Month) describeErasure(months config.Forgotten, items []store.Item) *Er
 	slices.SortStableFunc(e.Deleted, func(a, b ErasedPath) int { return cmp.Compare(a.Month, b.Month) })
 	leave("margin", m.margins(months)...)
 	if m.Config.Monthly != nil {
-		exports, _ := os.ReadDir(m.Config.Monthly.Exports) // monthly reports the error
+		exports, _ := os.ReadDir(m.Config.Monthly.Exports) // "riskprop monthly" reports this error
 		for _, export := range exports {
 			if months.Has(string(store.MonthOf(export.Name(), ""))) {
 				leave("export", filepath.Join(m.Config.Monthly.Exports, export.Name()))
@@ -198,15 +201,16 @@ func (m *Month) describeErasure(months config.Forgotten, items []store.Item) *Er
 	return e
 }
 
-// margins returns the files of kept months that can have payments of a forgotten neighbour.
+// marginFiles returns the files of kept months that may contain payments from an adjacent forgotten
+// month.
 func (m *Month) margins(forgotten config.Forgotten) (paths []string) {
-	months, _ := m.files().Months() // the inventory has reported the error
+	months, _ := m.files().Months() // Inventory would already have reported this error
 	for _, month := range months {
 		borders := forgotten.Has(string(month.Add(-1))) || slices.Contains(forgotten.Except, string(month))
 		if forgotten.Has(string(month)) || !borders {
 			continue
 		}
-		dirs, _ := m.files().DataFolders(month) // nothing is deleted there
+		dirs, _ := m.files().DataFolders(month) // best effort: these files are only listed, not deleted
 		for _, dir := range dirs {
 			paths = append(paths, filepath.Join(dir, config.MarginFile), filepath.Join(dir, config.AdjacentFile))
 		}

@@ -13,8 +13,9 @@ import (
 	"riskprop/party/session"
 )
 
-// hasBegun reports whether this member has begun the session, by its watermark or else by the log.
-// It does not wait long for the log, since a refusal needs none.
+// hasBegun reports whether the watermark file or the log shows that this member has begun the
+// session. The connection timeout is short, so that stale data are rejected promptly even if the
+// log is unreachable.
 func (r *run) hasBegun(ctx context.Context) bool {
 	if store.Exists(r.watermarkFile().Path) {
 		return true
@@ -28,8 +29,8 @@ func (r *run) hasBegun(ctx context.Context) bool {
 	return err == nil
 }
 
-// checkFresh returns an error if the session is about a month and the data are of another one: by
-// their dates, or because a session about another month has used them.
+// checkFresh returns an error if the session covers a month but the data belong to a different one,
+// judging by their dates or by their use in an earlier run.
 func (r *run) checkFresh() error {
 	if !config.IsMonth(r.covers) {
 		return nil
@@ -37,8 +38,8 @@ func (r *run) checkFresh() error {
 	if err := r.ledger.CheckMonth(r.covers); err != nil || r.Config.Scores == "" {
 		return err
 	}
-	earlier, _ := store.Runs(r.Config.Scores) // max_runs reports the error
-	// The digest depends on the protocol, and last month's run may have had the other one.
+	earlier, _ := store.Runs(r.Config.Scores) // the max_runs check reports this error
+	// The digest depends on Rules.Reconcile, which an earlier run may have set differently.
 	other := r.ledger.Rules
 	other.Reconcile = !other.Reconcile
 	readAgain := sync.OnceValues(func() (*ledger.Ledger, error) { return r.loadLedger(other) })
@@ -49,7 +50,7 @@ func (r *run) checkFresh() error {
 		if !config.IsMonth(about) || about == r.covers {
 			continue
 		}
-		// Data whose dates are not of the run's month are not worth a second reading.
+		// Reread the data only if their dates are consistent with that run's month.
 		if run.Rules.Reconcile == other.Reconcile && l.CheckMonth(about) == nil {
 			l, err = readAgain()
 		}

@@ -15,20 +15,20 @@ import (
 	"riskprop/schema"
 )
 
-// scoreGate decides on a party's writes up to its first score. It asks the run's guard in each
-// round, and lets no score pass before the run has a record within the limit of max_runs.
+// scoreGate authorizes a party's writes up to its first score. It calls the run's guard in each
+// round, and allows no score until the run has been recorded on disk and counted against max_runs.
 type scoreGate struct {
 	member  *run
 	log     bus.Log
 	machine *party.Machine
 
-	passed int      // the rounds before this one need no further decision
-	first  int      // the first round of scores; 0 until it begins
-	own    sent.Run // from that round on
-	open   bool     // the run has its record
+	passed int      // earlier rounds have already been approved
+	first  int      // first round that sends scores; 0 until it begins
+	own    sent.Run // this run's history entry; set when scoreRound begins
+	open   bool     // the run has been recorded, so scores may be sent
 }
 
-// observe notes where the scores begin, and passes the event on to the run.
+// observe records the round in which scores are first sent, and forwards e to the run.
 func (g *scoreGate) observe(e node.Event) {
 	if e.Kind == node.Began && e.Plan.Phase == propagate.Encryption {
 		_, transcript := g.machine.Position()
@@ -39,8 +39,9 @@ func (g *scoreGate) observe(e node.Event) {
 	g.member.show(e)
 }
 
-// pass returns an error if a record must not be written. It advances the watermark after the guard,
-// so that a refusal leaves no trace, and before the run is counted, so that a rollback costs none.
+// admit returns an error if a record must not be written. It advances the watermark after calling
+// the guard, so that a refusal leaves no trace, and before counting the run, so that a detected
+// rollback does not use up a run.
 func (g *scoreGate) pass(ctx context.Context, subject string, data []byte, w *sent.Watermark) error {
 	round := g.machine.Number()
 	if g.open || round < g.passed || g.isAbort(subject, data) {
@@ -70,10 +71,10 @@ func (g *scoreGate) ask(scores bool) error {
 	return g.member.guard(scores)
 }
 
-// passScores precedes this process's first write in or after the first round of scores.
+// admitScores checks and records the run before this process's first write in or after scoreRound.
 func (g *scoreGate) passScores(ctx context.Context, w *sent.Watermark) error {
 	r := g.member
-	if g.machine.Number() > g.first { // the party has signed its scores, perhaps in an earlier release
+	if g.machine.Number() > g.first { // the scores are already signed, perhaps by an earlier release
 		if err := w.Advance(g.machine); err != nil {
 			return err
 		}
@@ -99,8 +100,8 @@ func (g *scoreGate) passScores(ctx context.Context, w *sent.Watermark) error {
 	return r.sending()
 }
 
-// resumes reports whether a score of this run is on the log. Parts have no signature, so the
-// party's own files must confirm that it has come so far.
+// isResuming reports whether this run already has a score on the log. Parts are unsigned, so the
+// party's local state must also show that it reached scoreRound.
 func (g *scoreGate) resumes(ctx context.Context, w *sent.Watermark) (bool, error) {
 	r := g.member
 	h, err := sent.ReadHistory(r.Config, g.own.Covers, nil)
@@ -110,8 +111,9 @@ func (g *scoreGate) resumes(ctx context.Context, w *sent.Watermark) (bool, error
 	return r.limit().HasParts(ctx, g.log, r.named(), g.first)
 }
 
-// claimRun gives a run its record, unless that would exceed the limit. Earlier runs get theirs
-// first, so that all processes compete for the same number.
+// claimRun records own in the bank's run history, or fails if that would exceed max_runs. Any
+// unrecorded earlier runs are recorded first, so that concurrent processes compete for the same
+// sequence number.
 func (r *run) claimRun(own sent.Run, logged []sent.Run) error {
 	for own.Covers != "" {
 		h, err := sent.ReadHistory(r.Config, own.Covers, logged)
@@ -119,7 +121,7 @@ func (r *run) claimRun(own sent.Run, logged []sent.Run) error {
 			return err
 		}
 		if slices.ContainsFunc(h.Runs, own.Is) {
-			return disk.SyncFolder(filepath.Dir(h.Next)) // its creator may have been killed before that
+			return disk.SyncFolder(filepath.Dir(h.Next)) // the record's writer may have died before syncing
 		}
 		own.MaxRuns = r.limit().MaxRuns(h)
 		if err := r.limit().Check(h.Sessions(), own.MaxRuns); err != nil {
@@ -132,7 +134,7 @@ func (r *run) claimRun(own sent.Run, logged []sent.Run) error {
 	return nil
 }
 
-// recordSigned gives a record to a run whose scores are out, whatever the limit.
+// recordSigned records a run whose scores have already been sent, even if it exceeds max_runs.
 func (r *run) recordSigned(own sent.Run) error {
 	for own.Covers != "" {
 		h, err := sent.ReadHistory(r.Config, own.Covers, nil)

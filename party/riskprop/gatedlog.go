@@ -12,14 +12,14 @@ import (
 	"riskprop/party/riskprop/internal/sent"
 )
 
-// gatedLog is the log of a session's node. It writes only the records that the gate and the
-// watermark admit.
+// gatedLog wraps a session's log so that each append must pass the score gate and the watermark
+// check.
 type gatedLog struct {
 	bus.Log
 	watermark *sent.Watermark
 	mu        sync.Mutex // serializes the checks of concurrent appends
 	gate      scoreGate
-	refused   error // why the party does not go on
+	refused   error // first refusal; returned for all later appends
 }
 
 func (r *run) newGatedLog(log bus.Log, machine *party.Machine) (*gatedLog, error) {
@@ -30,7 +30,7 @@ func (r *run) newGatedLog(log bus.Log, machine *party.Machine) (*gatedLog, error
 	return &gatedLog{Log: log, watermark: watermark, gate: scoreGate{member: r, log: log, machine: machine}}, nil
 }
 
-// Tail waits for a log that seems rolled back.
+// Tail reads the log, first giving it time to catch up if it appears to have been rolled back.
 func (l *gatedLog) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error) error {
 	return l.watermark.Tail(ctx, after, filter, record, caughtUp)
@@ -39,8 +39,8 @@ func (l *gatedLog) Tail(ctx context.Context, after uint64, filter string,
 // Window implements bus.Remote.
 func (l *gatedLog) Window() (reads, writes int) { return bus.Window(l.Log) }
 
-// Append writes a record, unless the session has been rolled back or the gate refuses. The node
-// does not change its machine while it writes.
+// Append writes a record, unless the session has been rolled back or the gate refuses. The checks
+// can safely read the state machine, which the node does not modify during a write.
 func (l *gatedLog) Append(ctx context.Context, subject string, data []byte) error {
 	if err := l.admit(ctx, subject, data); err != nil {
 		return err
@@ -48,7 +48,8 @@ func (l *gatedLog) Append(ctx context.Context, subject string, data []byte) erro
 	return l.Log.Append(ctx, subject, data)
 }
 
-// admit returns an error if a record must not be written. After a refusal, none may.
+// admit returns an error if a record must not be written. After one refusal, it rejects all further
+// records.
 func (l *gatedLog) admit(ctx context.Context, subject string, data []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -56,18 +57,18 @@ func (l *gatedLog) admit(ctx context.Context, subject string, data []byte) error
 		return err
 	}
 	err := l.gate.pass(ctx, subject, data, l.watermark)
-	if !errors.Is(err, ctx.Err()) { // an interruption is no refusal
+	if !errors.Is(err, ctx.Err()) { // cancellation is not a refusal
 		l.refused = err
 	}
 	return err
 }
 
-// watermarkFile returns where the file of the member's session is.
+// watermarkFile returns the location of the session's watermark file.
 func (r *run) watermarkFile() store.Watermark {
 	return r.Config.Store().Watermark(r.session.Kind, r.session.ID)
 }
 
-// limit returns the session's limit of runs.
+// limit returns the max_runs checker for the session.
 func (r *run) limit() sent.Limit {
 	return sent.Limit{Config: r.Config, Consortium: r.Consortium, Session: r.session, HasPassed: r.member.hasPassed}
 }

@@ -26,46 +26,47 @@ import (
 	"riskprop/schema"
 )
 
-// Local is a whole consortium in this process, for demos and tests. It reads the data of all banks;
-// the parties still sign, seal and verify everything, as between strangers.
+// Local runs a whole consortium in one process, for demos and tests. It reads all banks' data, but
+// the parties still sign, seal and verify everything as in a real deployment.
 type Local struct {
-	Banks      map[string]Data // by name; 3 to 31
+	Banks      map[string]Data // data of 3 to 31 banks, keyed by name
 	Parameters Parameters
-	Evidence   string // new file for the log, for [Audit]; empty: none
+	Evidence   string // optional path of a new file to which the log is exported for [Audit]
 
 	// Plaintext computes the same scores without encryption, on the pooled data.
 	Plaintext bool
 
-	// Loaded is called with the ledgers, sorted by bank, when everything is checked and before the
-	// work begins. The run uses the list as the call leaves it, and an error ends the run. It may be
-	// nil.
+	// Loaded, if not nil, is called with the ledgers, sorted by bank, after validation and before
+	// the computation. Its changes to the slice take effect, and an error aborts the run.
 	Loaded func([]*ledger.Ledger) error
 
 	Hooks Hooks
 }
 
-// LocalOutcome is the outcome of [Local.Run]. Maps are by bank. With Plaintext it has only Results.
+// LocalOutcome is the outcome of [Local.Run]. Maps are keyed by bank. With Plaintext, only Results
+// is set.
 type LocalOutcome struct {
 	Results      map[string]*analysis.Result
-	SingleSource map[string]int   // accounts with one foreign payer, whose score theirs may reveal
-	BytesWritten map[string]int64 // on the log
-	Search       *keygen.Stats    // for the key
+	SingleSource map[string]int   // number of accounts whose score may reveal that of their only foreign payer
+	BytesWritten map[string]int64 // bytes written to the log
+	Search       *keygen.Stats    // key generation statistics
 
-	Keygen, Propagate, Open time.Duration // of each phase, until the last party had left it
+	Keygen, Propagate, Open time.Duration // duration of each phase, until the last party finished it
 }
 
-// localRun is one call of [Local.Run].
+// localRun holds the state of one call to [Local.Run].
 type localRun struct {
 	Local
 	banks     []string         // sorted
-	ledgers   []*ledger.Ledger // in the same order
+	ledgers   []*ledger.Ledger // in the same order as banks
 	labels    map[string]ledger.Labels
 	keygen    schema.KeygenManifest
 	propagate schema.PropagateManifest
 	outcome   LocalOutcome
 }
 
-// Run generates a key on an embedded server, propagates the scores, and opens each bank's own.
+// Run generates a key over an embedded NATS server, propagates the scores, and decrypts each bank's
+// results.
 func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 	r := &localRun{Local: l, banks: slices.Sorted(maps.Keys(l.Banks)), labels: make(map[string]ledger.Labels)}
 	if err := r.prepare(); err != nil {
@@ -76,9 +77,9 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 		ctx, cancel = context.WithDeadline(ctx, l.Parameters.Deadline)
 		defer cancel()
 	}
-	r.ledgers = slices.Clone(r.ledgers) // Loaded may have kept the list
+	r.ledgers = slices.Clone(r.ledgers) // the Loaded callback may have retained the slice
 	for i, own := range r.ledgers {
-		r.ledgers[i] = own.Compact() // or else most steps would, each for itself
+		r.ledgers[i] = own.Compact() // compact once here rather than repeatedly in later steps
 	}
 	var results []plain.Result
 	var err error
@@ -137,7 +138,7 @@ func (r *localRun) prepare() (err error) {
 		return errors.New("a plaintext run produces no evidence: unset Plaintext or Evidence")
 	}
 	if r.Evidence != "" {
-		r.Evidence = filepath.Clean(r.Evidence) // as Check does
+		r.Evidence = filepath.Clean(r.Evidence) // use the same path that Output.Check validates
 		if err := cmp.Or(disk.CheckNew(r.Evidence), disk.Output{New: true}.Check(r.Evidence)); err != nil {
 			return err
 		}
@@ -160,7 +161,7 @@ func (r *localRun) prepare() (err error) {
 	return r.Loaded(r.ledgers)
 }
 
-// read reads a bank's data and labels, and reports what is odd in them.
+// read reads a bank's data and labels, and reports their warnings.
 func (r *localRun) read(bank string) (*ledger.Ledger, error) {
 	if err := schema.ValidateName(bank); err != nil {
 		return nil, err
@@ -195,7 +196,7 @@ func (r *localRun) read(bank string) (*ledger.Ledger, error) {
 	return l, nil
 }
 
-// encrypted runs a key generation and a propagation.
+// runEncrypted runs a key generation and a propagation.
 func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err error) {
 	warnOfShortKey(r.Hooks, r.keygen)
 	since := time.Now()
@@ -222,10 +223,10 @@ func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err e
 		measure(&r.outcome.Keygen)
 	}
 
-	var encrypting, opening atomic.Int32 // parties that have come so far
+	var encrypting, opening atomic.Int32 // number of parties that have reached each phase
 	c.Observe = func(e node.Event) {
 		phases.observe(e)
-		switch e.Plan.Phase { // only the beginning of a round has a plan
+		switch e.Plan.Phase { // Plan is set only when a round begins
 		case propagate.Encryption:
 			if keys == nil && int(encrypting.Add(1)) == len(r.banks) {
 				measure(&r.outcome.Keygen)
@@ -265,7 +266,8 @@ func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err e
 	return results, nil
 }
 
-// methodText lists the damping of each iteration, or names it once if it is constant.
+// methodText describes the propagation method, listing each iteration's damping factor, or just one
+// if all are equal.
 func (r *localRun) methodText() string {
 	if r.propagate.Neighbourhood {
 		return "neighbourhood method, 2 iterations"

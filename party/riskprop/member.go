@@ -16,32 +16,33 @@ import (
 	"riskprop/schema"
 )
 
-// member is a bank with its unlocked identity and its connections. The runs of a month share one.
+// member holds a bank's unlocked identity and connections. It is shared by a month's runs.
 type member struct {
 	client   *client.Client
 	identity *party.Identity
 	trace    Trace
 	dry      bool
 
-	log     *jet.Log                                 // nil before there is a connection, and in tests without one
+	log     *jet.Log                                 // nil until connected, and in offline tests
 	logTime func(context.Context) (time.Time, error) // the log's clock; nil until connected
 	ticks   <-chan time.Time
 	workers job.Runner // nil without workers
 }
 
-// openMember loads the identity. The consortium, unless nil, replaces the configuration's latest.
+// openMember loads the party's identity. A non-nil consortium overrides the latest one in the
+// configuration.
 func (p *Party) openMember(ctx context.Context, consortium *config.Consortium) (*member, error) {
 	if err := p.checkConfig(); err != nil {
 		return nil, err
 	}
 	manifest, _ := p.Session.Propagation()
 	log := p.Config.Log
-	if manifest.OwnKey() { // any other session needs the log of its key
+	if manifest.OwnKey() { // a session that reuses a key must stay on that key's log
 		log = p.Config.LogOf(config.Month(manifest))
 	}
 	settings := p.Config.OnLog(cmp.Or(log, config.DefaultLog))
 	if p.Conn != nil {
-		settings.Servers = nil // so that there are no warnings about the caller's NATS variables
+		settings.Servers = nil // suppress warnings about the caller's NATS environment variables
 	}
 	c, err := client.Open(ctx, settings, p.Hooks)
 	if err != nil {
@@ -61,7 +62,7 @@ func (p *Party) openMember(ctx context.Context, consortium *config.Consortium) (
 	return &member{client: c, identity: identity, trace: p.Trace, dry: p.DryRun}, nil
 }
 
-// retryFor is how long the member waits for servers that do not answer.
+// retryFor returns how long to retry unresponsive servers.
 func (m *member) retryFor() time.Duration {
 	if m.dry {
 		return client.KeyTimeout
@@ -69,7 +70,7 @@ func (m *member) retryFor() time.Duration {
 	return jet.Forever
 }
 
-// connect connects to the log, and starts the ticks for its sessions.
+// connect connects to the log and starts the ticker used by the member's sessions.
 func (m *member) connect(ctx context.Context, retryFor time.Duration) (disconnect func(), err error) {
 	if m.client.Conn == nil && len(m.client.Config.Servers) == 0 {
 		return nil, fmt.Errorf("%w: no servers: set Conn or Config.Servers", bus.ErrInvalid)
@@ -93,8 +94,8 @@ func (m *member) connect(ctx context.Context, retryFor time.Duration) (disconnec
 	}, nil
 }
 
-// hasPassed reports whether a time has passed by the rule of a node: by this machine's clock, and
-// by the log's if it tells its time.
+// hasPassed reports whether at is in the past by both the local clock and, if available, the log's
+// clock. Package node applies the same rule.
 func (m *member) hasPassed(ctx context.Context, at time.Time) bool {
 	passed := time.Now().After(at)
 	if !passed || m.logTime == nil {

@@ -18,71 +18,74 @@ type Month struct {
 	// session is tried on a temporary copy.
 	Party
 
-	// Program is the riskprop binary, which parses the export in a process of its own. The default
+	// Program is the riskprop binary, which is run as a subprocess to parse the export. The default
 	// is riskprop on the PATH.
 	Program string
 
-	// Accept makes Run record that a person accepts the alarms of the previous call, and return.
+	// Accept makes Run only record that a person has accepted the alarms raised by the previous
+	// call.
 	Accept bool
 
-	// AlarmCode, if set, makes Accept fail unless the alarms are those of [MonthOutcome.AlarmCode].
+	// AlarmCode, if set, makes Accept fail unless it matches the current [MonthOutcome.AlarmCode].
 	AlarmCode string
 
 	// Detailed lets warnings and errors name accounts. Leave it unset if they go to a log.
 	Detailed bool
 
-	// Watch, if set, is told where the consortium's month stands, whenever Run has read the log.
+	// Watch, if set, is called with the month's status across all banks whenever Run has read the
+	// log.
 	Watch func(month.View)
 
-	// WatchLabels, if set, is told how the labels were understood, whenever they have changed.
+	// WatchLabels, if set, is called with a summary of the labels whenever they change.
 	WatchLabels func(LabelState)
 
 	configFile string
-	loaded     *settings // to tell later changes of the files, and those of a program
+	loaded     *settings // settings as loaded, to detect later changes on disk or by the caller
 }
 
-// MonthOutcome is where a month stands. The command monthly prints it as JSON.
+// MonthOutcome is the status of a month. "riskprop monthly" prints it as JSON.
 type MonthOutcome struct {
 	Party   string `json:"party"`
 	Month   string `json:"month"`
-	Session string `json:"session"` // of the latest attempt
+	Session string `json:"session"` // session id of the latest attempt
 
 	// State is one of:
 	//
 	//	done      the report is up to date
-	//	export    the export is awaited
+	//	export    the export is missing or incomplete
 	//	alarm     a person must accept the alarms, or correct the export
-	//	accepted  the next call goes on
+	//	accepted  the alarms were accepted; the next invocation continues
 	//	ready     a dry run has passed
-	//	running   another call is at work
+	//	running   another invocation is working on the month
 	//	idle      the bank is not a member in this month
 	//	forgotten the bank has deleted the month
 	//	failed    see Reason
 	State  string `json:"state"`
-	Reason string `json:"reason,omitempty"` // the error
+	Reason string `json:"reason,omitempty"` // error message, if any
 
-	Unfinished string `json:"unfinished,omitempty"` // in the state export: a message with the awaited file
+	Unfinished string `json:"unfinished,omitempty"` // describes an incomplete upload when State is "export"
 
-	Absent []string `json:"absent,omitempty"` // the members that Session leaves out
+	Absent []string `json:"absent,omitempty"` // members excluded from Session
 
-	Alarms  []string       `json:"alarms,omitempty"`  // from the comparison with the month before
-	Trained map[string]int `json:"trained,omitempty"` // reports, by the month that they concern
-	Report  string         `json:"report,omitempty"`  // path of the page
-	Run     *Outcome       `json:"run,omitempty"`     // if this call has come to the session
+	Alarms  []string       `json:"alarms,omitempty"`  // large changes in the export or labels
+	Trained map[string]int `json:"trained,omitempty"` // number of reports used for training, by month
+	Report  string         `json:"report,omitempty"`  // path of the HTML report
+	Run     *Outcome       `json:"run,omitempty"`     // set if this invocation got as far as the session
 
 	AlarmCode string `json:"alarm_code,omitempty"` // identifies the alarms and their export
 
-	// LocalReport is the path of the page from the bank's own data, while there is no Report.
+	// LocalReport is the path of the report computed from the bank's data alone. It is set only
+	// while Report is empty.
 	LocalReport string `json:"local_report,omitempty"`
 
-	Labels *LabelState `json:"labels,omitempty"` // if this call has read them
+	Labels *LabelState `json:"labels,omitempty"` // set if this invocation read the labels
 }
 
-// LabelState says how a bank's labels were understood. It names no account.
+// LabelState summarizes the result of parsing a bank's labels. It contains no account ids.
 type LabelState struct {
-	Reported int `json:"reported"` // accounts with a report
-	Lost     int `json:"lost"`     // reported accounts that a sharp fall has taken, until it is accepted
-	Unknown  int `json:"unknown"`  // lines with a word that has no meaning
+	Reported int `json:"reported"` // number of reported accounts
+	Lost     int `json:"lost"`     // size of a sharp drop in Reported that has not yet been accepted
+	Unknown  int `json:"unknown"`  // number of lines with an unrecognized label
 
 	// Unreadable is the number of bad lines, or 1 for a file that cannot be read at all. Problems
 	// has the file and line of the first 20.
@@ -90,8 +93,8 @@ type LabelState struct {
 	Problems   []string `json:"problems,omitempty"`
 }
 
-// LoadMonth reads the configuration that riskprop join has written. month is such as 2026-11, or
-// last.
+// LoadMonth reads the configuration written by "riskprop join". month has the form "2026-11", or is
+// "last".
 func LoadMonth(configFile, month string) (*Month, error) {
 	c, err := config.Load(configFile, config.ParseParty)
 	if err != nil {
@@ -120,14 +123,14 @@ func LoadMonth(configFile, month string) (*Month, error) {
 
 // Name returns the month, such as 2026-11.
 func (m *Month) Name() string {
-	manifest, _ := m.Session.Propagation() // an invitation has no other sessions
+	manifest, _ := m.Session.Propagation() // an invitation's sessions are always propagations
 	return manifest.Covers
 }
 
-// Run does what is left to do, and may be called again at any time. It waits for servers and banks
-// like [Party.Run], and begins an attempt only when all banks are ready on the same terms, or after
-// start_by enough of them. Until it sends scores, it follows changes of the export, the labels, the
-// configuration and the invitation. A missing export is no error; an alarm is one.
+// Run performs the month's remaining steps, and may be called again at any time. Like [Party.Run],
+// it waits for servers and banks. It begins an attempt only when all banks (or, after start_by,
+// enough of them) are ready on the same terms. Until it sends scores, it picks up changes to the
+// export, labels, configuration and invitation. An alarm is an error, but a missing export is not.
 // The outcome is never nil.
 //
 // The callbacks of Trace may be called once for each attempt.

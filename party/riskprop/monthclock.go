@@ -9,12 +9,12 @@ import (
 
 // clockCheck is the latest comparison of this machine's clock with the log's.
 type clockCheck struct {
-	at   time.Time     // without a monotonic reading, so that a jump outdates the comparison
-	skew time.Duration // 0 if the log does not tell its time
+	at   time.Time     // wall-clock time of the check, so that a clock jump makes it stale
+	skew time.Duration // local time minus log time; 0 if unknown
 	text string
 }
 
-// refresh compares the clocks once a minute.
+// refresh compares the clocks, at most once a minute.
 func (c *clockCheck) refresh(ctx context.Context, logTime func(context.Context) (time.Time, error)) {
 	if time.Since(c.at).Abs() < time.Minute {
 		return
@@ -25,7 +25,8 @@ func (c *clockCheck) refresh(ctx context.Context, logTime func(context.Context) 
 	}
 }
 
-// checkClock finds out whether the bank's clock is wrong, and warns of a skew when it appears.
+// checkClock records whether the local clock is wrong, and warns when its skew rises above
+// client.MaxSkew.
 func (w *monthWork) checkClock(ctx context.Context) {
 	warned := w.clock.skew.Abs() > client.MaxSkew
 	w.clock.refresh(ctx, w.member.logTime)

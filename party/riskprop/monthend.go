@@ -21,7 +21,7 @@ import (
 	"riskprop/schema"
 )
 
-// end returns the state and the error for a step that ends the call.
+// end handles the invocation's last step and returns the resulting MonthOutcome.State and error.
 func (w *monthWork) end(s step.Snapshot, last step.Step) (string, error) {
 	switch last.Kind {
 	case step.Idle:
@@ -59,7 +59,7 @@ func (w *monthWork) reportFile() string {
 	return filepath.Join(w.files().RunDir(w.session), analysis.ReportFile)
 }
 
-// explain returns the error for a step that ends the call without a result.
+// explain returns the error for a step that ends the invocation without a result.
 func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 	repeat := w.askForRepeat()
 	switch {
@@ -96,7 +96,8 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 		"new session", w.ending)
 }
 
-// whyHeld names an input that has changed since the attempt began.
+// whyHeld returns an error naming an input that has changed or become unreadable since the attempt
+// began.
 func (w *monthWork) whyHeld(s step.Snapshot) error {
 	switch {
 	case w.unreadable != nil:
@@ -141,7 +142,8 @@ func (w *monthWork) whySpent(s step.Snapshot, session string) error {
 		w.month, human.List(s.Fold.View(s.Now).Names(month.Sent, month.Done, month.Spent)))
 }
 
-// endDryRun says where the other banks stand. It fails if this bank may be the one that is behind.
+// endDryRun reports the other banks' status. It fails if their terms suggest that this bank's
+// invitation may be outdated.
 func (w *monthWork) endDryRun(view month.View) (string, error) {
 	differ := view.Names(month.Ahead, month.Differs)
 	w.attempt.sayCanTakePart(differ == nil)
@@ -168,8 +170,8 @@ func (w *monthWork) showAlarms() {
 	}
 }
 
-// accept records that the alarms are accepted, unless they are not those of today's export, or not
-// those that the person has read.
+// accept records a person's acceptance of the alarms. It fails if they were not raised for the
+// current export or do not match a given AlarmCode.
 func (w *monthWork) accept() (state string, err error) {
 	if w.record, err = w.folders.Record(w.month); err != nil {
 		return "", err
@@ -183,7 +185,7 @@ func (w *monthWork) accept() (state string, err error) {
 		return "accepted", nil
 	}
 	digest, err := w.exports.Digest(w.month)
-	digest = cmp.Or(digest, w.record.Scored) // a repeat can do without the export
+	digest = cmp.Or(digest, w.record.Scored) // a month can be repeated after its export is removed
 	if err != nil || digest != w.record.Export || w.record.Alarms == nil || w.DryRun {
 		return "", fmt.Errorf("there is no alarm to accept for the current export of %s: "+
 			"first run riskprop monthly without --accept and --dry-run, or choose another month with --month", w.month)
@@ -208,10 +210,10 @@ func (w *monthWork) accept() (state string, err error) {
 	return "accepted", nil
 }
 
-// absent returns the members that the latest attempt leaves out.
+// absent returns the members excluded from the latest attempt.
 func (w *monthWork) absent() []string {
 	if begun := w.record.Attempt; begun.Session == w.session && begun.Absent != 0 {
-		terms, _ := w.Config.Invitation.AsOf(int(begun.Edition)).Terms(w.Name()) // the name is a month
+		terms, _ := w.Config.Invitation.AsOf(int(begun.Edition)).Terms(w.Name()) // Name returns a valid month
 		return begun.Absent.Names(client.MonthTerms(terms).Members)
 	}
 	if w.reader == nil {

@@ -15,7 +15,7 @@ import (
 	"riskprop/party/riskprop/internal/sent"
 )
 
-// settings are a copy of what a month takes from the configuration and the invitation.
+// settings is a snapshot of a month's configuration and invitation, used to detect changes.
 type settings struct {
 	party      config.Party
 	monthly    config.Monthly
@@ -31,22 +31,23 @@ func (m *Month) settings() *settings {
 	return s
 }
 
-// errReloaded ends the work on a month, which Run then begins anew with other settings.
+// errReloaded tells Month.Run to restart the month's work with the new settings.
 var errReloaded = errors.New("the configuration or the invitation has changed")
 
-// reload returns errReloaded if the files have other settings than the month was loaded with.
+// reload rereads the configuration and the invitation, and returns errReloaded if they have
+// changed.
 func (w *monthWork) reload() (err error) {
 	w.reloaded, err = LoadMonth(w.configFile, w.Name())
 	switch {
 	case err != nil || reflect.DeepEqual(w.reloaded.loaded, w.loaded):
 		return err
-	case !reflect.DeepEqual(w.settings(), w.loaded): // a program's own changes would be lost
+	case !reflect.DeepEqual(w.settings(), w.loaded): // reloading would discard the caller's in-memory changes
 		return fmt.Errorf("%v: reload the month with LoadMonth and run it again", errReloaded)
 	}
 	return errReloaded
 }
 
-// snapshot reads everything on the disk that the next step depends on.
+// snapshot reads the on-disk state that determines the next step.
 func (w *monthWork) snapshot() (step.Snapshot, error) {
 	s := step.Snapshot{
 		Self: w.Config.Name, Mode: step.Run, Now: time.Now().Unix(), Late: w.late,
@@ -59,10 +60,10 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	watermark := w.files().Watermark(w.Session.Kind, w.Session.ID).Path
 	unused := w.record.Exists() && w.record.Session+w.record.Attempt.Session == ""
 	if !s.Terms.Retries && unused && store.Exists(watermark) {
-		w.record.Session = w.Session.ID // the command party has begun the only attempt
+		w.record.Session = w.Session.ID // "riskprop party" has begun the only permitted attempt
 	}
 	s.Record = w.record
-	if w.record.Codes == "" { // release 0.3.0 has not recorded the setting
+	if w.record.Codes == "" { // written by release 0.3.0, which did not record Visible
 		s.Record.Visible = w.showsReports
 	}
 	s.Results = w.files().HasScores(w.record.Session)
@@ -70,7 +71,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 		s.Mode = step.DryRun
 	}
 	if w.DryRun && !w.folders.Staged(w.month) {
-		s.Record.Training = "" // so that it prepares, and shows the warnings
+		s.Record.Training = "" // force the data to be prepared again, to show their warnings
 	}
 	for _, session := range w.files().KeptSessions(w.month) {
 		if s.Terms.Owns(session) {
@@ -86,12 +87,12 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	}
 	s.Inputs, err = w.inputs.Read(w.record)
 	s.Uploading = w.inputs.Upload() != nil
-	s.Inputs.Visible = s.Inputs.Visible && unloaded == nil // a misspelled "hidden" discloses nothing
+	s.Inputs.Visible = s.Inputs.Visible && unloaded == nil // fail closed, in case "hidden" was misspelled
 	w.unreadable = cmp.Or(unloaded, err)
 	s.Broken = w.unreadable != nil || (w.failure != nil && !s.Uploading) // an upload may begin during Prepare
 	var inherited int
 	s.Sent, inherited, err = sent.Sessions(w.Config, w.Name())
-	manifest, _ := w.Session.Propagation() // an invitation has no other sessions
+	manifest, _ := w.Session.Propagation() // an invitation's sessions are always propagations
 	s.MaxRuns = cmp.Or(int(manifest.MaxRuns), inherited, w.terms.MaxRuns)
 	return s, err
 }

@@ -10,7 +10,7 @@ import (
 	"riskprop/party/node"
 )
 
-// keepLocal brings the local report up to date before a step that may take for ever.
+// updateLocalReport updates the local report before a step that may block indefinitely.
 func (w *monthWork) keepLocal(next step.Step) {
 	switch {
 	case w.DryRun:
@@ -32,18 +32,19 @@ func (w *monthWork) keepLocal(next step.Step) {
 }
 
 func (w *monthWork) hasJointResult() bool {
-	record, _ := w.folders.Record(w.month) // the snapshot reports the error
+	record, _ := w.folders.Record(w.month) // w.snapshot reports this error
 	return record.Finished() && w.files().HasScores(record.Session)
 }
 
-// dropLedger frees the data that the party holds. It reads them again for the session.
+// dropLedger frees the in-memory ledger. It is reloaded when the session needs it.
 func (w *monthWork) dropLedger() {
 	if w.attempt != nil {
 		w.attempt.unload()
 	}
 }
 
-// observe passes on an event of the session, and names the banks that hold it up.
+// observe forwards e to Trace.Observe, and records in the local report which banks the session is
+// waiting for.
 func (w *monthWork) observe(e node.Event) {
 	if e.Kind == node.Waiting {
 		w.local.SetWaitReason(w.session + " has no result yet, and was last waiting for " + human.List(e.Awaited))
@@ -53,7 +54,8 @@ func (w *monthWork) observe(e node.Event) {
 	}
 }
 
-// concludeLocal gives the local report the reason for which the call ends.
+// finishLocalReport records in the local report why the invocation ended, or removes the report if
+// there is a joint result.
 func (w *monthWork) concludeLocal(ctx context.Context, state string, err error) {
 	if w.DryRun || errors.Is(err, errReloaded) || (w.Accept && err != nil) {
 		return

@@ -15,11 +15,11 @@ import (
 	"riskprop/schema"
 )
 
-// briefly is how long a call waits for what usually happens at once: for servers that are only to
-// learn its state, and for banks that have confirmed the start.
+// shortWait bounds waits that normally end immediately: for the servers to accept a status update,
+// and for banks that have confirmed the start to begin.
 const briefly = 3 * time.Second
 
-// open unlocks the identity, once.
+// open unlocks the identity, unless it is already unlocked.
 func (w *monthWork) open(ctx context.Context) (err error) {
 	if w.member != nil {
 		return nil
@@ -35,7 +35,7 @@ func (w *monthWork) open(ctx context.Context) (err error) {
 	return nil
 }
 
-// connect connects to the log, once.
+// connect connects to the log, unless already connected.
 func (w *monthWork) connect(ctx context.Context) error {
 	if err := w.open(ctx); err != nil || w.reader != nil {
 		return err
@@ -70,7 +70,7 @@ func (w *monthWork) tryConnect(ctx context.Context) {
 	}
 }
 
-// readLog brings the fold up to date, if there is a connection, and checks deadline and clock.
+// readLog checks the deadline and, if connected, reads the month's new events and checks the clock.
 func (w *monthWork) readLog(ctx context.Context) error {
 	deadline := w.Session.Deadline
 	w.late = !deadline.IsZero() && time.Now().After(deadline)
@@ -94,7 +94,7 @@ func (w *monthWork) view() month.View { return w.reader.View(time.Now().Unix()) 
 
 func (w *monthWork) announce(ctx context.Context, event schema.MonthEvent) error {
 	w.call.Announced = event
-	if event.State == schema.MonthSent { // the log is not read again during the session
+	if event.State == schema.MonthSent { // stop heartbeats here, as readLog is no longer called in the session
 		w.pacemaker.set(month.Pulse{}, "")
 	}
 	return w.publish(ctx, event)
@@ -117,7 +117,7 @@ func (w *monthWork) note(ctx context.Context) error {
 	return w.member.log.Append(ctx, slot.Subject(), record)
 }
 
-// withdraw aborts an attempt. The reason is the same whichever input has changed.
+// withdraw aborts an attempt. The published reason does not reveal which input has changed.
 func (w *monthWork) withdraw(ctx context.Context, next step.Step) error {
 	session := next.Session
 	cause := "its inputs or terms are not those of this attempt"
@@ -129,7 +129,7 @@ func (w *monthWork) withdraw(ctx context.Context, next step.Step) error {
 	slot := party.Session{Proto: schema.Propagate, ID: session}.HeadSlot(seat.Heads, w.Config.Name)
 	record := w.member.identity.SignAbort(slot, seat.Transcript, reason, config.Build())
 	err := w.member.log.Append(ctx, slot.Subject(), record)
-	if errors.Is(err, bus.ErrTaken) { // by a twin, or by a head that was still on its way
+	if errors.Is(err, bus.ErrTaken) { // slot filled by another process of this bank, or by an in-flight head
 		return sleep(ctx, w.pollInterval())
 	}
 	if err == nil {
@@ -138,7 +138,7 @@ func (w *monthWork) withdraw(ctx context.Context, next step.Step) error {
 	return err
 }
 
-// wait returns when the log has news of the month, or when it is time for another snapshot.
+// wait blocks until the log has new records for the month or the poll interval elapses.
 func (w *monthWork) wait(ctx context.Context) error {
 	poll, cancel := context.WithTimeout(ctx, w.pollInterval())
 	defer cancel()
@@ -153,8 +153,9 @@ func (w *monthWork) wait(ctx context.Context) error {
 	return nil
 }
 
-// stopped returns nil unless the call was cancelled while it waited for an attempt. It then takes
-// back the bank's readiness, if the servers answer at once.
+// pauseIfCancelled returns a [Paused] error if ctx was cancelled while the bank was waiting for an
+// attempt, and nil otherwise. When pausing, it briefly tries to announce that the bank is no longer
+// ready.
 func (w *monthWork) stopped(ctx context.Context) error {
 	if ctx.Err() == nil || w.reader == nil || !w.call.Loaded {
 		return nil
@@ -162,12 +163,12 @@ func (w *monthWork) stopped(ctx context.Context) error {
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), briefly)
 	defer cancel()
 	w.call.Stopping = true
-	_, _ = w.keepLogInformed(last) // or else the readiness lapses
+	_, _ = w.keepLogInformed(last) // best effort: the bank's ready status expires anyway
 	return &Paused{w.Config.Name, waitPrefix + w.session, context.Cause(ctx)}
 }
 
-// keepLogInformed performs the steps that only announce the bank's state, and returns the next
-// other. It does not read the log, and so writes one event at most.
+// publishStatus performs pending steps that only announce or save the bank's state, and returns the
+// step that follows. Because it does not read the log, it publishes at most one event.
 func (w *monthWork) keepLogInformed(ctx context.Context) (step.Step, error) {
 	for announced := false; ; {
 		s, err := w.snapshot()

@@ -13,24 +13,25 @@ import (
 	"riskprop/schema"
 )
 
-// oldestMonth is how many months back one can be open.
+// maxOpenAge is the maximum age, in months, of an open month.
 const oldestMonth = 120
 
-// recoveryTime is how long after its deadline a begun session is still taken up: the others may
-// have finished it, and the bank's results are then on the log.
+// recoveryTime is how long after its deadline a started session is still resumed. The other banks
+// may have finished it, leaving this bank's results on the log.
 const recoveryTime = 31 * 24 * time.Hour
 
-// OpenBefore returns the earlier months that the bank has yet to finish, oldest first. A month
-// without a deadline counts only from the first one for which Run has prepared data, since the
-// exports before that are history to train on.
+// OpenBefore returns the earlier months that the bank has yet to finish, oldest first. Months
+// without a deadline are omitted if they precede the first month that Run prepared, since their
+// exports are only training history.
 func (m *Month) OpenBefore() (open []string) { return m.openBefore(store.Month(m.Name()), false) }
 
-// openBefore is OpenBefore for any month. With awaited, it includes the months whose export has not
-// arrived, from the bank's first on, and takes account of the sessions of the command party.
+// openBefore is like OpenBefore, but relative to month. If includeAwaited is set, it adds months
+// since the bank's first that have no export yet, and omits months completed with "riskprop party".
 func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 	forgotten, _ := m.Config.Forgotten() // Run reports the error
 	started := false
-	// An invitation without a first month also gives deadlines to the months before the consortium.
+	// An invitation without a first month assigns deadlines even to months before the consortium
+	// existed, so check that membership has a start.
 	bounded := awaited && !m.isMemberIn(month.Add(-oldestMonth))
 	for age, name := range slices.Backward(month.Earlier(oldestMonth)) {
 		if forgotten.Has(string(name)) {
@@ -44,11 +45,11 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 			continue
 		}
 		all, err := m.Config.Invitation.Terms(string(name))
-		if err != nil { // the template is invalid in this month, as join has said
+		if err != nil { // the template is invalid for this month, which "riskprop join" has reported
 			continue
 		}
 		terms := client.MonthTerms(all)
-		// Run reports the errors of an open month.
+		// Errors are ignored here; Run reports them if the month is open.
 		record, _ := store.ReadRecord(m.files().DataDir(name))
 		sessions, _, _ := sent.Sessions(m.Config, terms.Month)
 		started = started || record.Training != ""
@@ -63,7 +64,7 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 		case state == schema.MonthAbsent && terms.Owns(record.Announced.Session):
 		case !terms.Retries && record.Failed == terms.Session:
 		case !begun && record.Finished() && !slices.Contains(m.Config.Invitation.Repeated(), terms.Month):
-			// A template with another name reaches back to the month.
+			// The month already finished, under a template with a different session name.
 		case !begun && !record.Finished() && record.Training == "" && slices.ContainsFunc(sessions, terms.Owns):
 			// The bank has removed the data of a month that has run.
 		case terms.Deadline == 0 && started, time.Now().Before(end):

@@ -23,8 +23,8 @@ import (
 	"riskprop/schema"
 )
 
-// load makes a session the current attempt, and reads the month's data for it unless they are still
-// in memory.
+// load makes session the current attempt, and reads the month's data unless they are still in
+// memory.
 func (w *monthWork) load(ctx context.Context, terms config.Terms, session string) error {
 	dir := w.folders.Dir(w.month)
 	if err := w.folders.PointToLabels(dir, &w.record); err != nil {
@@ -43,7 +43,7 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 	if err := r.load(ctx); err != nil {
 		return err
 	}
-	reported := func(a ledger.Account) bool { return a.Sent() == 1 } // a model's scores are lower
+	reported := func(a ledger.Account) bool { return a.Sent() == 1 } // scores from a model are below 1
 	w.showsReports = inputs.HasModelScores(dir) && slices.ContainsFunc(r.ledger.Accounts, reported)
 	if w.loads > 1 {
 		return nil
@@ -58,7 +58,8 @@ func (w *monthWork) unload() {
 	w.dropLedger()
 }
 
-// check makes every check that the party would make before its first record in the current attempt.
+// preflight loads the data, connects, and runs the checks that precede the party's first write in
+// the current attempt.
 func (w *monthWork) check(ctx context.Context) error {
 	if err := w.load(ctx, w.terms, w.Session.ID); err != nil {
 		return err
@@ -71,10 +72,10 @@ func (w *monthWork) check(ctx context.Context) error {
 	return err
 }
 
-// errOtherStep interrupts a session in which the bank must not go on.
+// errOtherStep interrupts a session when step.Next no longer tells the bank to take part.
 var errOtherStep = errors.New("the session is no longer the next step")
 
-// takePart runs a session, and records what has become of it.
+// takePart runs a session and records its outcome.
 func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 	defer w.unload()
 	terms := w.terms
@@ -93,7 +94,7 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 	if err := w.load(ctx, terms, next.Session); err != nil {
 		return err
 	}
-	w.exports.Rehash(w.month) // while the bank can still withdraw
+	w.exports.Rehash(w.month) // detect edits to the export while the bank can still withdraw
 	err = w.runGuarded(ctx, next.Session)
 	w.result = w.attempt.outcome
 	switch {
@@ -117,8 +118,9 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 	return nil
 }
 
-// explainRefusal returns the error for data that are not those with which the bank began a session.
-// The log has only one digest of them, so the files themselves must tell which input differs.
+// explainRefusal returns the error to report when the bank's data have changed since it began
+// session. The log holds just one digest of all inputs, so it looks for modified or missing files
+// to identify the cause.
 func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
 	var begun time.Time
 	first := w.attempt.named().HeadSlot(0, w.Config.Name).Subject()
@@ -137,7 +139,7 @@ func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
 		suspects = []string{"No input is newer or missing, so one of these was replaced by an older version: " +
 			human.List(w.inputs.WrittenSince(time.Time{}, w.record)) + "."}
 	}
-	// The text of ErrInput, which %.0w leaves out, speaks of records and manifests.
+	// %.0w wraps ErrInput but omits its message, which is about records and manifests.
 	return fmt.Errorf("%.0w%s started %s at %s with different data. "+
 		"%s Restore all inputs as they were then and run riskprop monthly again, or %s",
 		party.ErrInput, w.Config.Name, session, begun.UTC().Format(human.Time),
@@ -154,11 +156,11 @@ func (w *monthWork) recordResults(session string) error {
 	return store.WriteRecord(w.dir, record)
 }
 
-// runGuarded runs a session for as long as that is the next step. It asks at each poll, before each
-// round that leads to the scores, and before the first score.
+// runGuarded runs session, and cancels it if step.Next no longer selects it. It checks at each
+// poll, before each round leading up to the scores, and before the first score.
 func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
-	var mu sync.Mutex // for w
+	var mu sync.Mutex // guards w
 	reread := sync.OnceFunc(func() { w.exports.Rehash(w.month) })
 	guard := func(sending bool) error {
 		mu.Lock()
@@ -195,8 +197,9 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 	return withCause(ctx, w.attempt.runWithGuard(ctx, guard))
 }
 
-// followMonth reads the month's events until all banks have begun, and for as long as a silent one
-// could be left out. Otherwise only the session reads the log, since the two share one consumer.
+// followMonth reads the month's events during a session, but only while some bank has yet to begin
+// or an unresponsive bank could still be excluded. It avoids other reads because it shares one
+// consumer with the session.
 func (w *monthWork) followMonth(ctx context.Context) {
 	view := w.view()
 	near := time.Now().Unix() > view.StartBy-month.Lease // the other banks' clocks may be ahead
@@ -204,7 +207,7 @@ func (w *monthWork) followMonth(ctx context.Context) {
 	if view.Phase != month.PhaseWaiting && !listens {
 		return
 	}
-	err := w.readLog(ctx) // the session reports the trouble of the log
+	err := w.readLog(ctx) // the session itself reports log errors
 	if err == nil && w.view().Phase == month.PhaseWaiting {
 		w.waiting.show(w.view())
 	}

@@ -12,7 +12,8 @@ import (
 	"riskprop/schema"
 )
 
-// pacemaker publishes a bank's heartbeats beside the steps, any of which can take a large bank hours.
+// pacemaker schedules a bank's heartbeats. They are sent concurrently with the month's steps, which
+// can take hours at a large bank.
 type pacemaker struct {
 	mu      sync.Mutex
 	pulse   month.Pulse
@@ -20,11 +21,11 @@ type pacemaker struct {
 	setAt   time.Time
 }
 
-// set replaces the schedule by that of the latest fold.
+// set replaces the heartbeat schedule with pulse, which was derived from the log.
 func (p *pacemaker) set(pulse month.Pulse, session string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.pulse.Last != 0 { // the fold may lack the latest heartbeat
+	if p.pulse.Last != 0 { // the latest heartbeat may not have been read back yet
 		pulse.Last = p.pulse.Last
 	}
 	p.pulse = pulse
@@ -32,8 +33,8 @@ func (p *pacemaker) set(pulse month.Pulse, session string) {
 	p.setAt = time.Now()
 }
 
-// due reports whether it is time for a heartbeat. After the clock has leapt ahead, the first one
-// waits for a new schedule, and so for a check of the clock.
+// due reports whether it is time for a heartbeat. If the clock has jumped forward, the first
+// heartbeat is delayed until the next call to set, which follows a clock check.
 func (p *pacemaker) due(now int64) (session string, due bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -41,14 +42,15 @@ func (p *pacemaker) due(now int64) (session string, due bool) {
 	return p.session, p.pulse.Due(now) && (p.pulse.From == 0 || leap < month.ClockTolerance)
 }
 
-// rest begins the interval before the next heartbeat.
+// markSent records the time of the latest heartbeat.
 func (p *pacemaker) rest(now int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.pulse.Last = now
 }
 
-// startPacemaker publishes heartbeats until the call ends, if the month can spare a bank.
+// startPacemaker publishes heartbeats in the background until the invocation ends. It does nothing
+// in a dry run, or if the month requires every bank.
 func (w *monthWork) startPacemaker(ctx context.Context) {
 	terms := client.MonthTerms(w.terms)
 	if terms.Spare == 0 || w.DryRun {
@@ -61,15 +63,16 @@ func (w *monthWork) startPacemaker(ctx context.Context) {
 		for sleep(ctx, minPoll) == nil {
 			now := time.Now().Unix()
 			if session, due := w.pacemaker.due(now); due {
-				_ = w.publish(ctx, terms.Event(schema.MonthAlive, session, now)) // the steps report a broken log
+				_ = w.publish(ctx, terms.Event(schema.MonthAlive, session, now)) // the main loop reports log failures
 				w.pacemaker.rest(time.Now().Unix())
 			}
 		}
 	})
 }
 
-// doubtsSilence reports whether a step would leave out a bank whose heads have not reached the common
-// stream. The bank may then be ready, and a malicious member can cause such a gap.
+// shouldDelayExclusion reports whether next would exclude a bank that may only appear silent,
+// because its heads are missing from the common stream or have just arrived. A malicious member can
+// cause such a gap.
 func (w *monthWork) doubtsSilence(ctx context.Context, next step.Step) (bool, error) {
 	silent := next.Event.Absent
 	if next.Kind == step.Withdraw {
@@ -82,7 +85,7 @@ func (w *monthWork) doubtsSilence(ctx context.Context, next step.Step) (bool, er
 		return false, nil
 	}
 	c := *w.member.client
-	c.Hooks = Hooks{} // or it would warn at every poll
+	c.Hooks = Hooks{} // keep Lags from warning at every poll
 	names := silent.Names(c.Consortium.Roster().Names())
 	lags, err := c.Lags(ctx, w.member.log, names)
 	if lags {

@@ -11,15 +11,17 @@ import (
 	"riskprop/party/riskprop/internal/notify"
 )
 
-// waitNotices tell a bank for whom its month waits. They repeat nothing while the call polls.
+// waitNotices tells the user which banks the month is waiting for, without repeating the notice at
+// every poll.
 type waitNotices struct {
 	self     string
 	startBy  time.Time
 	notifier *notify.Notifier
-	last     string // the session and the actions of the last notice
+	last     string // session and actions of the last notice, to suppress duplicates
 }
 
-// show says who must do what, unless that is unchanged.
+// show reports the awaited banks and their required actions, unless they are unchanged since the
+// last notice.
 func (n *waitNotices) show(view month.View) {
 	if view.StandingOf(n.self) == month.Absent {
 		n.notifier.WarnOnce("%s continues without %s, which was not ready in time; "+
@@ -51,7 +53,8 @@ func (n *waitNotices) show(view month.View) {
 	}
 }
 
-// awaitedBy returns the other banks for which the month waits, and a line for each thing to do.
+// awaitedBy returns the other banks that the month is waiting for, and a message for each pending
+// action, including self's.
 func awaitedBy(self string, view month.View) (names, actions []string) {
 	for _, bank := range view.Banks {
 		if bank.Awaited && bank.Name != self {

@@ -18,20 +18,20 @@ import (
 	"riskprop/party/riskprop/internal/outcomes"
 )
 
-// monthWork is one call for a month, with one configuration. In a loop, it takes a snapshot of the
-// disk and the log, asks [step.Next] for the next step, and performs that. It talks to the log and
-// runs the sessions itself, and leaves the bank's files to the packages of its fields.
+// monthWork holds the state of one invocation of Month.Run under one configuration. It repeatedly
+// takes a snapshot of the disk and the log, and performs the step chosen by [step.Next]. It handles
+// the log and the sessions itself, and delegates file handling to internal packages.
 type monthWork struct {
 	*Month
 	month store.Month
-	dir   string // for its data
+	dir   string // the month's data folder
 	terms config.Terms
 	begun time.Time
 
 	notifier *notify.Notifier
 	waiting  waitNotices
 
-	// The bank's files.
+	// Readers and writers of the bank's files.
 	folders *datadir.Folders
 	labels  *outcomes.Reader
 	exports *inputs.Exports
@@ -40,26 +40,26 @@ type monthWork struct {
 	reports *monthreport.Writer
 	local   *monthreport.Local
 
-	// From the last snapshot.
+	// State from the latest snapshot.
 	record     step.Record
 	reloaded   *Month
 	late       bool
-	unreadable error // about an input
+	unreadable error // error from reading the configuration or an input
 
-	// From the steps so far.
+	// State accumulated by the steps performed so far.
 	call    step.Call
-	session string  // of the last step that named one
-	failure error   // of a step that makes or loads the data
-	ending  error   // of the last session
-	result  Outcome // of the last session
+	session string  // most recent session id named by a step
+	failure error   // error from preparing or loading the data
+	ending  error   // error that ended the last session
+	result  Outcome // outcome of the last session
 
 	member       *member // nil until the identity is needed
-	attempt      *run    // the latest that was loaded or run; nil until the identity is needed
+	attempt      *run    // most recently loaded or run attempt; nil while member is nil
 	reader       *client.MonthReader
 	clock        clockCheck
 	pacemaker    pacemaker
-	loads        int  // how often an attempt has read the data
-	showsReports bool // in the data that were read last, reported accounts have a score of 1
+	loads        int  // number of times the data have been loaded
+	showsReports bool // the last loaded data give reported accounts a score of 1
 
 	cleanups []func()
 }
@@ -83,7 +83,7 @@ func newMonthWork(m *Month, cacheFailed func(error)) *monthWork {
 	}
 }
 
-// run returns the state for [MonthOutcome], or "" if the month has failed.
+// run processes the month and returns the value for [MonthOutcome.State], or "" on failure.
 func (w *monthWork) run(ctx context.Context) (state string, err error) {
 	if w.terms, err = w.Config.Invitation.Terms(w.Name()); err != nil {
 		return "", err
@@ -123,7 +123,7 @@ func (w *monthWork) cleanUp() {
 	}
 }
 
-// advance performs steps until one ends the call.
+// advance performs steps until one ends the invocation.
 func (w *monthWork) advance(ctx context.Context) (string, error) {
 	if err := w.folders.Sweep(w.month); err != nil {
 		w.Hooks.Notify(Warning, "cannot remove the temporary files of an earlier run: %v", err)
@@ -154,7 +154,7 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 	}
 }
 
-// perform performs a step after which the call goes on.
+// perform executes a step that does not end the invocation.
 func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 	doubted, err := w.doubtsSilence(ctx, next)
 	if err != nil {
@@ -166,7 +166,7 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 	switch next.Kind {
 	case step.Prepare, step.Reuse:
 		w.unload()
-		if next.Session != "" { // it has refused only the old data
+		if next.Session != "" { // the session rejected the old data, but may accept the new data
 			w.call.Refused = ""
 			w.call.Unusable = ""
 		}
@@ -197,8 +197,8 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 	return context.Cause(ctx)
 }
 
-// warnIfFrozen says that a changed export comes too late for a session. A dry run also says what a
-// repeat would make of the export.
+// warnIfFrozen warns if the export has changed too late for the session to use it. A dry run also
+// reports whether repeating the month with the new export would fail or raise alarms.
 func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step.Step) {
 	frozen := (next.Kind == step.TakePart && !s.Terms.Retries) || next.Kind == step.Done
 	if !frozen || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export {
@@ -228,7 +228,7 @@ func (w *monthWork) askForRepeat() string {
 	return ask
 }
 
-// The bounds of the time between two snapshots, which grows with the age of the call.
+// Bounds of the poll interval, which grows the longer the invocation runs.
 const (
 	minPoll = 200 * time.Millisecond
 	maxPoll = 30 * time.Second

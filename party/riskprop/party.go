@@ -19,7 +19,7 @@ import (
 	"riskprop/party/propagate"
 )
 
-// Party is one member's part in one session: a key generation or a propagation.
+// Party runs one session, a key generation or a propagation, on behalf of one member.
 type Party struct {
 	Config  *config.Party
 	Session *config.Session // from [config.Parameters.Session] or a session file
@@ -30,8 +30,8 @@ type Party struct {
 	// [nats.ErrConnectionClosed], and can resume on a new connection.
 	Conn *nats.Conn
 
-	// Data replaces the folder that the configuration names under data. It may be read more than
-	// once. With it, the configuration's scores may be empty, and then no result is written.
+	// Data, if set, is used instead of the folder Config.Data, and may be read more than once.
+	// Config.Scores may then be empty, in which case no results are written.
 	Data Data
 
 	// DryRun checks everything that the session needs, and compares the session file with those of
@@ -44,14 +44,14 @@ type Party struct {
 
 // Trace has optional callbacks for monitoring a party. They are called from Run's goroutine.
 type Trace struct {
-	Loaded    func(*ledger.Ledger)    // the data are read and checked; nil in a key generation
-	Connected func(*jet.Log)          // the log answers; do not use it after Run returns
-	Observe   func(node.Event)        // something has happened in the session
-	Jobs      func(count func() Jobs) // a propagation with workers begins; count may be called from any goroutine
+	Loaded    func(*ledger.Ledger)    // called after the data are validated, with nil in a key generation
+	Connected func(*jet.Log)          // called once connected; do not use the log after Run returns
+	Observe   func(node.Event)        // called for each session event
+	Jobs      func(count func() Jobs) // called when workers are set up; count is safe for concurrent use
 }
 
-// LoadParty reads the files that the command party takes as --config and --session. If sessionFile
-// is empty, it reads the one that the configuration names.
+// LoadParty reads the files that "riskprop party" takes as --config and --session. If sessionFile
+// is empty, it reads the one named in the configuration.
 func LoadParty(configFile, sessionFile string) (*Party, error) {
 	c, err := config.Load(configFile, config.ParseParty)
 	if err != nil {
@@ -70,10 +70,10 @@ func LoadParty(configFile, sessionFile string) (*Party, error) {
 // Run takes part in the session until it ends, waiting for servers and members as long as ctx and
 // the session's deadline allow. After a crash or a cancellation, another Run resumes from the log.
 //
-// Like the command, it refuses to go on with a key generation or a session of version 3 on a log
-// that was rolled back, to go on with any session on a log of another name, to exceed max_runs, and
-// to use another month's data. An incomplete result is an error. Once the identity is loaded, there
-// is an outcome even if there is an error.
+// Like "riskprop party", Run refuses to resume a key generation or a version 3 session on a
+// rolled-back log, to resume any session on a differently named log, to exceed max_runs, or to use
+// another month's data. An incomplete result is an error. Once the identity has been loaded, the
+// outcome is non-nil even on error.
 func (p *Party) Run(ctx context.Context) (*Outcome, error) {
 	r, err := p.open(ctx)
 	if err != nil {
@@ -86,7 +86,7 @@ func (p *Party) Run(ctx context.Context) (*Outcome, error) {
 	return &r.outcome, err
 }
 
-// open loads the member's identity, and returns its run of the session.
+// open loads the member's identity and creates a run for p.Session.
 func (p *Party) open(ctx context.Context) (*run, error) {
 	m, err := p.openMember(ctx, nil)
 	if err != nil {
@@ -95,52 +95,53 @@ func (p *Party) open(ctx context.Context) (*run, error) {
 	return m.newRun(m.client.Consortium, p.Session, source{data: p.Data}), nil
 }
 
-// Outcome is how a party's session ended. The command party prints it as JSON.
+// Outcome describes how a party's session ended. "riskprop party" prints it as JSON.
 type Outcome struct {
 	Party      string        `json:"party"`
 	Session    string        `json:"session"`
 	Protocol   string        `json:"protocol"`
 	Verdict    party.Verdict `json:"verdict"`
 	Culprit    string        `json:"culprit,omitempty"` // the member that is blamed
-	Reason     string        `json:"reason,omitempty"`  // the error, if there is no result
-	Key        string        `json:"key,omitempty"`     // id
+	Reason     string        `json:"reason,omitempty"`  // error message, if there is no result
+	Key        string        `json:"key,omitempty"`     // key id in hexadecimal
 	Seconds    float64       `json:"seconds"`
-	Transcript string        `json:"transcript,omitempty"` // hash of the heads of a session with a result
+	Transcript string        `json:"transcript,omitempty"` // hash of the session's heads, if it has a result
 	Records    int           `json:"records_written"`
 	Bytes      int64         `json:"bytes_written"`
 	Noise      int           `json:"noise"`
 
 	KeyBits  int           `json:"key_bits,omitempty"`
 	Keygen   *keygen.Stats `json:"keygen,omitempty"`
-	Scores   string        `json:"scores,omitempty"` // path of the file
+	Scores   string        `json:"scores,omitempty"` // path of the scores file
 	Accounts int           `json:"accounts,omitempty"`
-	Single   *int          `json:"single_source,omitempty"` // accounts with one foreign source, which they may reveal
-	Excluded []string      `json:"excluded,omitempty"`      // members without which the scores were opened
-	Left     []Departure   `json:"left,omitempty"`          // why members have left; the session went on
+	Single   *int          `json:"single_source,omitempty"` // accounts that may reveal their only foreign payer's score
+	Excluded []string      `json:"excluded,omitempty"`      // members excluded from decrypting the scores
+	Left     []Departure   `json:"left,omitempty"`          // why members left a session that continued without them
 
-	Alerts   *propagate.AlertCount `json:"alerts,omitempty"` // with alert_share
+	Alerts   *propagate.AlertCount `json:"alerts,omitempty"` // set if the session uses alert_share
 	Matching []analysis.Match      `json:"matching,omitempty"`
-	Jobs     *Jobs                 `json:"jobs,omitempty"` // of a party with workers
+	Jobs     *Jobs                 `json:"jobs,omitempty"` // set if the party uses workers
 
 	// Result has the ranked scores of a propagation. It is nil if the data changed during the
 	// session; then Run returns an error, and writes only scores-unranked.csv.
 	Result *analysis.Result `json:"-"`
 }
 
-// Departure is a member's abort, or what is wrong with its records.
+// Departure describes why a member left a session: it aborted, or its records were invalid.
 type Departure struct {
 	By      string `json:"by,omitempty"` // the member that aborted
 	Culprit string `json:"culprit,omitempty"`
 	Reason  string `json:"reason"`
 }
 
-// Paused is the error of a party that was stopped in the middle of its session.
+// Paused is the error returned when a party is interrupted during a session or while waiting for
+// one.
 type Paused struct {
 	Name, Where string
 	Cause       error
 }
 
-// waitPrefix begins Paused.Where if the session has not started yet.
+// waitPrefix is the prefix of Paused.Where if the session has not started yet.
 const waitPrefix = "the wait for "
 
 func (p *Paused) Error() string {

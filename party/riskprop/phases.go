@@ -10,15 +10,15 @@ import (
 	"riskprop/party/propagate"
 )
 
-// phaseLog leaves a line for each phase that the parties of this process have finished. It is safe
-// for concurrent use.
+// phaseLog logs a line whenever all parties in this process have finished a phase. It is safe for
+// concurrent use.
 type phaseLog struct {
 	hooks   Hooks
 	parties int
-	details map[string]string // by phase: shown in place of its purpose
+	details map[string]string // overrides the default description of a phase
 
 	mu      sync.Mutex
-	arrived map[int]int // by round: parties that have begun it, unless all have
+	arrived map[int]int // number of parties that have begun each round; deleted once all have
 	phase   string
 	began   time.Time
 	rounds  int
@@ -28,7 +28,7 @@ func newPhaseLog(hooks Hooks, parties int) *phaseLog {
 	return &phaseLog{hooks: hooks, parties: parties, arrived: make(map[int]int)}
 }
 
-// observe takes the events of all parties.
+// observe handles an event from any party, and logs a phase once all have left it.
 func (l *phaseLog) observe(e node.Event) {
 	if e.Kind != node.Began {
 		return
@@ -40,7 +40,7 @@ func (l *phaseLog) observe(e node.Event) {
 		return
 	}
 	delete(l.arrived, e.Round)
-	if e.Plan.Phase != l.phase { // the end of a session has none
+	if e.Plan.Phase != l.phase { // Phase is empty at the end of a session
 		l.endPhase()
 		l.phase = e.Plan.Phase
 		l.began = time.Now()

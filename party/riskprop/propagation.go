@@ -20,7 +20,7 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 		return err
 	}
 	digest := r.ledger.Digest()
-	r.ledger = nil // so that its memory is freed as soon as the rounds do not need it
+	r.ledger = nil // let the ledger be garbage collected once the rounds no longer need it
 	machine, err := propagate.NewMachine(setup, r.identity)
 	setup.Ledger = nil
 	if err != nil {
@@ -47,10 +47,10 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 	return r.finish(ctx, setup.Manifest, digest, done)
 }
 
-// readLedger reads the member's data with the rules of a session, and warns of what is odd in them.
+// readLedger calls loadLedger and warns about problems in the data.
 func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	l, err := r.loadLedger(rules)
-	if err == nil && len(l.Warnings) > 0 { // they name accounts
+	if err == nil && len(l.Warnings) > 0 { // report only the count, because the warnings name accounts
 		remedy := "read Ledger.Warnings in Trace.Loaded"
 		if _, onDisk := r.data.(Dir); onDisk {
 			remedy = "run riskprop check with --config and --session"
@@ -64,7 +64,7 @@ func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	return l, err
 }
 
-// loadLedger reads the member's data with the rules of a session.
+// loadLedger reads the member's data under rules, redacting invalid values from errors.
 func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	if r.data == nil {
 		if r.Config.Data == "" || r.Config.Scores == "" {
@@ -93,8 +93,8 @@ func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	return l, err
 }
 
-// redactedError wraps an error about a value without quoting it. The text may go to a log, so it
-// must not name accounts or scores.
+// redactedError wraps a ledger.ValueError but omits the value. The message may be logged, so it
+// must not reveal accounts or scores.
 type redactedError struct {
 	value  *ledger.ValueError
 	remedy string
@@ -115,7 +115,7 @@ func (r *run) readData(rules ledger.Rules) (*ledger.Ledger, error) {
 	return dir.read(reader, rules, r.Config.Name, r.roster().Names())
 }
 
-// dataName says where the member's data are.
+// dataName describes the source of the member's data, for use in messages.
 func (r *run) dataName() string {
 	if dir, ok := r.data.(Dir); ok {
 		return string(dir)
