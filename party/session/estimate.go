@@ -11,16 +11,17 @@ import (
 	"riskprop/schema"
 )
 
-// Estimate says how long a running session will still take.
+// Estimate predicts the remaining duration of a running session.
 type Estimate struct {
-	Note       string     `json:"note"`                  // everything below, in sentences
-	RoundsLeft int        `json:"rounds_left,omitempty"` // with the current one, and one for all flags; 0 if not known
-	Mean       float64    `json:"mean_seconds,omitzero"` // of completed rounds of one kind, or of failed attempts
-	Seconds    float64    `json:"seconds,omitzero"`      // until the last round of that kind is complete
-	End        *time.Time `json:"end,omitempty"`         // when that will be
+	Note string `json:"note"` // human-readable summary of the estimate
+	// RoundsLeft includes the current round and counts all "flags" rounds as one; 0 means unknown.
+	RoundsLeft int        `json:"rounds_left,omitempty"`
+	Mean       float64    `json:"mean_seconds,omitzero"` // mean duration of comparable rounds or failed attempts
+	Seconds    float64    `json:"seconds,omitzero"`      // time left in the rounds that can be estimated
+	End        *time.Time `json:"end,omitempty"`         // expected end of the estimated rounds
 }
 
-// newEstimate returns the estimate for a session whose current round waits for members.
+// newEstimate returns the estimate for a running session.
 func newEstimate(s Status) *Estimate {
 	rest := append([]string{s.Name}, s.plan.Rest...)
 	switch {
@@ -34,7 +35,7 @@ func newEstimate(s Status) *Estimate {
 	return estimateScores(s, rest)
 }
 
-// estimateScores goes by the mean of the completed rounds of scores.
+// estimateScores extrapolates from the mean duration of the completed score rounds.
 func estimateScores(s Status, rest []string) *Estimate {
 	e := &Estimate{RoundsLeft: len(rest)}
 	isScores := func(name string) bool { return strings.HasPrefix(name, "scores.") }
@@ -58,7 +59,7 @@ func estimateScores(s Status, rest []string) *Estimate {
 	return e
 }
 
-// estimateKey goes by the rounds that were completed since a modulus was found.
+// estimateKey extrapolates from the rounds completed since the modulus was found.
 func estimateKey(s Status, rest []string) *Estimate {
 	e := &Estimate{RoundsLeft: len(rest), Note: "A modulus has been found. " + roundsLeft(rest)}
 	if e.measure(s, func(r Round) bool { return r.plan.Attempt == s.plan.Attempt && !r.plan.Search }) {
@@ -67,7 +68,8 @@ func estimateKey(s Status, rest []string) *Estimate {
 	return e
 }
 
-// estimateSearch says how many attempts at a modulus have failed. How many more it takes is random.
+// estimateSearch summarizes the failed attempts to find a modulus. It predicts no end time, since
+// the number of attempts is random.
 func estimateSearch(s Status) *Estimate {
 	e, failed := &Estimate{}, s.failedAttempts()
 	e.Note = "Finding a modulus takes a random number of batches of candidates."
@@ -83,7 +85,8 @@ func estimateSearch(s Status) *Estimate {
 	return e
 }
 
-// measure sets the mean to that of the completed rounds of a kind, and reports whether there are any.
+// measure sets e.Mean to the mean duration of the completed rounds that match isKind, and reports
+// whether there are any.
 func (e *Estimate) measure(s Status, isKind func(Round) bool) bool {
 	sum, count := 0.0, 0
 	for _, r := range s.Rounds {
@@ -99,8 +102,8 @@ func (e *Estimate) measure(s Status, isKind func(Round) bool) bool {
 	return true
 }
 
-// extrapolate estimates how long a number of rounds will take, the current one included, if each
-// takes as long as the mean.
+// extrapolate estimates the time left for the given number of rounds, including the current one, at
+// e.Mean seconds each.
 func (e *Estimate) extrapolate(s Status, rounds int) {
 	e.Seconds = e.Mean*float64(rounds) - min(e.Mean, s.Waited)
 	if s.Waited > e.Mean {
@@ -117,8 +120,8 @@ func (e *Estimate) extrapolate(s Status, rounds int) {
 		human.Duration(e.Mean), human.Duration(e.Seconds), end.Format(human.Time))
 }
 
-// failedAttempts returns the seconds that each failed attempt at a modulus took. A round that
-// belongs to no attempt prepares the next one, and is counted with the one before.
+// failedAttempts returns the duration in seconds of each failed attempt to find a modulus. A
+// preparatory round between two attempts is attributed to the earlier one.
 func (s Status) failedAttempts() []float64 {
 	var attempts []float64
 	for _, r := range s.Rounds {
@@ -130,15 +133,14 @@ func (s Status) failedAttempts() []float64 {
 		}
 	}
 	if len(attempts) > 0 && (s.plan.Phase != schema.Keygen || s.plan.Attempt == len(attempts)) {
-		attempts = attempts[:len(attempts)-1] // it has succeeded, or has not ended
+		attempts = attempts[:len(attempts)-1] // the last attempt succeeded or is still running
 	}
 	return attempts
 }
 
-// roundsLeft lists the rounds that are left.
 func roundsLeft(names []string) string { return fmt.Sprintf("Rounds left: %s.", listRounds(names)) }
 
-// listRounds lists the names of rounds, or the first of many.
+// listRounds formats round names for display, abbreviating a long list.
 func listRounds(names []string) string {
 	const most, first = 10, 3
 	if len(names) > most {

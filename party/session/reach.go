@@ -12,8 +12,8 @@ import (
 	"riskprop/party/propagate"
 )
 
-// Reach folds a session without writing to it, and calls found at the beginning of each round until
-// that reports true. It is no error if the log or the session ends before.
+// Reach replays a session read-only, calling found at the start of each round until it returns
+// true. It is not an error if the log or the session ends first.
 func Reach(ctx context.Context, log bus.Log, machine *party.Machine, found func(party.Plan) bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -33,12 +33,12 @@ func Reach(ctx context.Context, log bus.Log, machine *party.Machine, found func(
 	return err
 }
 
-// EncryptionRound returns the number of a propagation's first round of scores. In protocol 6 that
-// takes a replay of the key generation. If the replay does not get so far, the number is that of
-// the first round that it has not come to.
+// EncryptionRound returns the number of a propagation's first score round. In protocol 6, this
+// requires replaying the key generation. If the replay ends early, it returns the first round not
+// yet reached.
 func (s *Description) EncryptionRound(ctx context.Context, log bus.Log) (int, error) {
 	if !s.Propagate.OwnKey() || s.CheckRoster() != nil {
-		return propagate.EncryptionRound(s.Propagate), nil // for other members of protocol 6, a lower bound
+		return propagate.EncryptionRound(s.Propagate), nil // only a lower bound for protocol 6 with another roster
 	}
 	machine, err := s.Auditor(nil)
 	if err != nil {

@@ -1,6 +1,6 @@
 // Package session looks up sessions on a log. It finds the manifest that the members have signed,
-// whatever its version, and builds the machine that replays the session in the matching protocol.
-// A [Tracker] says where a session stands.
+// whatever its version, and builds the machine that replays the session in the matching protocol. A
+// [Tracker] reports a session's progress.
 //
 // A program needs only [Find] and the types of an audit report, such as [State] and [Round]. The
 // rest is exported for riskprop's own commands. Programs should start at
@@ -20,24 +20,25 @@ import (
 	"riskprop/schema"
 )
 
-// Description is a session as its members have described it in its first round.
+// Description holds the session parameters that members announced in the first round.
 type Description struct {
 	party.Session
-	Keygen    schema.KeygenManifest    // of a key generation
-	Propagate schema.PropagateManifest // of a propagation
-	Accounts  map[string]int           // of a propagation: how many accounts each member has announced
-	Signers   int                      // members whose manifests have this roster
-	members   int                      // that have sent a manifest
+	Keygen    schema.KeygenManifest    // set for a key generation
+	Propagate schema.PropagateManifest // set for a propagation
+	Accounts  map[string]int           // number of accounts each member announced; propagations only
+	Signers   int                      // number of members whose manifest matches Roster
+	members   int                      // number of members that sent a valid manifest
 }
 
-// maxAnnouncement is the largest size of what a member sends to all in the first round, in bytes.
+// maxAnnouncement is the maximum size of a propagation's first-round broadcast, in bytes.
 const maxAnnouncement = 16 << 10
 
-// Find returns the sessions with an id, as a log describes them: none, a key generation, a
-// propagation, or both, all of the roster's consortium. A single member can begin a session of
-// the other kind with the same id. So only those count in which most members have taken part.
+// Find returns the sessions on log with the given id: none, a key generation, a propagation, or
+// both. Because a single member can start a session of the other kind under the same id, Find
+// returns the one with more participants, or both if they tie. It fails if a selected session does
+// not match roster.
 func Find(ctx context.Context, log bus.Log, roster *schema.Roster, id string) ([]*Description, error) {
-	if err := schema.ValidateSession(id); err != nil { // such as the name of its file
+	if err := schema.ValidateSession(id); err != nil { // catches, for example, a file name passed as id
 		return nil, fmt.Errorf("%w: riskprop audit sessions lists the sessions of a log", err)
 	}
 	var found []*Description
@@ -67,9 +68,9 @@ func Find(ctx context.Context, log bus.Log, roster *schema.Roster, id string) ([
 	return found, nil
 }
 
-// Describe returns a session as a log describes it. The manifest is the one that most members have
-// sent, if it can be one for this roster; a replay finds out whether the others agree. What is no
-// manifest of this session does not count. If no member has sent one, the error wraps bus.ErrNone.
+// Describe reads a session's description from log. It picks the most common manifest, preferring
+// manifests that match the roster; a replay checks whether all members agree. Invalid manifests are
+// ignored. If no member has sent a valid one, the error wraps bus.ErrNone.
 func Describe(ctx context.Context, log bus.Log, session party.Session) (*Description, error) {
 	s := &Description{Session: session, Accounts: make(map[string]int)}
 	most, same := 0, make(map[string]int) // number of members with the same manifest
@@ -102,7 +103,7 @@ func Describe(ctx context.Context, log bus.Log, session party.Session) (*Descrip
 	return s, nil
 }
 
-// SignedBy returns a session as one member has described it. The error wraps bus.ErrNone if the
+// SignedBy returns the session description that member signed. The error wraps bus.ErrNone if
 // member has sent no manifest, and schema.ErrUntrusted if the manifest is invalid.
 func SignedBy(ctx context.Context, log bus.Log, session party.Session, member string) (*Description, error) {
 	data, err := firstBroadcast(ctx, log, session, member)
@@ -116,7 +117,7 @@ func SignedBy(ctx context.Context, log bus.Log, session party.Session, member st
 	return s, nil
 }
 
-// Protocol returns the protocol of the session.
+// Protocol returns the session's protocol version.
 func (s *Description) Protocol() int {
 	if s.Proto == schema.Keygen {
 		return int(s.Keygen.Protocol())
@@ -124,8 +125,8 @@ func (s *Description) Protocol() int {
 	return int(s.Propagate.Protocol())
 }
 
-// Auditor returns a machine that replays the session without secrets. A propagation needs the
-// result of its key generation, unless it has its own; a key generation takes nil.
+// Auditor returns a machine that replays the session without secrets. key is the result of the key
+// generation that a propagation uses. It may be nil if the session generates its own key.
 func (s *Description) Auditor(key *keygen.Done) (*party.Machine, error) {
 	if s.Proto == schema.Keygen {
 		return keygen.NewMachine(s.Keygen, s.Roster, nil, [32]byte{})
@@ -140,7 +141,7 @@ func (s *Description) Auditor(key *keygen.Done) (*party.Machine, error) {
 	return propagate.NewMachine(c, nil)
 }
 
-// read reads what a member has sent to all in the first round.
+// read decodes the named member's first-round broadcast into s.
 func (s *Description) read(name string, data []byte) (err error) {
 	if s.Proto == schema.Keygen {
 		if s.Keygen, err = keygen.ReadManifest(data); err != nil {
@@ -148,7 +149,7 @@ func (s *Description) read(name string, data []byte) (err error) {
 		}
 		members := s.Roster.Len()
 		if s.CheckRoster() != nil {
-			members = schema.MaxMembers // of an earlier consortium, there may have been more
+			members = schema.MaxMembers // an earlier consortium may have had more members
 		}
 		return s.check(s.Keygen.Session, s.Keygen.Validate(members))
 	}
@@ -163,8 +164,8 @@ func (s *Description) read(name string, data []byte) (err error) {
 	return err
 }
 
-// check returns an error if a manifest is for another session, or invalid: then no party has begun
-// with it.
+// check returns an error if a manifest names another session or failed validation. No honest party
+// would start with such a manifest.
 func (s *Description) check(id string, invalid error) error {
 	if id != s.ID || invalid != nil {
 		return fmt.Errorf("%w: no valid terms for this session", schema.ErrUntrusted)
@@ -180,8 +181,8 @@ func (s *Description) Fields() []schema.Field {
 	return s.Propagate.Fields()
 }
 
-// CheckRoster returns an error if the session is that of another consortium than the one with
-// which the log was read: of an earlier one, for example.
+// CheckRoster returns an error if the manifest's roster differs from s.Roster, for example because
+// the session belongs to an earlier consortium.
 func (s *Description) CheckRoster() error {
 	if known := s.Roster.Digest(); s.Keygen.Roster == known || s.Propagate.Roster == known {
 		return nil
@@ -198,13 +199,14 @@ func (s *Description) Deadline() uint64 {
 	return s.Propagate.Deadline
 }
 
-// KeySession returns the key generation of a propagation. Its ID is empty if there is no such session.
+// KeySession returns the key generation session that a propagation uses. Its ID is empty if there
+// is none.
 func (s *Description) KeySession() party.Session {
 	return party.Session{Proto: schema.Keygen, ID: s.Propagate.KeySession, Roster: s.Roster}
 }
 
-// firstBroadcast returns what a member has sent to all in the first round of a session, and signed.
-// It has the manifest. The error wraps bus.ErrNone if the member has sent nothing.
+// firstBroadcast returns member's signed first-round broadcast, which contains the manifest. The
+// error wraps bus.ErrNone if there is no such broadcast.
 func firstBroadcast(ctx context.Context, log bus.Log, session party.Session, member string) ([]byte, error) {
 	slot := session.HeadSlot(0, member)
 	event, err := node.ReadHead(ctx, log, session.Roster, slot)
@@ -212,7 +214,7 @@ func firstBroadcast(ctx context.Context, log bus.Log, session party.Session, mem
 		return nil, err
 	}
 	if err != nil || len(event.Head.For(schema.All)) != 1 {
-		return nil, fmt.Errorf("%w: %s states no terms", bus.ErrNone, slot.Subject()) // unsigned, or an abort
+		return nil, fmt.Errorf("%w: %s states no terms", bus.ErrNone, slot.Subject()) // untrusted head, or an abort
 	}
 	slot.Part = 0
 	raw, err := log.Get(ctx, slot.Subject())

@@ -7,11 +7,12 @@ import (
 	"riskprop/schema"
 )
 
-// Settings names the method of a propagation and its limits on disclosure, in a sentence. It is
-// empty for a key generation, and for the method flow without such limits.
+// Settings returns a sentence describing a propagation's method and disclosure limits. It returns
+// "" for a key generation, and for the "flow" method without limits.
 func (s *Description) Settings() string {
 	m := s.Propagate
-	if s.Proto != schema.Propagate || (!m.Neighbourhood && m.MinAmount == 0 && m.Noise == 0 && m.AlertShare == 0) {
+	plainFlow := !m.Neighbourhood && m.MinAmount == 0 && m.Noise == 0 && m.AlertShare == 0
+	if s.Proto != schema.Propagate || plainFlow {
 		return ""
 	}
 	value := make(map[string]string)

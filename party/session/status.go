@@ -9,19 +9,19 @@ import (
 	"riskprop/party/node"
 )
 
-// State is where a session stands, in a word.
+// State is a one-word summary of a session's status.
 type State string
 
 const (
 	Silent  State = "silent"  // no member has sent anything
-	Running State = "running" // heads are awaited
-	Ended   State = "ended"   // with a result
-	Aborted State = "aborted" // by a member
+	Running State = "running" // waiting for members' heads or votes
+	Ended   State = "ended"   // finished with a result
+	Aborted State = "aborted" // a member aborted the session
 	Failed  State = "failed"  // the members' records are inconsistent
 )
 
-// Status is where a session stands; the command status prints it as JSON. Times are those of the
-// log, unless stated otherwise.
+// Status describes a session's progress. The status command prints it as JSON. Times are log
+// timestamps unless stated otherwise.
 type Status struct {
 	Session  string     `json:"session"`
 	Protocol string     `json:"protocol"`
@@ -31,37 +31,37 @@ type Status struct {
 	EndedBy  string     `json:"ended_by,omitempty"` // the member that aborted
 	Culprit  string     `json:"culprit,omitempty"`  // the member that is blamed
 	Reason   string     `json:"reason,omitempty"`   // why there is no result, or no key yet
-	Code     string     `json:"code,omitempty"`     // of the abort; see schema.AbortDeadline
+	Code     string     `json:"code,omitempty"`     // abort code, such as schema.AbortDeadline
 	Round    int        `json:"round"`              // number of the current round, from 0
-	Name     string     `json:"name"`               // of the current round
+	Name     string     `json:"name"`               // name of the current round
 	Awaited  []string   `json:"awaited"`            // members whose head or vote is missing in the current round
-	Enough   bool       `json:"enough,omitempty"`   // the session can go on without them
+	Enough   bool       `json:"enough,omitempty"`   // whether the session can continue without Awaited
 	Since    *time.Time `json:"since,omitempty"`    // when the current round began
 	Waited   float64    `json:"waited_seconds,omitzero"`
 	Deadline *time.Time `json:"deadline,omitempty"`
-	Estimate *Estimate  `json:"estimate,omitempty"` // while the session runs
-	Rounds   []Round    `json:"rounds"`             // those with a head
-	Now      time.Time  `json:"now"`                // by the clock of this machine
+	Estimate *Estimate  `json:"estimate,omitempty"` // nil unless the session is running
+	Rounds   []Round    `json:"rounds"`             // rounds with at least one head
+	Now      time.Time  `json:"now"`                // current time on the local clock
 
-	plan party.Plan // of the current round
+	plan party.Plan // plan of the current round
 }
 
-// Round is what the log holds of one round.
+// Round summarizes the log records of one round.
 type Round struct {
 	Round   int       `json:"round"`
 	Name    string    `json:"name"`
 	Heads   []Head    `json:"heads"`             // in the order of the roster
-	Awaited []string  `json:"awaited,omitempty"` // in the current round, while the session runs
+	Awaited []string  `json:"awaited,omitempty"` // members still awaited; set only for a round in progress
 	Absent  []string  `json:"absent,omitempty"`  // members without a head, or with one that came too late
 	Parts   int       `json:"parts"`
 	Bytes   int64     `json:"bytes"`
 	First   time.Time `json:"first"`          // when the first head was stored
 	Last    time.Time `json:"last"`           // when the last head was stored
-	Spread  float64   `json:"spread_seconds"` // from the first head to the last
-	Took    float64   `json:"took_seconds"`   // from the last head of the round before to the last head
+	Spread  float64   `json:"spread_seconds"` // time between the first and last heads
+	Took    float64   `json:"took_seconds"`   // time from the previous round's Last to this round's
 
 	plan     party.Plan
-	excluded []string // those of Absent without which the session went on
+	excluded []string // absent members that were excluded from the session
 }
 
 // Head is one member's head in a round.
@@ -71,13 +71,13 @@ type Head struct {
 	Parts  int       `json:"parts"`
 	Bytes  int64     `json:"bytes"`
 	Abort  bool      `json:"abort,omitempty"`
-	Left   bool      `json:"left,omitempty"` // an abort after which the others went on
-	// Software is the version of the member's program, as it says itself.
+	Left   bool      `json:"left,omitempty"` // the member aborted, but the others continued
+	// Software is the member's self-reported program version.
 	Software string `json:"software,omitempty"`
 }
 
-// NewStatus returns a report of a session in which nothing has been sent. The deadline is a Unix
-// time in seconds; 0 means none.
+// NewStatus returns the status of a session in which nothing has been sent. deadline is a Unix time
+// in seconds; 0 means none.
 func NewStatus(session party.Session, deadline uint64, now time.Time) Status {
 	s := Status{
 		Session: session.ID, Protocol: session.Proto, Members: session.Roster.Names(),
@@ -90,8 +90,7 @@ func NewStatus(session party.Session, deadline uint64, now time.Time) Status {
 	return s
 }
 
-// Senders returns how many members have contributed to the first round of a phase.
-// It is exported for riskprop's own commands.
+// Senders returns how many members sent a head other than an abort in the first round of phase.
 func (s Status) Senders(phase string) int {
 	for _, r := range s.Rounds {
 		if r.plan.Phase == phase {
@@ -101,7 +100,7 @@ func (s Status) Senders(phase string) int {
 	return 0
 }
 
-// Status returns where the session stands.
+// Status returns the session's current status.
 func (t *Tracker) Status(now time.Time) Status {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -115,7 +114,8 @@ func (t *Tracker) Status(now time.Time) Status {
 	switch {
 	case t.plan.Final:
 		s.State = Ended
-	case errors.As(t.failure, &aborted) && party.VerdictOf(t.failure) == party.VerdictAborted: // not beside a blame
+	// An abort accompanied by a party.Blame error is reported as Failed instead.
+	case errors.As(t.failure, &aborted) && party.VerdictOf(t.failure) == party.VerdictAborted:
 		s.State = Aborted
 		s.EndedBy = aborted.By
 		s.Culprit = aborted.Culprit
@@ -139,8 +139,8 @@ func (t *Tracker) Status(now time.Time) Status {
 	return s
 }
 
-// began returns when the current round began: with the last head of the round before it. The first
-// round begins with its first head.
+// began returns the start time of the current round, which is the time of the previous round's last
+// head. The first round starts at its own first head.
 func (s *Status) began() time.Time {
 	began := s.Rounds[0].First
 	for _, r := range s.Rounds {
@@ -151,7 +151,7 @@ func (s *Status) began() time.Time {
 	return began
 }
 
-// roundReports returns the rounds that have a head.
+// roundReports summarizes each round that has at least one head.
 func (t *Tracker) roundReports() []Round {
 	list := []Round{}
 	for _, tracked := range t.rounds {
@@ -168,7 +168,6 @@ func (t *Tracker) roundReports() []Round {
 	return list
 }
 
-// sumUp sums up one round.
 func (t *Tracker) sumUp(tracked *trackedRound) Round {
 	r := Round{Round: tracked.number, Name: tracked.name, Heads: []Head{}, plan: tracked.plan}
 	over := tracked.number < t.number || (tracked.number == t.number && t.failure != nil) || t.plan.Final

@@ -11,8 +11,8 @@ import (
 	"riskprop/schema"
 )
 
-// Text returns the status as a title, a table of the rounds, and sentences. With all, every round
-// has a row of its own.
+// Text formats the status as a title, a table of rounds and a summary. If all is set, each round
+// gets its own row.
 func (s Status) Text(all bool) string {
 	var b strings.Builder
 	kind := map[string]string{schema.Keygen: "Key generation", schema.Propagate: "Propagation"}[s.Protocol]
@@ -33,10 +33,10 @@ func (s Status) Text(all bool) string {
 	return b.String()
 }
 
-// Table returns a table of the rounds. With all, every round has a row of its own.
+// Table formats the rounds as a table. If all is set, each round gets its own row.
 func (s Status) Table(all bool) string { return s.table(all, false) }
 
-// table is Table, with a column that describes each row if describe is set.
+// table implements Table. If describe is set, it adds a description column.
 func (s Status) table(all, describe bool) string {
 	table := human.Table{Left: []int{1, 5, 6}}
 	add := func(what string, cells ...string) {
@@ -52,17 +52,17 @@ func (s Status) table(all, describe bool) string {
 	return table.String()
 }
 
-// group is rounds that share a row.
+// group is a sequence of rounds shown as one table row.
 type group struct {
 	kind   string
 	rounds []Round
 }
 
-// failedAttempt is the kind of the rounds of failed attempts at a modulus.
+// failedAttempt is the group kind for failed attempts to find a modulus.
 const failedAttempt = "failed attempt"
 
-// groups gathers successive completed rounds of one kind: those of scores, and those of failed
-// attempts. With all, every round is a group of its own.
+// groups merges consecutive completed rounds of the same kind, such as score rounds or failed
+// attempts. If all is set, each round forms its own group.
 func (s Status) groups(all bool) []group {
 	var groups []group
 	attempt, failed := 0, len(s.failedAttempts())
@@ -82,7 +82,8 @@ func (s Status) groups(all bool) []group {
 	return groups
 }
 
-// cells returns the row of a group: sums over its rounds, but the largest spread.
+// cells returns g's table row, showing the total size, total duration and maximum spread of its
+// rounds.
 func (g group) cells(describe bool) []string {
 	first, last := g.rounds[0], g.rounds[len(g.rounds)-1]
 	number, name := fmt.Sprint(first.Round), first.Name
@@ -104,7 +105,7 @@ func (g group) cells(describe bool) []string {
 		switch {
 		case g.kind == failedAttempt && describe:
 			name = "rejected candidates"
-		case g.kind == failedAttempt: // released audit reports pin these words
+		case g.kind == failedAttempt: // wording must match audit reports from earlier releases
 			name = human.Count(attempts, failedAttempt)
 		}
 		name += ": " + human.Count(len(g.rounds), "round")
@@ -112,7 +113,8 @@ func (g group) cells(describe bool) []string {
 	return []string{number, name, human.Size(bytes), human.Duration(took), human.Duration(spread), first.senders()}
 }
 
-// senders says who has sent in a round, and what became of the others.
+// senders returns the "sent by" cell, which lists the members that sent in r and the status of the
+// others.
 func (r Round) senders() string {
 	var sent, ended, aborted, parts []string
 	for _, h := range r.Heads {
@@ -148,7 +150,8 @@ func (r Round) senders() string {
 	return strings.Join(parts, "; ")
 }
 
-// Sentences says where the session stands: first for whom it waits, or how it ended.
+// Sentences describes the status in prose. The first sentence says which members are awaited or how
+// the session ended.
 func (s Status) Sentences() []string {
 	where := fmt.Sprintf("round %d (%s)", s.Round, s.Name)
 	switch s.State {
@@ -185,7 +188,8 @@ func (s Status) Sentences() []string {
 	return append(list, s.Estimate.Note)
 }
 
-// afterDeadline returns a sentence with a consequence of the deadline if that has passed.
+// afterDeadline returns a sentence stating consequence if the deadline has passed, and nil
+// otherwise.
 func (s Status) afterDeadline(consequence string) []string {
 	if s.Deadline == nil || !s.Now.After(*s.Deadline) {
 		return nil
@@ -205,7 +209,8 @@ func (s Status) lastHead() time.Time {
 	return last.UTC()
 }
 
-// describe returns a line about a head, and about what became of its round. The caller holds t.mu.
+// describe returns a line of text about a head or vote and its effect on the round. The caller must
+// hold t.mu.
 func (t *Tracker) describe(e node.Event) string {
 	at := e.At.UTC().Format(human.Time)
 	if e.Kind == node.Voted {
@@ -226,7 +231,7 @@ func (t *Tracker) describe(e node.Event) string {
 	}
 	text += fmt.Sprintf(" sent %s, %s", human.Count(e.Parts, "part"), human.Size(e.Bytes))
 	switch {
-	case e.Round == t.number && slices.Contains(t.awaited, e.Party): // all heads are there
+	case e.Round == t.number && slices.Contains(t.awaited, e.Party): // all heads have arrived
 		text += "; now the members vote to complete the round"
 	case e.Round == t.number && len(t.awaited) > 0:
 		text += "; waiting for " + human.List(t.awaited)

@@ -15,37 +15,38 @@ import (
 	"riskprop/schema"
 )
 
-// Tracker follows a session with an auditor's machine. Its state is a fold of the node's events.
+// Tracker follows a session's progress by replaying it on an auditor's machine and observing the
+// node's events.
 type Tracker struct {
-	Settings string // for [Status]; see [Description.Settings]
+	Settings string // copied into [Status]; see [Description.Settings]
 
 	// Applied is passed to the node; see [node.Config].
 	Applied func(bus.Record, schema.Event, error)
 
 	log         bus.Log
 	session     party.Session
-	machine     *party.Machine // belongs to the node while that runs
-	deadline    uint64         // Unix time in seconds; 0: none
+	machine     *party.Machine // owned by the node during Run
+	deadline    uint64         // Unix time in seconds, or 0 for none
 	partTimeout time.Duration
-	watch       bool         // go on at the end of the log, until the session has ended
-	onHead      func(string) // receives a line for every head that comes after the log was read; may be nil
+	watch       bool         // whether to wait for new records until the session ends
+	onHead      func(string) // receives a description of each new head once caught up; may be nil
 	onChange    func()       // called whenever everything on the log has been read; may be nil
 
 	mu       sync.Mutex
-	rounds   []*trackedRound // sorted by number; those that have begun or have a head
-	number   int             // of the current round
-	plan     party.Plan      // of the current round
+	rounds   []*trackedRound // rounds that have begun or have a head, sorted by number
+	number   int             // current round number
+	plan     party.Plan      // plan of the current round
 	awaited  []string
-	enough   bool // the session can go on without those
+	enough   bool // whether the session can continue without the awaited members
 	excluded []string
 	failure  error // why the session ended without a result
 	caughtUp bool
-	pending  *node.Event // the last head, if onHead has not received its line
+	pending  *node.Event // latest head or vote not yet passed to onHead
 }
 
-// NewTracker returns a tracker with a machine that has not begun. The deadline is a Unix time in
-// seconds, or 0. partTimeout is how long to wait for a part that a head lists and the log does not
-// hold.
+// NewTracker returns a tracker for machine, which must not have started. deadline is a Unix time in
+// seconds, or 0 for none. partTimeout is how long to wait for a part that is listed in a head but
+// missing from the log.
 func NewTracker(log bus.Log, machine *party.Machine, deadline uint64, partTimeout time.Duration) *Tracker {
 	return &Tracker{log: log, session: machine.Session(), machine: machine, deadline: deadline,
 		partTimeout: partTimeout}
@@ -54,16 +55,16 @@ func NewTracker(log bus.Log, machine *party.Machine, deadline uint64, partTimeou
 // Failure returns the error that ended the session, or nil.
 func (t *Tracker) Failure() error { return t.failure }
 
-// trackedRound is what the log holds of one round.
+// trackedRound holds the heads seen so far in one round.
 type trackedRound struct {
 	number int
 	name   string
-	plan   party.Plan   // zero if the session has not come to the round
+	plan   party.Plan   // zero until the session reaches this round
 	heads  []node.Event // in the order of the log
 }
 
-// Run reads what the log holds, up to the end of the session.
-// An error that ended the session becomes part of the state. Any other error is returned.
+// Run replays the session until it or the log ends. An error that ended the session is available
+// from [Tracker.Failure]; any other error is returned.
 func (t *Tracker) Run(ctx context.Context, logger zerolog.Logger) error {
 	_, err := node.Run(ctx, node.Config{
 		Log: t.log, Roster: t.session.Roster, Machine: t.machine, Logger: logger, Observe: t.observe,
@@ -81,9 +82,9 @@ func (t *Tracker) Run(ctx context.Context, logger zerolog.Logger) error {
 	return err
 }
 
-// Follow is Run that waits for the end of the session. It calls onChange whenever it has read
-// everything on the log, and from the first time on calls onHead with a line of text for each head.
-// Either may be nil; onHead must not call the tracker.
+// Follow is like Run, but waits for the session to end. It calls onChange whenever it catches up
+// with the log. After first catching up, it calls onHead with a description of each new head.
+// Either may be nil; onHead must not call the tracker's methods.
 func (t *Tracker) Follow(ctx context.Context, logger zerolog.Logger, onHead func(string), onChange func()) error {
 	t.watch = true
 	t.onHead = onHead
@@ -91,7 +92,7 @@ func (t *Tracker) Follow(ctx context.Context, logger zerolog.Logger, onHead func
 	return t.Run(ctx, logger)
 }
 
-// observe folds an event.
+// observe updates the tracker's state from e.
 func (t *Tracker) observe(e node.Event) {
 	t.mu.Lock()
 	switch e.Kind {
@@ -126,8 +127,8 @@ func (t *Tracker) observe(e node.Event) {
 	}
 }
 
-// announce passes a line about the last head to onHead. It is called with the event after the head,
-// since the line also says what became of the round.
+// announce passes a description of t.pending to onHead. It is deferred until a later event, because
+// the description includes the head's effect on the round.
 func (t *Tracker) announce() {
 	if t.pending != nil && t.caughtUp && t.onHead != nil {
 		t.onHead(t.describe(*t.pending))

@@ -12,7 +12,7 @@ import (
 	"riskprop/party/riskprop/internal/notify"
 )
 
-// eventMonth returns the month of an outcome's date, or "".
+// eventMonth returns the month of e's date, or "" if it has none.
 func eventMonth(e ledger.Event) string { return ledger.Outcome{Date: e.Date}.Month() }
 
 // isForgotten returns a function that reports whether a date is in a forgotten month.
@@ -35,27 +35,28 @@ func forgottenReports(events []ledger.Event, forgotten config.Forgotten) int {
 
 // Erasure is the result of [Forget].
 type Erasure struct {
-	Rewritten []string   // riskprop's files that lose outcomes
+	Rewritten []string   // riskprop files from which outcomes are removed
 	Labels    *OldLabels // nil if the bank has no labels file
 }
 
-// OldLabels are the lines of the labels file that the bank itself has to remove, or to check.
+// OldLabels describes the lines of the labels file that the bank must remove or check itself.
 type OldLabels struct {
-	Lines    []int    // of forgotten months
+	Lines    []int    // line numbers of outcomes in forgotten months
 	Undated  int      // number of lines whose month is unknown
-	Problems []string // places of the first unreadable lines
+	Problems []string // locations of the first unreadable lines
 }
 
 // eraser removes the outcomes of forgotten months from riskprop's files.
 type eraser struct {
 	folders   *datadir.Folders
 	forgotten config.Forgotten
-	listed    map[string]bool // the accounts that the labels still name
+	listed    map[string]bool // account IDs still in the labels file
 	rewritten []string
 }
 
-// Forget removes riskprop's copies of the outcomes of forgotten months, and finds their lines in
-// the bank's labels, which it never edits. After an error, the result says how far it came.
+// Forget removes the outcomes of forgotten months from riskprop's own files. It also finds the
+// matching lines in the bank's labels file, which it never edits. On error, it returns a partial
+// result.
 func Forget(c *config.Party, forgotten config.Forgotten, dryRun bool) (Erasure, error) {
 	const readOnly = true
 	reader := NewReader(c, store.Month(forgotten.Before), readOnly, new(notify.Notifier), nil)
@@ -77,8 +78,8 @@ func Forget(c *config.Party, forgotten config.Forgotten, dryRun bool) (Erasure, 
 	return result, err
 }
 
-// oldLabels finds the lines of forgotten months. For a line without a date, it looks up the month
-// of its account in concerned.
+// oldLabels finds the lines that belong to forgotten months. An undated line takes its month from
+// reportMonths, which is keyed by account ID.
 func (o *Snapshot) oldLabels(forgotten config.Forgotten, concerned map[string]string) *OldLabels {
 	labels := &OldLabels{Problems: o.State.Problems}
 	for _, event := range o.Journal.Events {
@@ -87,7 +88,7 @@ func (o *Snapshot) oldLabels(forgotten config.Forgotten, concerned map[string]st
 			month = concerned[ledger.NormalizeID(event.ID)]
 		}
 		switch {
-		case event.Line == 0: // only the copy has it
+		case event.Line == 0: // restored from the saved copy; not in the labels file
 		case forgotten.Has(month):
 			labels.Lines = append(labels.Lines, event.Line)
 		case event.Date == 0 && month == "":
@@ -98,8 +99,8 @@ func (o *Snapshot) oldLabels(forgotten config.Forgotten, concerned map[string]st
 	return labels
 }
 
-// trimKept removes the forgotten months from the copy, and the accounts that the labels no longer
-// name.
+// trimKept removes events from the saved copy if their month is forgotten or their account is no
+// longer in the labels file.
 func (e *eraser) trimKept(file keptFile) error {
 	kept, events := file.read(func(keptOutcomes) bool { return true })
 	damaged := kept.Version == 0 && store.Exists(file.path)
@@ -114,13 +115,14 @@ func (e *eraser) trimKept(file keptFile) error {
 	return file.write(rest, peak, e.forgotten)
 }
 
-// trimUndated removes old reports without a date from the records of the kept months, and returns
-// the month of each such report, by account. A report stays for as long as the labels name its
-// account, since its line would otherwise count as a new report.
+// trimUndated removes undated reports of forgotten months from the remaining months' records, and
+// returns the month of every undated report, by account ID. A report is retained while its account
+// is in the labels file, since its line would otherwise look like a new report.
 func (e *eraser) trimUndated() (concerned map[string]string, err error) {
 	concerned = make(map[string]string)
 	stale := func(id, month string) bool { return e.forgotten.Has(month) && !e.listed[ledger.NormalizeID(id)] }
-	items, _ := e.folders.Config.Store().Inventory(store.Month.Valid) // monthly reports unreadable folders
+	// The monthly command reports unreadable folders, so the error is ignored here.
+	items, _ := e.folders.Config.Store().Inventory(store.Month.Valid)
 	for _, item := range items {
 		dir, month := item.Path, item.Month
 		if !slices.Contains(item.Own, store.RecordFile(dir)) {
@@ -132,7 +134,7 @@ func (e *eraser) trimUndated() (concerned map[string]string, err error) {
 			concerned[ledger.NormalizeID(id)] = about
 			outdated = outdated || stale(id, about)
 		}
-		if !outdated || string(month) < e.forgotten.Before { // a held or excepted month stays whole
+		if !outdated || string(month) < e.forgotten.Before { // leave held or exempted old months intact
 			continue
 		}
 		path := store.RecordFile(dir)

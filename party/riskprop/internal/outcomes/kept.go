@@ -20,16 +20,18 @@ import (
 	"riskprop/party/ledger"
 )
 
-// keptOutcomes is the head of riskprop's copy of the last outcomes that it could read. The key
-// events follows it. They can be millions, so they are streamed, and read only when they are needed.
+// keptHeader is the header of the JSON file that stores the last readable outcomes. The "events"
+// array follows it. There can be millions of events, so they are streamed, and read only when
+// needed.
 type keptOutcomes struct {
 	Version int    `json:"version"`
-	Peak    int    `json:"peak"`              // the most reported accounts since a fall was last accepted
-	Without string `json:"without,omitempty"` // a digest of the forgotten months, which the events lack
+	Peak    int    `json:"peak"`              // highest count of reported accounts since the last AcceptFall
+	Without string `json:"without,omitempty"` // digest of the forgotten months, whose events are omitted
 	Undated bool   `json:"undated,omitempty"` // no event has a date
 }
 
-// maxKept allows for damaged labels, which add to the copy: it is three files of the largest size.
+// maxKept limits the events in the saved copy. It is three times the limit for a labels file,
+// because a damaged file is merged into the copy instead of replacing it.
 const maxKept = 6_000_000
 
 func digestOf(forgotten config.Forgotten) string {
@@ -39,14 +41,14 @@ func digestOf(forgotten config.Forgotten) string {
 	return store.Digest(fmt.Append(nil, forgotten))
 }
 
-// keptFile stores the keptOutcomes. All calls of a bank share it.
+// keptFile is the saved copy of a bank's outcomes, shared by all invocations.
 type keptFile struct {
 	path   string
 	hooks  client.Hooks
 	dryRun bool // write nothing
 }
 
-// stamp changes whenever a call replaces the kept outcomes.
+// stamp returns the file's size and modification time, for change detection.
 func (f keptFile) stamp() string {
 	info, err := os.Stat(f.path)
 	if err != nil {
@@ -55,7 +57,8 @@ func (f keptFile) stamp() string {
 	return fmt.Sprint(info.Size(), info.ModTime().UnixNano())
 }
 
-// read returns zero values if the file is missing or damaged.
+// read returns the header, and also the events if withEvents returns true. It returns zero values
+// if the file is missing or damaged.
 func (f keptFile) read(withEvents func(keptOutcomes) bool) (keptOutcomes, []ledger.Event) {
 	kept, events, err := f.decode(withEvents)
 	if err == nil && kept.Version == 1 {
@@ -79,7 +82,7 @@ func (f keptFile) decode(withEvents func(keptOutcomes) bool) (kept keptOutcomes,
 	}
 	_, err = d.Token() // the opening brace
 	for key, _ := d.Token(); err == nil && key != "events"; key, _ = d.Token() {
-		err = d.Decode(cmp.Or[any](fields[key], new(json.RawMessage))) // it fails if Token has
+		err = d.Decode(cmp.Or[any](fields[key], new(json.RawMessage))) // also fails if Token failed
 	}
 	if err != nil || !withEvents(kept) {
 		return kept, nil, err
@@ -95,13 +98,13 @@ func (f keptFile) decode(withEvents func(keptOutcomes) bool) (kept keptOutcomes,
 	return kept, events, cmp.Or(err, unclosed)
 }
 
-// write stores the events that are not forgotten, unless the file has exactly that content.
+// write saves events, omitting forgotten months. It skips the write if the content is unchanged.
 func (f keptFile) write(events []ledger.Event, peak int, forgotten config.Forgotten) error {
 	undated := !slices.ContainsFunc(events, ledger.Event.Dated)
-	head, _ := json.Marshal(keptOutcomes{1, peak, digestOf(forgotten), undated}) // texts and numbers can be encoded
+	head, _ := json.Marshal(keptOutcomes{1, peak, digestOf(forgotten), undated}) // cannot fail for this type
 	old := isForgotten(forgotten)
 	encode := func(w io.Writer) error {
-		text := bufio.NewWriter(w) // it keeps the first error
+		text := bufio.NewWriter(w) // Flush returns the first write error
 		fmt.Fprintf(text, `%s,"events":[`, head[:len(head)-1])
 		encoder, separator := json.NewEncoder(text), ""
 		for i := range events {
@@ -121,7 +124,7 @@ func (f keptFile) write(events []ledger.Event, peak int, forgotten config.Forgot
 	return out.Write(disk.File{Path: filepath.Base(f.path), Text: encode})
 }
 
-// holds reports whether the file has what encode writes.
+// hasContent reports whether the file's content equals the output of encode.
 func (f keptFile) holds(encode func(io.Writer) error) bool {
 	file, err := disk.OpenText(f.path)
 	if err != nil {

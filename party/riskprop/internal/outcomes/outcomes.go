@@ -1,9 +1,10 @@
-// Package outcomes follows the file in which a bank records the outcomes of its investigations: the
-// labels that train its model and appear in its reports.
+// Package outcomes reads the labels file, in which a bank records the outcomes of its
+// investigations. The labels train the bank's model and appear in its reports.
 //
-// People edit that file, and no mistake in it may hold up the other banks. So a [Reader] never
-// fails. It keeps a copy of the last readable outcomes, fills the gaps of a damaged file from it,
-// and raises an alarm if many reports vanish. [Forget] removes old months from riskprop's copies.
+// The file is edited by hand, and a mistake in it must not delay the other banks, so a [Reader]
+// never fails. It saves a copy of the last readable outcomes, uses that copy to fill gaps in a
+// damaged file, and raises an alarm if many reports disappear. [Forget] removes old months from
+// riskprop's copies.
 package outcomes
 
 import (
@@ -21,31 +22,32 @@ import (
 	"riskprop/party/ledger"
 )
 
-// State says how the labels were understood. It converts to riskprop.LabelState, which documents
-// the fields.
+// State summarizes the parsed labels. It is convertible to riskprop.LabelState, which documents the
+// fields.
 type State struct {
 	Reported, Lost, Unknown, Unreadable int
 	Problems                            []string
 }
 
-// Snapshot is the result of one reading of the labels. It never changes.
+// Snapshot is the immutable result of reading the labels once.
 type Snapshot struct {
 	Journal  *ledger.Journal
-	Reported []*Reported // by id
+	Reported []*Reported // sorted by ID
 	State    State
 	Fall     *alarm.Alarm // nil unless the number of reports has fallen sharply
 
-	Digest         string // of everything that a report shows
-	TrainingDigest string // of everything that a model depends on
+	Digest         string // hash of the label data shown in reports
+	TrainingDigest string // hash of the label data used for training
 
 	forgotten config.Forgotten
-	listed    int      // reported accounts, except those that are forgotten or restored from the copy
-	notices   []string // for the report
+	listed    int      // number of reported accounts, excluding forgotten and restored ones
+	notices   []string // messages shown in the generated report
 	summary   string
 	warnings  []string
 }
 
-// Labels returns the outcomes of the wanted accounts, with the notices for a ledger's report.
+// Labels returns the outcomes of the accounts selected by wanted, and the notices to show in the
+// report for l.
 func (o *Snapshot) Labels(l *ledger.Ledger, wanted func(id string) bool) ledger.Labels {
 	labels := o.Journal.Select(l, func(id string, _ []ledger.Event, _ ledger.Event) bool { return wanted(id) })
 	_, doubts := o.Journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
@@ -53,7 +55,7 @@ func (o *Snapshot) Labels(l *ledger.Ledger, wanted func(id string) bool) ledger.
 	return labels
 }
 
-// HasReportIn reports whether a report is dated in a month.
+// HasReportIn reports whether any "reported" event is dated in month.
 func (o *Snapshot) HasReportIn(month store.Month) bool {
 	number, _ := strconv.Atoi(strings.Replace(string(month), "-", "", 1)) // YYYYMM
 	return slices.ContainsFunc(o.Journal.Events, func(e ledger.Event) bool {
@@ -61,12 +63,13 @@ func (o *Snapshot) HasReportIn(month store.Month) bool {
 	})
 }
 
-// A fall is sharp if it takes more than a quarter of the reported accounts, and at least minFall.
+// minFall is the smallest drop in reported accounts that raises an alarm. The drop must also exceed
+// a quarter of the peak.
 const minFall = 3
 
-// newSnapshot evaluates a journal. If it has unreadable lines, the kept events fill the gaps. Lines
-// of forgotten months count for as long as the bank leaves them in the file, but removing them
-// raises no alarm.
+// newSnapshot builds a snapshot from j. If j has unreadable lines, the saved events in kept fill
+// the gaps. Lines from forgotten months are included while they remain in the file, but removing
+// them raises no alarm.
 func newSnapshot(j *ledger.Journal, kept []ledger.Event, peak int, forgotten config.Forgotten) *Snapshot {
 	o := &Snapshot{Journal: j, forgotten: forgotten}
 	o.State.Unreadable = j.BadLines.Count + j.BadDates.Count
@@ -111,17 +114,17 @@ func hashEvents(events []ledger.Event) []byte {
 	return hash.Sum(nil)
 }
 
-// restore merges the readable events of a damaged file with the kept ones, which come first and
-// stay in their order. So a line that has become unreadable keeps its outcome, and new lines count
-// at once. It overwrites both lists.
+// restore merges the readable events of a damaged file into kept, the saved events, which stay
+// first and in order. A line that has become unreadable thus retains its outcome, while new lines
+// take effect immediately. Both slices are overwritten.
 func restore(events, kept []ledger.Event) []ledger.Event {
 	type key struct {
 		id, meaning string
 		date        ledger.Date
 	}
 	keyOf := func(e ledger.Event) key { return key{ledger.NormalizeID(e.ID), e.Meaning, e.Date} }
-	missing := make(map[key]int32)   // 1 + the index of the first kept event that no line has matched yet
-	next := make([]int32, len(kept)) // what takes its place after a match
+	missing := make(map[key]int32)   // 1-based index of the first unmatched event in kept, or 0
+	next := make([]int32, len(kept)) // 1-based index of the next event with the same key, or 0
 	for i, e := range slices.Backward(kept) {
 		next[i] = missing[keyOf(e)]
 		missing[keyOf(e)] = int32(i) + 1
@@ -135,7 +138,8 @@ func restore(events, kept []ledger.Event) []ledger.Event {
 			added = append(added, e)
 		}
 	}
-	// The keys have a bad date, so that a line whose date became unreadable is not added twice.
+	// Key the unmatched saved events by BadDate, so that a line whose date became unreadable is not
+	// added twice.
 	restored := make(map[key]bool)
 	for k, at := range missing {
 		if at > 0 && len(added) > 0 {

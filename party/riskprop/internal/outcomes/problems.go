@@ -10,25 +10,25 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// problemKind says which part of a labels file a person has to correct.
+// problemKind classifies an error in a labels file.
 type problemKind int
 
 const (
-	badRow problemKind = iota // its fields or quotes, or the file as a whole
+	badRow problemKind = iota // malformed fields or quotes, or an unreadable file
 	longRow
 	badEncoding
-	badValue // an account id, or the name of a column
+	badValue // invalid account ID or column name
 	badDate
 )
 
 // problem is an error in a labels file.
 type problem struct {
 	kind    problemKind
-	place   string // for a log: it quotes no value
+	place   string // location without field values, safe to log
 	message string
 }
 
-// problemsOf returns the first problems of a journal's lines, and then those of its dates.
+// problemsOf returns the first few line errors in j, followed by the first few date errors.
 func problemsOf(j *ledger.Journal) (problems []problem) {
 	for i, err := range slices.Concat(j.BadLines.First, j.BadDates.First) {
 		p := problem{kind: badRow, place: err.Error(), message: err.Error()}

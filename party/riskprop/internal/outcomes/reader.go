@@ -18,7 +18,7 @@ import (
 	"riskprop/party/riskprop/internal/notify"
 )
 
-// Reader follows a bank's labels during one call. Read is safe for concurrent use.
+// Reader tracks changes to a bank's labels during one invocation. Read is safe for concurrent use.
 type Reader struct {
 	Program string // see config.LabelSource
 
@@ -30,12 +30,12 @@ type Reader struct {
 	everyLine bool // see ledger.JournalFormat
 
 	mu     sync.Mutex
-	inputs string // identifies the files from which last was read
+	inputs string // fingerprint of the files behind the last snapshot
 	last   *Snapshot
 }
 
-// NewReader returns the reader of a call for a month. It passes the state of changed labels to
-// watch, unless that is nil. In a dry run it writes no copy.
+// NewReader returns a Reader for an invocation that processes month. If watch is non-nil, it is
+// called when the labels change. With dryRun, the saved copy is not updated.
 func NewReader(c *config.Party, month store.Month, dryRun bool, n *notify.Notifier, watch func(State)) *Reader {
 	return &Reader{config: c, month: month, notifier: n, watch: watch,
 		kept: keptFile{path: c.Store().OutcomesFile(), hooks: n.Hooks, dryRun: dryRun}}
@@ -48,8 +48,8 @@ func (r *Reader) Last() *Snapshot {
 	return r.last
 }
 
-// Read returns the present outcomes. If they have changed, it updates the copy and warns of their
-// problems.
+// Read returns the current outcomes. If they have changed, it updates the saved copy and warns
+// about any problems.
 func (r *Reader) Read() *Snapshot {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -57,7 +57,7 @@ func (r *Reader) Read() *Snapshot {
 		EveryLine: r.everyLine, Program: r.Program}
 	formatFile := filepath.Join(filepath.Dir(source.Path), config.LabelFormatFile)
 	if r.last != nil && fileDigest(source.Path)+fileDigest(formatFile)+r.kept.stamp() == r.inputs {
-		return r.last // without the memory for a second copy of the labels
+		return r.last // unchanged; avoid loading the labels into memory again
 	}
 	labels, format, err := source.Read()
 	inputs := store.Digest(labels.Data)
@@ -75,7 +75,7 @@ func (r *Reader) Read() *Snapshot {
 	if err == nil {
 		journal, err = source.Parse(labels, format)
 	}
-	forgotten, _ := r.config.Forgotten() // the month reports the error
+	forgotten, _ := r.config.Forgotten() // the monthly run reports this error
 	doubtful := err != nil || journal.Err() != nil || journal.DateErr() != nil
 	kept, events := r.kept.read(func(head keptOutcomes) bool {
 		return doubtful || (!journal.HasDates && !head.Undated) || head.Without != digestOf(forgotten)
@@ -112,9 +112,10 @@ func (r *Reader) Read() *Snapshot {
 	return next
 }
 
-// fileDigest is [store.Digest] for a regular file. It returns "" if there is none to open.
+// fileDigest returns the [store.Digest] of a file's content, or "" if the file cannot be opened, is
+// too large or is not regular.
 func fileDigest(path string) string {
-	const limit = 1 << 29 // more than is ever read
+	const limit = 1 << 29 // larger than any accepted labels file
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > limit {
 		return ""
 	}
@@ -124,7 +125,7 @@ func fileDigest(path string) string {
 	}
 	defer file.Close()
 	hash := sha256.New()
-	_, _ = io.Copy(hash, file) // after an error, the digest differs
+	_, _ = io.Copy(hash, file) // a read error just causes a digest mismatch
 	return fmt.Sprintf("%x", hash.Sum(nil))
 }
 
@@ -133,7 +134,7 @@ func fileDigest(path string) string {
 // also the number of reported accounts.
 func (r *Reader) peakBeforeUpgrade() (peak int) {
 	for _, month := range slices.Insert(r.month.History(), 0, r.month) {
-		record, _ := store.ReadRecord(r.config.Store().DataDir(month)) // an error shows when the month is needed
+		record, _ := store.ReadRecord(r.config.Store().DataDir(month)) // errors surface when the month is used
 		if record.Files != "" || peak > 0 {
 			break
 		}
@@ -144,7 +145,7 @@ func (r *Reader) peakBeforeUpgrade() (peak int) {
 	return peak
 }
 
-// AcceptFall makes the present number of reports the one with which later numbers are compared.
+// AcceptFall makes the number of reported accounts in o the new baseline for detecting a drop.
 func (r *Reader) AcceptFall(o *Snapshot) error {
 	if err := r.kept.write(o.Journal.Events, o.listed, o.forgotten); err != nil {
 		return err
@@ -152,12 +153,12 @@ func (r *Reader) AcceptFall(o *Snapshot) error {
 	r.mu.Lock()
 	r.inputs = ""
 	r.mu.Unlock()
-	r.Read() // so that watch learns that nothing is lost any more
+	r.Read() // notifies r.watch that the alarm has cleared
 	return nil
 }
 
-// notifyChange tells the caller about changed outcomes. A label may be free text about a customer,
-// so a log gets only line numbers and counts.
+// notifyChange reports changed outcomes to r.watch and the notifier. Labels may contain free text
+// about customers, so logs receive only line numbers and counts.
 func (r *Reader) notifyChange(o *Snapshot) {
 	if r.watch != nil {
 		r.watch(o.State)

@@ -10,18 +10,18 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Reported is an account with a standing report.
+// Reported is an account with a report that is still in force.
 type Reported struct {
 	ID      string
 	Dates   []ledger.Date // as in [ledger.Labels.Reports]
 	outcome string
 }
 
-// survey is what a journal says without regard to a ledger.
+// scan summarizes a journal independently of any ledger.
 type survey struct {
-	labels    ledger.Labels // only the messages
+	labels    ledger.Labels // diagnostics only; holds no accounts
 	reported  []*Reported
-	forgotten int // accounts that have reports only in forgotten months
+	forgotten int // number of accounts reported only in forgotten months
 }
 
 func newSurvey(j *ledger.Journal, forgotten config.Forgotten) (s survey) {
@@ -47,8 +47,9 @@ func newSurvey(j *ledger.Journal, forgotten config.Forgotten) (s survey) {
 	return s
 }
 
-// trainingDigest hashes the dates and outcomes of sorted accounts as fmt prints two maps.
-// Records of release 0.4.0 have this digest, and another would outdate their months.
+// trainingDigest hashes the dates and outcomes in reported, which must be sorted by ID. The
+// encoding mimics fmt's output for two maps, to match digests stored by release 0.4.0. Changing it
+// would mark those months as outdated.
 func trainingDigest(reported []*Reported) string {
 	hash := sha256.New()
 	fmt.Fprint(hash, "map[")

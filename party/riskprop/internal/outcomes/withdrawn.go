@@ -12,11 +12,12 @@ import (
 	"riskprop/party/ledger"
 )
 
-// maxWithdrawn is the most reports that are named. A larger loss comes from an incomplete export.
+// maxWithdrawn limits how many withdrawn reports are listed. A larger loss indicates an incomplete
+// export.
 const maxWithdrawn = 10_000
 
-// withdrawnBy returns the reports of the last export that a snapshot no longer has. An export
-// withdraws a report by changing or dropping its row, so only the copy can show that.
+// withdrawnBy returns the reports from the previous export that are missing from o. An export
+// withdraws a report by changing or dropping its row, so detecting this requires the saved copy.
 func (f keptFile) withdrawnBy(o *Snapshot) (withdrawn []ledger.Event) {
 	file, err := os.Open(f.path)
 	if err != nil {
@@ -24,7 +25,7 @@ func (f keptFile) withdrawnBy(o *Snapshot) (withdrawn []ledger.Event) {
 	}
 	defer file.Close()
 	old := isForgotten(o.forgotten)
-	// write puts each event on a line. Most are clearances, which are not worth decoding.
+	// The file has one event per line. Most are clearances, which are skipped without decoding.
 	for lines := bufio.NewScanner(file); lines.Scan() && len(withdrawn) < maxWithdrawn; {
 		line := lines.Bytes()
 		start := bytes.Index(line, []byte(`{"id":`))
@@ -39,8 +40,8 @@ func (f keptFile) withdrawnBy(o *Snapshot) (withdrawn []ledger.Event) {
 	return withdrawn
 }
 
-// stands reports whether the account of an earlier report is still reported, for the same month if
-// that report had a date.
+// stillReported reports whether o still has a report for e's account. If e is dated, the month must
+// match too.
 func (o *Snapshot) stands(e ledger.Event) bool {
 	at, found := slices.BinarySearchFunc(o.Reported, ledger.NormalizeID(e.ID), func(r *Reported, id string) int {
 		return strings.Compare(r.ID, id)
@@ -49,8 +50,8 @@ func (o *Snapshot) stands(e ledger.Event) bool {
 	return found && (!e.Dated() || slices.ContainsFunc(o.Reported[at].Dates, sameMonth))
 }
 
-// describeWithdrawn returns a warning for each report. Unless they are detailed, these give a line
-// that the account still has in place of its id, and only count the accounts that have none.
+// describeWithdrawn returns warnings about withdrawn reports. Unless detailed is set, accounts are
+// identified by line number instead of ID, and accounts no longer in the file are only counted.
 func describeWithdrawn(j *ledger.Journal, withdrawn []ledger.Event, detailed bool) (warnings []string) {
 	lines := make(map[string]int)
 	for _, e := range withdrawn {

@@ -9,13 +9,13 @@ import (
 	"riskprop/party/internal/store"
 )
 
-// Adopt merges a bank's watermarks and records of runs from the folder dir into its state folder.
-// That can only tighten the guards. The originals stay, since another process may rely on them. An
-// unreadable original is an error only if it guards the session s.
+// Adopt merges a bank's watermarks and run records from dir into its state folder, which can only
+// make the checks stricter. The originals are kept, since another process may rely on them. An
+// unreadable original is an error only if it applies to session s.
 func Adopt(c *config.Party, s *config.Session, dir string) error {
 	old := store.Bank{Name: c.Name, State: dir}
 	marks, err := old.Watermarks()
-	if errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) { // another user's, or deleted
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) { // dir is another user's or was deleted
 		return nil
 	}
 	if err != nil {
@@ -32,12 +32,12 @@ func Adopt(c *config.Party, s *config.Session, dir string) error {
 			return err
 		}
 	}
-	manifest, _ := s.Propagation() // a key generation covers nothing
+	manifest, _ := s.Propagation() // Covers is empty for a key generation
 	return adoptAllRuns(c.Store(), old, manifest.Covers)
 }
 
-// adoptAllRuns calls adoptRuns for each value of covers in old. Unreadable records are an error
-// only for the value current.
+// adoptAllRuns calls adoptRuns for each period recorded in old. Unreadable records are an error
+// only for the current period.
 func adoptAllRuns(bank, old store.Bank, current string) error {
 	covered := map[string]bool{current: true}
 	paths, err := old.SentFiles()
@@ -63,8 +63,8 @@ func adoptAllRuns(bank, old store.Bank, current string) error {
 	return nil
 }
 
-// adoptWatermark copies a watermark, unless the bank's own is as far ahead. One that is damaged or
-// names another log also stays, because it stops the session.
+// adoptWatermark copies mark if the bank's own watermark is missing or at an earlier round. A
+// watermark that is damaged or names another log is kept, so that it still blocks the session.
 func adoptWatermark(bank store.Bank, mark store.Watermark) error {
 	own, err := bank.Watermark(mark.Kind, mark.Session).Read()
 	behind := err == nil && own.Log == mark.Log && own.Round < mark.Round
@@ -75,7 +75,7 @@ func adoptWatermark(bank store.Bank, mark store.Watermark) error {
 	return mark.Write()
 }
 
-// adoptRuns records those of the runs that the bank has no record of.
+// adoptRuns creates a record for each of runs that bank has not yet recorded.
 func adoptRuns(bank store.Bank, covers string, runs []store.Sent) error {
 	if len(runs) == 0 {
 		return nil
@@ -97,7 +97,8 @@ func adoptRuns(bank store.Bank, covers string, runs []store.Sent) error {
 				break
 			}
 		}
-		if err := run.Create(next); err != nil && !errors.Is(err, fs.ErrExist) { // another process was faster
+		// ErrExist means that another process created the record first, so retry.
+		if err := run.Create(next); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
 		}
 	}

@@ -1,12 +1,12 @@
-// Package sent remembers what a member has sent, so that a restart, a second process or a restored
-// log cannot make it reveal more than it has agreed to.
+// Package sent records what a member has sent, so that a restart, a second process or a restored
+// log cannot make it reveal more than it agreed to.
 //
 //   - [History] lists the runs in which the bank has sent scores for the same data.
 //   - [Limit] applies max_runs to a session, from that history and from the log.
 //   - [Watermark] detects that a session's log was replaced or rolled back.
 //
-// The gate in party/riskprop consults them before a record leaves. Package store has the formats of
-// their files.
+// The scoreGate in party/riskprop checks them before publishing a record. Package store defines
+// their file formats.
 package sent
 
 import (
@@ -24,7 +24,8 @@ import (
 // Run is a run in which a bank has sent scores.
 type Run store.Sent
 
-// MayBe reports whether two runs may be the same one. An unknown log or transcript matches any.
+// MayBe reports whether s and other could be the same run. An empty Log or Transcript acts as a
+// wildcard.
 func (s Run) MayBe(other Run) bool {
 	fits := func(a, b string) bool { return a == b || a == "" || b == "" }
 	return s.Session == other.Session && fits(s.Log, other.Log) && fits(s.Transcript, other.Transcript)
@@ -51,7 +52,7 @@ func (h History) Sessions() (sessions []string) {
 	return sessions
 }
 
-// inheritedLimit returns the limit of the last run that had one, or 0.
+// inheritedLimit returns the most recent non-zero MaxRuns in h, or 0.
 func (h History) inheritedLimit() (limit int) {
 	for _, s := range h.Runs {
 		limit = cmp.Or(s.MaxRuns, limit)
@@ -59,11 +60,11 @@ func (h History) inheritedLimit() (limit int) {
 	return limit
 }
 
-// History is what a bank knows of its runs that cover the same data.
+// History lists a bank's known runs that cover the same data.
 type History struct {
 	Runs     []Run
-	Recorded int    // Runs[:Recorded] have a record; the others are known from results or the log
-	Next     string // path of the next record
+	Recorded int    // Runs[:Recorded] have a record file; the rest come from results or the log
+	Next     string // path of the next record file
 }
 
 // ReadHistory returns the union of a bank's records, its stored results and the runs on the log.
@@ -71,8 +72,8 @@ func ReadHistory(c *config.Party, covers string, logged []Run) (History, error) 
 	if covers == "" {
 		return History{}, nil
 	}
-	// Results come first. Another process writes its record before its result, so in this order no
-	// result is seen without its record.
+	// Read results before records. A concurrent process writes its record first, so this order
+	// never sees a new result without its record.
 	stored, unlisted := storedRuns(c, covers)
 	records, next, err := c.Store().SentRecords(covers)
 	if err := cmp.Or(unlisted, err); err != nil {
@@ -90,9 +91,9 @@ func ReadHistory(c *config.Party, covers string, logged []Run) (History, error) 
 	return h, nil
 }
 
-// RecordNext creates the record of the first run that has none. If all have one, it records the
-// caller's own run. It is no error if another process takes the number first: the caller reads the
-// history again in any case.
+// RecordNext creates a record for the first unrecorded run in h, or for own if all are recorded. It
+// returns nil if another process creates the file first, since the caller rereads the history
+// anyway.
 func (h History) RecordNext(own Run) error {
 	s := own
 	if h.Recorded < len(h.Runs) {
@@ -106,7 +107,8 @@ func (h History) RecordNext(own Run) error {
 	return err
 }
 
-// storedRuns returns the runs of which a bank has readable results, oldest first.
+// storedRuns returns the joint runs for the period covers whose stored results are readable, oldest
+// first.
 func storedRuns(c *config.Party, covers string) (runs []Run, err error) {
 	stored, err := store.RunHeaders(c.Scores)
 	stored = slices.DeleteFunc(stored, func(run store.Run) bool {

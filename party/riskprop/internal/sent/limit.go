@@ -15,11 +15,11 @@ import (
 	"riskprop/schema"
 )
 
-// Limit applies max_runs to one session of a member. It reads the bank's files and the log afresh
-// for every question, since other processes of the bank may be running sessions too.
+// Limit applies max_runs to one session of a member. It does not cache the bank's files or the log,
+// since the bank's other processes may be running sessions too.
 type Limit struct {
 	Config     *config.Party
-	Consortium *config.Consortium // of the session
+	Consortium *config.Consortium // the session's consortium
 	Session    *config.Session
 
 	// HasPassed reports whether the deadline of another session has passed.
@@ -28,10 +28,12 @@ type Limit struct {
 
 func (l Limit) roster() *schema.Roster { return l.Consortium.Roster() }
 
-// CheckEarly returns an error if this member has sent scores in max_runs other sessions that cover
-// the same data, or still can. Every session gives other sums of the same scores, with fresh noise,
-// and what was sent in one can be opened in another. A session goes on if it has sent scores
-// itself, or has ended. This check only saves work: the gate enforces the limit.
+// CheckEarly returns an error if this member has sent, or can still send, scores in max_runs other
+// sessions that cover the same data. Each session reveals different sums of the same scores, with
+// fresh noise, and data sent in one can be decrypted in another.
+//
+// A session that has already sent scores or been aborted passes the check. CheckEarly only avoids
+// wasted work; the scoreGate in party/riskprop enforces the limit.
 func (l Limit) CheckEarly(ctx context.Context, log bus.Log, manifest schema.PropagateManifest) error {
 	logged, err := l.readLog(ctx, log)
 	if err != nil || logged.own.aborted {
@@ -63,10 +65,10 @@ func (l Limit) CheckEarly(ctx context.Context, log bus.Log, manifest schema.Prop
 	return refusal
 }
 
-// OwnRun describes the session's run. It lacks the transcript, which only the running session
-// knows.
+// OwnRun returns the Run for l.Session. Its Transcript is empty, since only the running session
+// knows it.
 func (l Limit) OwnRun() Run {
-	m, _ := l.Session.Propagation() // a key generation covers nothing
+	m, _ := l.Session.Propagation() // Covers is empty for a key generation
 	return Run{Covers: m.Covers, Session: l.Session.ID, Log: l.Config.Log, MaxRuns: int(m.MaxRuns)}
 }
 
@@ -78,18 +80,20 @@ func (l Limit) invitation() *config.Invitation {
 	return cmp.Or(l.Config.Invitation, l.Consortium.Invitation)
 }
 
-// MaxRuns returns the session's max_runs, or else that of earlier runs, or else the invitation's.
+// MaxRuns returns the session's max_runs. If that is unset, it falls back to the limit of earlier
+// runs, then to the invitation's.
 func (l Limit) MaxRuns(earlier History) int {
 	own := l.OwnRun()
 	limit := cmp.Or(own.MaxRuns, earlier.inheritedLimit())
 	if v := l.invitation(); v != nil && limit == 0 {
-		terms, _ := v.Terms(own.Covers) // a month that is out of range has none
+		terms, _ := v.Terms(own.Covers) // an out-of-range month has no terms
 		return terms.MaxRuns
 	}
 	return limit
 }
 
-// Check returns an error if a limit allows no run after the earlier ones.
+// Check returns an error if the number of earlier sessions has reached limit. A limit of 0 means
+// unlimited.
 func (l Limit) Check(earlier []string, limit int) error {
 	if limit == 0 || len(earlier) < limit {
 		return nil

@@ -15,28 +15,29 @@ import (
 	"riskprop/schema"
 )
 
-// progress is how far a propagation has come, by the heads on the log.
+// progress is the state of a propagation according to the heads on the log.
 type progress struct {
-	begun   bool // by this member
-	round   int  // the last in which this member has listed parts
-	aborted bool // by anybody
+	begun   bool // whether this member has started the session
+	round   int  // last round in which this member's head lists parts
+	aborted bool // whether any member has aborted
 }
 
-// runsOnLog is what the log shows of a member's sessions that cover the same data.
+// runsOnLog describes a member's logged sessions that cover the same data.
 type runsOnLog struct {
-	own  progress // of this session
-	sent []Run    // other sessions in which it has sent scores
-	open []string // other sessions of this roster in which it still can
+	own  progress // progress of the current session
+	sent []Run    // other sessions in which the member has sent scores
+	open []string // other sessions with this roster in which the member can still send scores
 }
 
-// LoggedRuns returns the other runs on the same data in which the log shows scores of this member.
+// LoggedRuns returns the other runs on the same data in which, according to log, this member sent
+// scores. It returns none if no limit applies.
 func (l Limit) LoggedRuns(ctx context.Context, log bus.Log) ([]Run, error) {
 	found, err := l.readLog(ctx, log)
 	return found.sent, err
 }
 
-// readLog finds the member's sessions that cover the same data. If no limit can apply, it lists
-// none, which saves replaying them.
+// readLog finds the member's sessions that cover the same data. If no limit applies, it omits the
+// other sessions to avoid replaying them.
 func (l Limit) readLog(ctx context.Context, log bus.Log) (found runsOnLog, err error) {
 	covers := l.OwnRun().Covers
 	local, err := ReadHistory(l.Config, covers, nil)
@@ -83,7 +84,8 @@ func (l Limit) readLog(ctx context.Context, log bus.Log) (found runsOnLog, err e
 	return found, nil
 }
 
-// latestConsortium returns the latest consortium, with the former ones and the invitation.
+// latestConsortium returns the invitation's latest consortium, with Former and Invitation set, or
+// l.Consortium if there is no invitation.
 func (l Limit) latestConsortium() *config.Consortium {
 	v := l.Config.Invitation
 	if v == nil {
@@ -105,7 +107,8 @@ func (l Limit) knownRosters() []*schema.Roster {
 	return rosters
 }
 
-// readProgress returns the other propagations that this member has begun, and the progress of all.
+// readProgress returns the IDs of the other propagations that this member has started, and the
+// progress of every propagation, by ID.
 func (l Limit) readProgress(ctx context.Context, log bus.Log) ([]string, map[string]progress, error) {
 	var others []string
 	sessions := make(map[string]progress)
@@ -130,8 +133,9 @@ func (l Limit) readProgress(ctx context.Context, log bus.Log) ([]string, map[str
 	return others, sessions, err
 }
 
-// signedSession returns a propagation as this member has signed it, with its present or former
-// keys. It has the roster of that session if the party knows it, and otherwise the present one.
+// signedSession returns the description of propagation id that this member signed with its current
+// or former keys. The result carries that session's roster if known, and the current roster
+// otherwise.
 func (l Limit) signedSession(ctx context.Context, log bus.Log, id string) (s *session.Description, err error) {
 	rosters := l.knownRosters()
 	for _, roster := range rosters {
@@ -149,7 +153,7 @@ func (l Limit) signedSession(ctx context.Context, log bus.Log, id string) (s *se
 	if i >= 0 || s.Propagate.Covers != l.OwnRun().Covers {
 		return s, nil
 	}
-	subset, err := client.ConsortiumOf(ctx, log, l.latestConsortium(), id) // of an attempt without some banks
+	subset, err := client.ConsortiumOf(ctx, log, l.latestConsortium(), id) // the attempt may have omitted some banks
 	if err != nil {
 		return nil, err
 	}
@@ -168,8 +172,9 @@ func (l Limit) sentScores(ctx context.Context, log bus.Log, s *session.Descripti
 	return l.HasParts(ctx, log, s.Session, first)
 }
 
-// HasParts reports whether this member has begun to write to a member in a round. Parts precede
-// their head, and their recipient can open them without it.
+// HasParts reports whether this member has published a part addressed to any member in round.
+// Checking heads is not enough: parts are published first, and the recipient can decrypt them
+// without the head.
 func (l Limit) HasParts(ctx context.Context, log bus.Log, s party.Session, round int) (bool, error) {
 	for _, name := range s.Roster.Names() {
 		part := schema.Slot{Session: s.ID, Proto: s.Proto, Round: round, To: name, From: l.Config.Name}

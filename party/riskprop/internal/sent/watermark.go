@@ -17,36 +17,37 @@ import (
 	"riskprop/schema"
 )
 
-// Watermark detects that a session was begun on another log, or that a key generation was rolled
-// back. A propagation of version 3 counts as a key generation up to its first output. The caller
+// Watermark detects that a session was started on another log, or that a key generation was rolled
+// back. A version 3 propagation is treated as a key generation up to its first output. The caller
 // must read through [Watermark.Tail], and call [Watermark.Advance] before each write.
 //
-// What a member signs in a session also counts on another log that has a session of the same name.
-// And if a party repeated rounds of a key generation with the same secrets, another member could
-// change its messages in one of the two runs, and compute the key from the difference. So the party
-// keeps a small file beside its identity. It holds the name of the log, and for a key generation
-// the number of the last round in which the party has written, and the transcript before that
-// round. The file is on the disk before anything of the round is on the log. A party without the
-// file takes the log as it is.
+// A member's signatures are also valid on any other log with a session of the same name. Moreover,
+// if a party repeated key generation rounds with the same secrets, another member could vary its
+// messages between the two runs and compute the key from the difference.
+//
+// The party therefore keeps a small file next to its identity. The file holds the log's name and,
+// for a key generation, the last round in which the party wrote and the transcript before that
+// round. It reaches the disk before the party publishes anything in that round. Without the file,
+// the party trusts the log.
 type Watermark struct {
 	log      bus.Log // not embedded: its Append would bypass the watermark
 	member   *client.Client
 	session  *config.Session
 	patience time.Duration
 	file     store.Watermark
-	before   position // in the file when the party was started
-	last     position // in the file now
+	before   position // position stored when the watermark was opened
+	last     position // latest position reached, initially the stored one
 }
 
-// position is a round and the transcript before it. In a propagation before version 3 both are
-// zero.
+// position is a round number and the transcript hash before that round. Both are zero for
+// propagations older than version 3.
 type position struct {
-	round      int // -1: none
+	round      int // -1 if there is no watermark file
 	transcript [32]byte
 }
 
-// OpenWatermark reads the watermark of a member's session. Tail waits for a log that seems rolled
-// back for as long as patience says, or for a minute if that is 0.
+// OpenWatermark reads member's watermark for session s. timeout limits how long Tail waits for a
+// log that appears rolled back; 0 means one minute.
 func OpenWatermark(member *client.Client, s *config.Session, log bus.Log, patience time.Duration) (*Watermark, error) {
 	w := &Watermark{log: log, member: member, session: s, patience: cmp.Or(patience, rollbackPatience),
 		file: member.Config.Store().Watermark(s.Kind, s.ID)}
@@ -56,25 +57,25 @@ func OpenWatermark(member *client.Client, s *config.Session, log bus.Log, patien
 	return w, err
 }
 
-// StartRound returns the round that the file had when it was opened, or -1 if there was no file.
+// StartRound returns the round stored in the file when it was opened, or -1 if there was no file.
 func (w *Watermark) StartRound() int { return w.before.round }
 
-// rollbackPatience is how long the log may seem to be rolled back when a party begins to read it,
-// and rollbackPause is the time between two reads. A server that has just come back may not have
-// the end of the log yet.
+// rollbackTimeout is the default time to wait for a log that appears rolled back, and rollbackPause
+// is the delay between reads. A server that has just restarted may not have the latest records yet.
 const (
 	rollbackPatience = time.Minute
 	rollbackPause    = 500 * time.Millisecond
 )
 
-// errShortLog ends a Tail that finds the log shorter than the party has seen it.
+// errShortLog makes Tail retry when the log is missing heads that the party saw earlier.
 var errShortLog = errors.New("the log ends too early")
 
-// Tail reads the log, but delays caughtUp while a head is missing that the party must have seen. If
-// the file records round n, the party has seen every member's head of round n-1.
+// Tail reads the log, but delays calling caughtUp until previously seen heads are present or the
+// timeout expires. If the file records round n, the party has seen every member's head for round
+// n-1.
 func (w *Watermark) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error) error {
-	senders := make(map[string]bool) // of heads in that round
+	senders := make(map[string]bool) // members with a head in the round before the watermark
 	for begun, warned := time.Now(), false; ; warned = true {
 		err := w.log.Tail(ctx, after, filter, func(r bus.Record) error {
 			after = r.Seq
@@ -104,15 +105,15 @@ func (w *Watermark) Tail(ctx context.Context, after uint64, filter string,
 	}
 }
 
-// describeGap says that the log ends before the round in the file.
+// describeGap returns the message for a log that ends before the watermark's round.
 func (w *Watermark) describeGap() string {
 	return fmt.Sprintf("the log ends before round %d, which this party already reached (see %s), "+
 		"so it may have been rolled back",
 		w.before.round, w.file.Path)
 }
 
-// CheckWatermark returns an error if a party that started now would find another log, or would have
-// to wait for one that seems rolled back.
+// CheckWatermark returns an error if s was started on a different log, or if log appears to have
+// been rolled back.
 func CheckWatermark(ctx context.Context, member *client.Client, s *config.Session, log bus.Log) error {
 	w, err := OpenWatermark(member, s, log, 0)
 	if err != nil || w.before.round <= 0 {
@@ -130,8 +131,8 @@ func CheckWatermark(ctx context.Context, member *client.Client, s *config.Sessio
 	return nil
 }
 
-// rollbackError says that the log is not the one to which the party wrote. It counts as a split
-// log, which members see differently.
+// rollbackError indicates that the log differs from the one the party wrote to. It is treated as a
+// split log, meaning that members see different records.
 type rollbackError string
 
 func (e rollbackError) Error() string { return string(e) }
@@ -139,14 +140,15 @@ func (e rollbackError) Error() string { return string(e) }
 // Is reports whether target is party.ErrSplit.
 func (rollbackError) Is(target error) bool { return target == party.ErrSplit }
 
-// Advance compares the machine's position with the file, and writes it there if it is a new one.
+// Advance saves m's position to the file if m has reached a new round. It returns an error if the
+// position reveals a rollback.
 func (w *Watermark) Advance(m *party.Machine) error {
 	var now position
 	switch {
 	case m.Session().Proto == schema.Propagate && !schema.VersionFeatures(w.session.Version).OwnKey:
 	case !m.Majority() || m.Name() == "open" || m.Name() == "release":
 		now.round, now.transcript = m.Position()
-	case w.last.round >= 0: // later majority rounds only vote on what the first one fixed
+	case w.last.round >= 0: // later majority rounds only vote on the first one's outcome
 		return nil
 	}
 	if now.round < w.before.round || (now.round == w.before.round && now.transcript != w.before.transcript) {
@@ -159,7 +161,7 @@ func (w *Watermark) Advance(m *party.Machine) error {
 	if now.round <= w.last.round {
 		return nil
 	}
-	stored, err := w.read() // another copy of the party may be ahead
+	stored, err := w.read() // another process for this party may be ahead
 	if err != nil {
 		return err
 	}
@@ -174,7 +176,7 @@ func (w *Watermark) Advance(m *party.Machine) error {
 	return nil
 }
 
-// ErrOtherLog is wrapped by the error about a session that was begun on another log.
+// ErrOtherLog is wrapped in the error returned when a session was started on another log.
 var ErrOtherLog = errors.New("resume on the original log, or use a new session id")
 
 // read returns the position in the file. It returns an error if the session was begun on another

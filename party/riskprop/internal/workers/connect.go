@@ -1,9 +1,9 @@
 // Package workers carries jobs between a party and its workers, by request and reply over a NATS
 // server inside the bank. The workers are a queue group, so the server distributes the jobs.
 //
-// A worker confirms a job with an empty reply at once, and again every second until it sends the
-// answer. So the party needs no estimate of how long a job takes: it repeats one about which it
-// hears nothing.
+// A worker acknowledges a job with an empty reply immediately, and again every second until it
+// sends the answer. The party therefore need not estimate how long a job takes: it retries the job
+// if the replies stop.
 package workers
 
 import (
@@ -26,19 +26,20 @@ import (
 
 const (
 	service    = "riskprop-worker"
-	subject    = "riskprop.jobs.v1" // a new format of jobs gets a new subject
+	subject    = "riskprop.jobs.v1" // must change when the job format does
 	queueGroup = "workers"
-	nameHeader = "Riskprop-Worker" // in every reply
+	nameHeader = "Riskprop-Worker" // header that names the worker in every reply
 	serverName = "riskprop-workers"
 
-	headerRoom = 1 << 10 // of max_payload
-	largestJob = 4 << 20 // larger ones would save little
+	headerRoom = 1 << 10 // bytes of max_payload reserved for headers
+	largestJob = 4 << 20 // bytes; larger jobs would save little overhead
 
 	heartbeat = time.Second
-	silence   = 4 * time.Second // after which a worker or a server counts as gone
+	silence   = 4 * time.Second // how long to wait for an unresponsive worker or server
 )
 
-// ErrRefused is wrapped if a server is not one for workers.
+// ErrRefused is wrapped in the error for a server that does not appear to be a dedicated workers'
+// server.
 var ErrRefused = errors.New("jobs reveal the bank's data, so they must use the bank's own server for workers, " +
 	"never the consortium's: see riskprop worker-config")
 
@@ -48,19 +49,20 @@ var (
 
 	errExpired = errors.New("renew the certificate with riskprop worker-config, or correct this machine's clock")
 
-	// A service keeps the files with which it was started.
+	// The message advises a restart because a service keeps the files it was started with.
 	errUnverified = errors.New("use this server's ca.pem and a host name that its certificate covers; " +
 		"after a renewal, restart the party and the workers with the new files")
 )
 
-// conn is a connection to a server that has been checked. It does not reconnect, since an address
-// may lead to another server the next time.
+// conn is a connection to a verified workers' server. It does not reconnect, since the same address
+// may lead to a different server next time.
 type conn struct {
 	*nats.Conn
 	closed chan struct{}
 }
 
-// dial connects to the first server that can be reached. It reads the files again.
+// dial connects to the first usable server in w.Servers. It rereads the credentials and CA files on
+// every call.
 func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
 	if err := w.Validate(); err != nil {
 		return nil, err
@@ -103,7 +105,8 @@ func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
 	return nil, errors.Join(errs...)
 }
 
-// check refuses a server by what it says of itself, whatever its address.
+// check verifies that the server's advertised name and settings suit a workers' server. The address
+// is not considered.
 func (c *conn) check() error {
 	if err := c.FlushTimeout(silence); err != nil { // the account's max_payload arrives after the login
 		return err
@@ -123,7 +126,7 @@ func (c *conn) check() error {
 	return nil
 }
 
-// denied returns an error if the server has denied something to a party.
+// denied returns an error if the connection's last error was a permission violation.
 func (c *conn) denied() error {
 	if err := c.LastError(); errors.Is(err, nats.ErrPermissionViolation) {
 		return fmt.Errorf("%w: use the party's credentials, not a worker's", err)
@@ -131,15 +134,15 @@ func (c *conn) denied() error {
 	return nil
 }
 
-// limit returns the largest size of a job or an answer.
+// limit returns the maximum size of a job or answer, in bytes.
 func (c *conn) limit() int { return int(min(c.MaxPayload(), largestJob)) - headerRoom }
 
-// explain adds the remedy to an error of the client library.
+// explain adds a suggested remedy to known NATS client errors.
 func explain(err error) error {
 	_, unverified := errors.AsType[*tls.CertificateVerificationError](err)
 	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
 	switch {
-	case ok && invalid.Reason == x509.Expired: // or not yet valid
+	case ok && invalid.Reason == x509.Expired: // also covers certificates that are not yet valid
 		return fmt.Errorf("%w: %w", err, errExpired)
 	case unverified:
 		return fmt.Errorf("%w: %w", err, errUnverified)
@@ -152,13 +155,13 @@ func explain(err error) error {
 	return err
 }
 
-// unreachable reports whether an error of dial may pass when a server comes up.
+// isUnreachable reports whether a dial error may resolve itself once the server is up.
 func unreachable(err error) bool {
 	_, network := errors.AsType[*net.OpError](err)
 	return network || errors.Is(err, errNoAnswer) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, io.EOF)
 }
 
-// trouble returns the kind of an error of the connection, so that each is reported once.
+// errorKind classifies a connection error, so that callers can suppress repeated warnings.
 func trouble(err error) string {
 	switch {
 	case errors.Is(err, errLost), unreachable(err):
@@ -171,7 +174,7 @@ func trouble(err error) string {
 	return "unusable"
 }
 
-// sleep reports whether ctx has outlasted a pause.
+// sleep waits for pause to elapse. It returns false if ctx is done first.
 func sleep(ctx context.Context, pause time.Duration) bool {
 	select {
 	case <-ctx.Done():

@@ -14,7 +14,8 @@ import (
 	"riskprop/party/internal/job"
 )
 
-// Find returns the names of the workers that are there, and has one of them compute a small job.
+// Find returns the names of the available workers, and checks that one of them can compute a test
+// job.
 func Find(ctx context.Context, c config.Workers, name string, hooks client.Hooks) ([]string, error) {
 	nc, err := dial(c, name, hooks)
 	if err != nil {

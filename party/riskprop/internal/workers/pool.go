@@ -25,7 +25,7 @@ import (
 
 const (
 	defaultJobs = 32
-	attempts    = 4 // at workers, before the party computes a job itself
+	attempts    = 4 // remote attempts before a job is computed locally
 )
 
 // Stats counts the jobs of a party.
@@ -37,35 +37,35 @@ type Stats struct {
 // Pool is a party's [job.Runner].
 type Pool struct {
 	client.Hooks
-	silence time.Duration // how long it waits for any reply about a job
-	longest time.Duration // and for the answer of a worker that keeps confirming the job
+	silence time.Duration // timeout for each reply to a job
+	longest time.Duration // time limit for a job that the worker keeps acknowledging
 
 	ctx      context.Context
 	stop     context.CancelFunc
 	dialing  sync.WaitGroup
 	computer job.Computer
-	buffers  chan []byte   // one for each job that may be under way
-	cores    chan struct{} // a token for each job that is being computed here
+	buffers  chan []byte   // free encoding buffers; limits the jobs in flight
+	cores    chan struct{} // semaphore limiting concurrent local jobs
 
 	mu    sync.Mutex
 	nc    *conn // the last connection; may be nil or closed
 	stats Stats
-	used  map[string]int       // by worker: its answers that were used
-	wrong map[string]bool      // by worker
-	slow  map[string]time.Time // by worker: until when its jobs are repeated at once
-	heard time.Time            // last reply of a worker that is neither
-	alone bool                 // no worker is of use, so jobs are computed here
+	used  map[string]int       // number of accepted answers, by worker
+	wrong map[string]bool      // workers that returned a wrong answer
+	slow  map[string]time.Time // when each slow worker's replies are accepted again
+	heard time.Time            // time of the last accepted reply
+	alone bool                 // no worker is usable, so jobs are computed locally
 }
 
-// Start returns a pool that keeps connecting to the workers' server. When ctx ends, it computes
-// all jobs itself. The caller closes it.
+// Start returns a pool that connects to the workers' server and reconnects as needed. Once ctx is
+// done, jobs are computed locally. The caller must close the pool.
 func Start(ctx context.Context, c config.Workers, name string, hooks client.Hooks) *Pool {
 	p := newPool(ctx, c.Jobs, hooks)
 	p.connect(c, name)
 	return p
 }
 
-// connect returns after the first attempt, and goes on in the background.
+// connect dials once, then maintains the connection in the background.
 func (p *Pool) connect(c config.Workers, name string) {
 	nc, err := dial(c, name, p.Hooks)
 	p.nc = nc
@@ -100,8 +100,8 @@ func newPool(ctx context.Context, jobs int, hooks client.Hooks) *Pool {
 	return p
 }
 
-// use offers a connection to the jobs until it is lost or the pool ends. While the party is alone,
-// it looks for workers with test jobs.
+// use makes nc the pool's connection and blocks until nc or the pool is closed. While no worker is
+// usable, it probes for one with test jobs.
 func (p *Pool) use(nc *conn) {
 	defer context.AfterFunc(p.ctx, nc.Close)()
 	p.locked(func() { p.nc = nc })
@@ -111,7 +111,7 @@ func (p *Pool) use(nc *conn) {
 			return
 		case <-time.After(heartbeat):
 			if p.available() == nil {
-				_, _, _ = p.ask(nc, job.Probe()) // a worker's confirmation is all that matters
+				_, _, _ = p.ask(nc, job.Probe()) // a worker's acknowledgement clears p.localOnly
 			}
 		}
 	}
@@ -146,7 +146,7 @@ func (p *Pool) Limit() int {
 	var nc *conn
 	p.locked(func() { nc = p.nc })
 	if nc == nil {
-		return job.MinLimit // fits whichever server comes
+		return job.MinLimit // small enough for any accepted server
 	}
 	return max(job.MinLimit, nc.limit())
 }
@@ -167,7 +167,7 @@ func (p *Pool) Run(n int, encode func(i int, buffer []byte) []byte) []*modular.V
 	return results
 }
 
-// run has a job computed, at last here.
+// run computes a job on a worker if possible, and locally otherwise.
 func (p *Pool) run(data []byte) *modular.Vector {
 	for failures := 0; ; {
 		if nc := p.available(); nc != nil && failures < attempts {
@@ -187,7 +187,7 @@ func (p *Pool) run(data []byte) *modular.Vector {
 			defer func() { <-p.cores }()
 			results, err := p.computer.Compute(data)
 			if err != nil {
-				panic("workers: " + err.Error()) // this party has encoded it
+				panic("workers: " + err.Error()) // a bug, since this party encoded the job
 			}
 			p.locked(func() { p.stats.Local++ })
 			return results
@@ -196,7 +196,7 @@ func (p *Pool) run(data []byte) *modular.Vector {
 	}
 }
 
-// available returns the connection, or nil if jobs are to be computed here for now.
+// available returns the connection, or nil if jobs must currently be computed locally.
 func (p *Pool) available() (nc *conn) {
 	p.locked(func() {
 		if p.ctx.Err() == nil && !p.alone {
@@ -209,7 +209,8 @@ func (p *Pool) available() (nc *conn) {
 	return nc
 }
 
-// failed counts a job's failure, and does without the workers if none of them seems to be of use.
+// recordFailure records a failed attempt, and switches to local computation if no worker appears
+// usable.
 func (p *Pool) failed(err error, failures int) {
 	p.Logger.Debug().Err(err).Int("failures", failures).Msg("retrying job")
 	warn := false
@@ -231,11 +232,11 @@ func (p *Pool) failed(err error, failures int) {
 // ask sends a job to the queue group. It returns the results if they pass the checks, and the name
 // of the worker.
 func (p *Pool) ask(nc *conn, data []byte) (results *modular.Vector, name string, err error) {
-	replies, err := nc.SubscribeSync(nc.NewInbox()) // so that a late answer to another attempt is dropped
+	replies, err := nc.SubscribeSync(nc.NewInbox()) // a fresh inbox excludes late answers to earlier attempts
 	if err != nil {
 		return nil, "", err
 	}
-	defer replies.Unsubscribe() // fails only with the connection
+	defer replies.Unsubscribe() // fails only if the connection is broken
 	if err := nc.PublishRequest(subject, replies.Subject, data); err != nil {
 		nc.Close() // a write has failed, or max_payload has shrunk
 		return nil, "", err
@@ -266,7 +267,8 @@ func (p *Pool) ask(nc *conn, data []byte) (results *modular.Vector, name string,
 	}
 }
 
-// heardFrom notes a reply about a job of some age, or says why it is of no use.
+// recordReply records a worker's reply to a job that has been running for age. It returns an error
+// if the worker is too slow or has returned a wrong result.
 func (p *Pool) heardFrom(name string, age time.Duration) (err error) {
 	back := false
 	p.locked(func() {
@@ -290,7 +292,7 @@ func (p *Pool) heardFrom(name string, age time.Duration) (err error) {
 	return err
 }
 
-// distrust names a worker whose answer is wrong.
+// distrust marks a worker as having returned a wrong answer, and warns once per worker.
 func (p *Pool) distrust(name string, err error) {
 	var known bool
 	var used int
@@ -305,11 +307,11 @@ func (p *Pool) distrust(name string, err error) {
 	}
 }
 
-// unpredictable returns a number below n.
+// randomIndex returns a cryptographically random integer in [0, n).
 func unpredictable(n int) int {
 	i, _ := rand.Int(rand.Reader, big.NewInt(int64(n))) // never fails
 	return int(i.Int64())
 }
 
-// printable returns a text from a worker, fit for the log.
+// printable truncates and sanitizes text from a worker for logging.
 func printable(text string) string { return human.Printable(fmt.Sprintf("%.128s", text)) }

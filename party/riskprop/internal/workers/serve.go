@@ -20,7 +20,7 @@ import (
 	"riskprop/party/parallel"
 )
 
-// maxQueued bounds the jobs that a worker holds, and so its memory.
+// maxQueued limits a worker's unfinished jobs, to bound its memory use.
 const maxQueued = 256
 
 // worker computes jobs.
@@ -28,12 +28,13 @@ type worker struct {
 	client.Hooks
 	name    string
 	compute func(job []byte) (answer []byte, err error)
-	cores   chan struct{} // a token for each job that is being computed
+	cores   chan struct{} // semaphore limiting concurrent computations
 	done    atomic.Int64
 }
 
-// Serve computes jobs until ctx ends, which is not an error. It waits for a server that is away,
-// and gives up on one that it must not use or whose files are wrong from the start.
+// Serve computes jobs until ctx is done, then returns nil. It retries while the server is
+// unreachable. It fails on [ErrRefused], or if the configuration proves invalid before the first
+// successful connection.
 func Serve(ctx context.Context, c config.Workers, hooks client.Hooks) error {
 	host, _ := os.Hostname()
 	name := fmt.Sprintf("%.64s/%d/%.6s", host, os.Getpid(), rand.Text()) // containers can share host and pid
@@ -67,8 +68,8 @@ func (w *worker) run(ctx context.Context, c config.Workers) error {
 	}
 }
 
-// serve computes the jobs of one connection, and closes it. When ctx ends, it finishes the jobs
-// that it has begun and hands the others back.
+// serve computes jobs received on nc, and closes nc on return. When ctx is done, it finishes
+// running jobs and rejects queued ones.
 func (w *worker) serve(ctx context.Context, nc *conn) error {
 	defer nc.Close()
 	ctx, cancel := context.WithCancel(ctx)
@@ -93,7 +94,7 @@ func (w *worker) serve(ctx context.Context, nc *conn) error {
 	if err != nil {
 		return err
 	}
-	defer s.Stop() // fails only with the connection
+	defer s.Stop() // fails only if the connection is broken
 	if err := errors.Join(nc.FlushTimeout(silence), nc.LastError()); err != nil {
 		return fmt.Errorf("cannot accept jobs: %w: use a worker's credentials", err)
 	}
@@ -105,14 +106,16 @@ func (w *worker) serve(ctx context.Context, nc *conn) error {
 	}
 	cancel()
 	_ = s.Stop()
+	// Wait for outstanding jobs by acquiring every queue slot.
 	for range maxQueued {
 		queued <- struct{}{}
 	}
-	_ = nc.FlushTimeout(silence) // the party repeats what does not arrive
+	_ = nc.FlushTimeout(silence) // the party retries jobs whose answers are lost
 	return errLost
 }
 
-// answer computes a job when its turn has come, and confirms it until then.
+// answer waits for a free core, computes the job and sends the result. It sends periodic
+// acknowledgements meanwhile.
 func (w *worker) answer(ctx context.Context, r reply, data []byte) {
 	finished := make(chan struct{})
 	go func() {
@@ -144,8 +147,8 @@ func (w *worker) answer(ctx context.Context, r reply, data []byte) {
 	}
 }
 
-// reply sends the replies to a job. A [micro.Request] must not be used after its handler has
-// returned.
+// reply sends the replies to one job. It is needed because a [micro.Request] must not be used after
+// its handler returns.
 type reply struct {
 	nc       *conn
 	to, name string
@@ -153,7 +156,8 @@ type reply struct {
 
 func (r reply) send(header nats.Header, data []byte) {
 	header.Set(nameHeader, r.name)
-	_ = r.nc.PublishMsg(&nats.Msg{Subject: r.to, Header: header, Data: data}) // the party repeats what does not arrive
+	// Errors are ignored because the party retries unanswered jobs.
+	_ = r.nc.PublishMsg(&nats.Msg{Subject: r.to, Header: header, Data: data})
 }
 
 func (r reply) fail(code, text string) {
