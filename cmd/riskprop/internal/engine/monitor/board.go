@@ -18,13 +18,13 @@ import (
 	"riskprop/schema"
 )
 
-// Month is the view of a month, with what only the replay of its session knows.
+// Month is a [month.View] plus the progress found by replaying the month's session.
 type Month struct {
 	month.View
 	Progress *session.Status `json:"progress,omitempty"` // nil unless the session was replayed
 }
 
-// Combine adds the status of the current attempt to a view.
+// Combine merges s, the status of the month's current attempt, into v.
 func Combine(v month.View, s session.Status) Month {
 	if s.State == session.Silent {
 		return Month{View: v}
@@ -46,7 +46,8 @@ func Combine(v month.View, s session.Status) Month {
 		}
 	}
 	if s.State == session.Ended {
-		if v.Phase != month.PhaseRunning && v.Phase != month.PhaseDone { // the advice assumed no result
+		// Discard advice that assumed the month had no result.
+		if v.Phase != month.PhaseRunning && v.Phase != month.PhaseDone {
 			v.Action = ""
 		}
 		v.Phase = month.PhaseDone
@@ -54,7 +55,7 @@ func Combine(v month.View, s session.Status) Month {
 	return Month{v, &s}
 }
 
-// Views returns the views of some months.
+// Views returns the View field of each month.
 func Views(months []Month) (views []month.View) {
 	for _, m := range months {
 		views = append(views, m.View)
@@ -62,33 +63,33 @@ func Views(months []Month) (views []month.View) {
 	return views
 }
 
-// Board follows the open months on a log. It reads each record once, as long as the invitation
-// stays the same. The caller calls Close.
+// Board tracks the open months on a log. It reads incrementally while the invitation is unchanged.
+// The caller must call Close.
 type Board struct {
 	log        bus.Log
-	only       string // the log's name, if months with another are to be left out
+	only       string // if set, months assigned to other logs are skipped
 	invitation *config.Invitation
-	after      uint64            // the last head that was scanned
-	latest     map[string]uint64 // by month: the last head that claims to concern it
-	editions   map[string]int    // by month: the latest edition that a head claims
-	entries    map[string]*entry // by month
+	after      uint64            // sequence number of the last head scanned
+	latest     map[string]uint64 // sequence number of the last head naming each month (unverified)
+	editions   map[string]int    // highest edition claimed for each month (unverified)
+	entries    map[string]*entry // keyed by month
 }
 
-// entry is what a board has read of a month.
+// monthState is a Board's cached state for one month.
 type entry struct {
 	fold   *client.MonthReader
 	latest uint64
-	replay *replay // of the current attempt; may be nil
+	replay *replay // replay of the current attempt, or nil
 }
 
-// NewBoard returns a board at the start of a log.
+// NewBoard returns a Board that reads log from the beginning.
 func NewBoard(log bus.Log) *Board {
 	return &Board{
 		log: log, latest: make(map[string]uint64), editions: make(map[string]int), entries: make(map[string]*entry),
 	}
 }
 
-// Close ends all replays, and forgets what was read.
+// Close stops all replays and discards the cached state.
 func (b *Board) Close() {
 	for name := range b.entries {
 		b.drop(name)
@@ -105,17 +106,18 @@ func (b *Board) drop(name string) {
 	delete(b.entries, name)
 }
 
-// Read returns last month and all open months, oldest first. A month up to the current one is open
-// if it has no result, its deadline has not passed, and a bank has said something about it or it is
-// repeated. So is a month whose repeat the reader has not joined.
-// Running sessions are followed until ctx ends.
+// Read returns the previous month and all open months, oldest first. A past or current month is
+// open if it has activity on the log or is being repeated, has no result, and has not passed its
+// deadline. It is also open if it is being repeated under a later edition than v.
+//
+// Running sessions are followed in the background until ctx is done.
 func (b *Board) Read(ctx context.Context, v *config.Invitation, now time.Time) ([]Month, error) {
 	if b.invitation != nil && b.invitation.Digest() != v.Digest() {
 		b.Close()
 	}
 	b.invitation = v
 	months, err := b.read(ctx, now.UTC())
-	if errors.Is(err, bus.ErrRollback) { // the next call shows the restored log
+	if errors.Is(err, bus.ErrRollback) { // the log was rolled back, so the next call must reread it
 		b.Close()
 	}
 	return months, err
@@ -131,7 +133,7 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 	months := []Month{}
 	for _, name := range slices.Compact(names) {
 		terms, err := b.invitation.Terms(name)
-		if err != nil || terms.Consortium == nil || name > dates.Month(now) { // a head can name any month
+		if err != nil || terms.Consortium == nil || name > dates.Month(now) { // month names from heads are untrusted
 			continue
 		}
 		if b.only != "" && terms.Excerpt().Log != b.only {
@@ -147,15 +149,16 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 			return nil, fmt.Errorf("read the month %s: %w", name, err)
 		}
 		touched := len(m.Names(month.Silent)) < len(m.Banks) || m.Closed != nil || slices.Contains(repeated, name)
-		if name == last || (touched && !expired && m.Phase != month.PhaseDone) || b.hasUnknownRepeat(terms) {
+		isOpen := touched && !expired && m.Phase != month.PhaseDone
+		if name == last || isOpen || b.hasUnknownRepeat(terms) {
 			months = append(months, m)
 		}
 	}
 	return months, nil
 }
 
-// hasUnknownRepeat reports whether more banks than may lie have announced a session of the month
-// that only a later edition has.
+// hasUnknownRepeat reports whether the month is being repeated under a later edition than that of
+// terms. More than Threshold banks must announce this, since up to Threshold may be malicious.
 func (b *Board) hasUnknownRepeat(terms config.Terms) bool {
 	t, claims := client.MonthTerms(terms), 0
 	for _, bank := range t.Members {
@@ -166,7 +169,7 @@ func (b *Board) hasUnknownRepeat(terms config.Terms) bool {
 	return claims > t.Threshold
 }
 
-// scan notes which month a head names. That month's reader verifies it.
+// scan records which months head refers to. Verification is left to each month's reader.
 func (b *Board) scan(head bus.Record) error {
 	b.after = head.Seq
 	slot, err := schema.ParseSubject(head.Subject)
@@ -175,7 +178,7 @@ func (b *Board) scan(head bus.Record) error {
 	}
 	name := slot.Session
 	if slot.Proto == schema.Keygen && slot.Round == 0 {
-		claimed, _ := schema.DecodeHead(head.Data) // an invalid one names no month
+		claimed, _ := schema.DecodeHead(head.Data) // an invalid head yields no month
 		if claimed.Month != nil {
 			name = claimed.Month.Month
 			if config.IsMonth(name) {
@@ -185,7 +188,7 @@ func (b *Board) scan(head bus.Record) error {
 			name = claimed.Note.Name
 		}
 	}
-	for i := range name { // an id can have other dates beside its month
+	for i := range name { // a session id may contain other dates besides its month
 		if end := i + len("2006-01"); end <= len(name) && name[i+4] == '-' && config.IsMonth(name[i:end]) {
 			b.latest[name[i:end]] = head.Seq
 		}
@@ -193,7 +196,8 @@ func (b *Board) scan(head bus.Record) error {
 	return nil
 }
 
-// month brings a month up to date. It replays no session whose result the banks have announced.
+// updateMonth reads any new records for terms.Month and returns its state. It skips the replay if
+// the banks have already announced the result.
 func (b *Board) month(ctx context.Context, terms config.Terms, now time.Time) (Month, error) {
 	e := b.entries[terms.Month]
 	if e == nil {

@@ -16,38 +16,39 @@ import (
 	"riskprop/party/config"
 )
 
-// idleEvery is the time between two looks at an old log that has no open month.
+// idlePollInterval is the minimum time between polls of an old log with no open month.
 const idleEvery = time.Minute
 
-// maxReaders is the number of logs that are read at once. Each takes a subscription, of which a
-// generated account allows 16.
+// maxReaders limits how many logs are read concurrently. Each needs a subscription, and a generated
+// NATS account allows 16.
 const maxReaders = 8
 
-// Overview has the months of all logs.
+// Overview combines the months from all of a party's logs.
 type Overview struct {
 	Months  []Month  `json:"months"`
-	Missing []string `json:"missing_logs,omitempty"` // those of last month, this month or an open repeat
-	Retired []string `json:"retired_logs,omitempty"` // likewise
+	Missing []string `json:"missing_logs,omitempty"` // absent logs needed for last month, this month or an open repeat
+	Retired []string `json:"retired_logs,omitempty"` // like Missing, but the party has saved the logs' heads
 }
 
-// Boards follows the open months on all logs of a party. The caller calls Close.
+// Boards tracks the open months on all of a party's logs. The caller must call Close.
 type Boards struct {
 	handle *jet.Log
 	logs   map[string]*followed
 }
 
-// followed is a log with the result of the last look at it.
+// followedLog holds a log and the result of its last poll.
 type followed struct {
 	log    *jet.Log
 	board  *Board
-	digest string // of the invitation
+	digest string // invitation digest at the last poll
 	looked time.Time
 	exists bool
 	months []Month
 	err    error
 }
 
-// NewBoards returns boards that share the connection of a handle on the named log.
+// NewBoards returns a Boards whose logs share handle's connection. name is the name of handle's
+// log.
 func NewBoards(handle *jet.Log, name string) *Boards {
 	return &Boards{handle: handle, logs: map[string]*followed{name: newFollowed(handle)}}
 }
@@ -56,14 +57,14 @@ func newFollowed(log *jet.Log) *followed {
 	return &followed{log: log, board: NewBoard(client.Reader(log))}
 }
 
-// Close ends all replays.
+// Close stops all replays.
 func (b *Boards) Close() {
 	for _, f := range b.logs {
 		f.board.Close()
 	}
 }
 
-// Log returns the handle on a log, which has cached the heads that were read.
+// Log returns the named log's handle, which caches the heads already read.
 func (b *Boards) Log(name string) *jet.Log { return b.follow(name).log }
 
 func (b *Boards) follow(name string) *followed {
@@ -73,7 +74,7 @@ func (b *Boards) follow(name string) *followed {
 	return b.logs[name]
 }
 
-// Read is [Board.Read] for each month on its own log.
+// Read is like [Board.Read], but reads each month from the log assigned to it.
 func (b *Boards) Read(ctx context.Context, p *config.Party, v *config.Invitation, now time.Time) (Overview, error) {
 	if !logspec.Several(p, now) {
 		months, err := b.follow(p.Log).board.Read(ctx, v, now)
@@ -100,7 +101,7 @@ func (b *Boards) Read(ctx context.Context, p *config.Party, v *config.Invitation
 			})
 		}
 	}
-	_ = running.Wait() // each log keeps its own error
+	_ = running.Wait() // errors are stored in followedLog.err
 	all := Overview{Months: []Month{}}
 	var errs []error
 	for _, log := range logs {
@@ -131,13 +132,13 @@ func (f *followed) look(ctx context.Context, v *config.Invitation, log config.Lo
 	return err
 }
 
-// released reports whether a party has saved the heads of a log, so that it can be retired.
+// hasSavedHeads reports whether p has saved log's heads, which allows the log to be retired.
 func released(p *config.Party, log string) bool {
-	saved, _ := p.HasHeads(log) // in case of doubt, the log is looked for
+	saved, _ := p.HasHeads(log) // on error, assume the log is not retired
 	return saved
 }
 
-// Absence explains why a party does not find a log on the servers.
+// Absence returns an error explaining why p cannot find log on the servers.
 func Absence(p *config.Party, log string) error {
 	if released(p, log) {
 		return fmt.Errorf("the log %s is retired: riskprop audit sessions shows its months from %s",

@@ -7,10 +7,11 @@ import (
 	"riskprop/party/config"
 )
 
-// ErrNoInvitation means that a party knows sessions, but no months.
+// ErrNoInvitation means that a party is configured without an invitation, so it has sessions but no
+// months.
 var ErrNoInvitation = errors.New("has no invitation, so there are no months to show")
 
-// Invitation reads a configuration again, with its present invitation.
+// Invitation reloads configFile and returns the party's configuration and current invitation.
 func Invitation(configFile string) (*config.Party, *config.Invitation, error) {
 	p, err := config.Load(configFile, config.ParseParty)
 	if err != nil {

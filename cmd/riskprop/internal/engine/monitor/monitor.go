@@ -1,4 +1,4 @@
-// Package monitor observes a consortium: its open months, and the stores of its servers.
+// Package monitor reports on a consortium's open months and its NATS servers' storage.
 package monitor
 
 import (
@@ -10,27 +10,27 @@ import (
 	"strings"
 )
 
-const maxAnswer = 1 << 20 // bytes
+const maxAnswer = 1 << 20
 
 // Remedy is the advice for a server that refuses writes.
 const Remedy = "free space on its disk or repair the disk, then restart the server: it does not recover by itself"
 
-// Storage is the state of a server's JetStream.
+// Storage is the state of a NATS server's JetStream storage.
 type Storage struct {
-	Used   uint64 `json:"storage"`          // bytes
-	Quotas uint64 `json:"reserved_storage"` // bytes, of all streams
+	Used   uint64 `json:"storage"`          // bytes in use
+	Quotas uint64 `json:"reserved_storage"` // bytes reserved by all streams
 	Config *struct {
 		SyncAlways bool   `json:"sync_always"`
-		Limit      uint64 `json:"max_storage"` // bytes; the server derives it from the disk when it starts
+		Limit      uint64 `json:"max_storage"` // capacity in bytes, derived from the disk at server startup
 		Store      string `json:"store_dir"`
 	} `json:"config"`
 	Disabled bool `json:"disabled"`
 
-	Refusal string `json:"-"` // why the server refuses writes; empty if it is not known to
+	Refusal string `json:"-"` // why the server refuses writes; empty if no problem was detected
 }
 
-// Read reads the monitoring at an address. Nothing else tells an operator that a server's store has
-// failed: it answers reads as before, and ignores writes.
+// Read queries the NATS monitoring endpoint at address. This is the operator's only way to detect a
+// failed store, because the server keeps serving reads and silently ignores writes.
 func Read(ctx context.Context, address string) (s Storage, err error) {
 	if err := getJSON(ctx, address+"/jsz", &s); err != nil {
 		return s, err
@@ -39,21 +39,22 @@ func Read(ctx context.Context, address string) (s Storage, err error) {
 		return s, fmt.Errorf("%s is not the monitoring endpoint of a NATS server with JetStream", address)
 	}
 	var health struct{ Errors []struct{ Error string } }
-	_ = getJSON(ctx, address+"/healthz?details=true", &health) // a proxy may not pass it on
+	_ = getJSON(ctx, address+"/healthz?details=true", &health) // best effort: a proxy may block this path
 	if s.Disabled {
 		s.Refusal = "it has shut JetStream down"
 	} else if s.Config.Limit > 0 && s.Used > s.Config.Limit {
 		s.Refusal = "its storage limit is exceeded"
 	}
 	for _, e := range health.Errors {
-		if strings.Contains(e.Error, "write error") { // there is no code for it
+		if strings.Contains(e.Error, "write error") { // NATS has no error code for this
 			s.Refusal = fmt.Sprintf("%.500q", e.Error)
 		}
 	}
 	return s, nil
 }
 
-// getJSON decodes the answer at a URL. The health of a failing server comes with the status 503.
+// getJSON fetches url and decodes the JSON response. It accepts any HTTP status, because a failing
+// server sends its health report with status 503.
 func getJSON(ctx context.Context, url string, into any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"riskprop/party/month"
 )
 
-// Months returns the series of some months, as a party sees them. Each scrape calls views, which
-// must be safe for concurrent use and return no month twice.
+// Months returns a collector of per-month metrics, labelled with party. Each scrape calls views,
+// which must be safe for concurrent use and must not return duplicate months.
 func Months(party string, views func() []month.View) prometheus.Collector {
 	describe := func(name, help string, labels ...string) *prometheus.Desc {
 		return prometheus.NewDesc(name, help, labels, prometheus.Labels{"party": party})

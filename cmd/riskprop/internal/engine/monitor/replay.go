@@ -16,7 +16,8 @@ import (
 	"riskprop/schema"
 )
 
-// PartTimeout is how long a replay waits for a part that a head lists and the log does not hold.
+// PartTimeout is how long a replay waits for a part that is listed in a head but missing from the
+// log.
 const PartTimeout = 5 * time.Second
 
 // replay follows a session in the background, so that its parts are downloaded once.
@@ -24,8 +25,8 @@ type replay struct {
 	id     string
 	cancel context.CancelFunc
 
-	// provisional says that further heads may change the outcome of a new replay: they may decide
-	// the roster and the manifest, or show that a part was only late.
+	// provisional is set if the replay should restart when more heads arrive: they may determine
+	// the roster and manifest, or show that a missing part was merely late.
 	provisional bool
 
 	caughtUp, ended chan struct{}
@@ -57,14 +58,15 @@ func (r *replay) follow(ctx context.Context, log bus.Log, c *config.Consortium) 
 	}
 	machine, err := s.Auditor(nil)
 	if err != nil {
-		return nil // the fold names the banks that have signed such a manifest
+		return nil // the month's reader reports the banks that signed the invalid manifest
 	}
 	r.tracker = session.NewTracker(log, machine, s.Deadline(), PartTimeout)
 	r.tracker.Settings = s.Settings()
 	return r.tracker.Follow(ctx, zerolog.Nop(), nil, sync.OnceFunc(func() { close(r.caughtUp) }))
 }
 
-// status returns where the session stands. The first call waits until the log has been read.
+// status returns the session's status. It blocks until the replay has caught up with the log or
+// ended.
 func (r *replay) status(now time.Time) (session.Status, error) {
 	select {
 	case <-r.caughtUp:

@@ -1,11 +1,10 @@
-// Package naive is the encrypted computation as the papers write it down, with math/big and nothing
-// else. riskprop bench compares its cost with that of the real computation. Every ciphertext has a
-// random factor r^N of its own, every edge of the network costs an exponentiation, and every
-// account is decrypted by itself, modulo N². There are no tables, no simultaneous exponentiations,
-// no packing and no parallelism, and nothing hides how long an operation takes.
+// Package naive is a textbook implementation of the encrypted computation, using only math/big. It
+// is the baseline for riskprop bench. Every ciphertext has its own random factor r^N, every network
+// edge costs an exponentiation, and every account is decrypted separately, modulo N². It has no
+// precomputed tables, multi-exponentiation, packing or parallelism, and is not constant-time.
 //
-// With the key and the key shares of a session it comes to the same scores. Decryption is that of
-// [TNO19] (Veugen, Attema and Spini, IACR eprint 2019/1136).
+// Given a session's key and key shares, it produces the same scores as that session. Decryption
+// follows [TNO19] (Veugen, Attema and Spini, IACR eprint 2019/1136).
 package naive
 
 import (
@@ -27,8 +26,8 @@ type Key struct {
 	unit      *big.Int // Δ^-1 mod N
 }
 
-// NewKey returns the key with the modulus n. It returns an error if n has a prime factor up to the
-// number of parties.
+// NewKey returns the key with modulus n. It returns an error if n has a prime factor no larger than
+// parties.
 func NewKey(n *big.Int, parties int) (*Key, error) {
 	k := &Key{n: n, square: new(big.Int).Mul(n, n), factorial: new(big.Int).MulRange(1, int64(parties))}
 	k.unit = new(big.Int).ModInverse(k.factorial, n)
@@ -38,7 +37,8 @@ func NewKey(n *big.Int, parties int) (*Key, error) {
 	return k, nil
 }
 
-// Encrypt returns (1+N)^m·r^N mod N² for a random r, which it reads from a reader that never fails.
+// Encrypt returns (1+N)^m·r^N mod N², with r drawn from random. It panics if reading from random
+// fails.
 func (k *Key) Encrypt(random io.Reader, m *big.Int) *big.Int {
 	c := new(big.Int).Mul(m, k.n)
 	return k.Rerandomize(random, c.Add(c, big.NewInt(1)))
@@ -67,9 +67,9 @@ func (k *Key) WeightedSum(ciphertexts []*big.Int, weights []uint64) *big.Int {
 	return sum
 }
 
-// Partial returns c^S mod N², one party's contribution to the decryption, where S is N·share +
-// (Δ^-1 mod N). The shares are those of package paillier. The S share a multiple of φ(N) that is
-// Δ^-1 modulo N.
+// Partial returns one party's partial decryption c^S mod N², where S = N·share + (Δ^-1 mod N) and
+// share is a key share from package paillier. The parties' exponents S form a secret sharing of a
+// multiple of φ(N) that is congruent to Δ^-1 modulo N.
 func (k *Key) Partial(c, share *big.Int) *big.Int {
 	exponent := new(big.Int).Mul(share, k.n)
 	return new(big.Int).Exp(c, exponent.Add(exponent, k.unit), k.square)
@@ -79,7 +79,7 @@ func (k *Key) Partial(c, share *big.Int) *big.Int {
 //
 //	m = (∏ partial_j^(Δ·λ_j) - 1)/N
 //
-// An error wraps ErrPartials.
+// Any error wraps ErrPartials.
 func (k *Key) Combine(partials []*big.Int) (*big.Int, error) {
 	x := big.NewInt(1)
 	for j, partial := range partials {
@@ -96,7 +96,8 @@ func (k *Key) Combine(partials []*big.Int) (*big.Int, error) {
 	return m, nil
 }
 
-// lagrange returns Δ·λ_j, the integer Δ·∏ i/(i-j) over the other parties i of 1..count.
+// lagrange returns the scaled Lagrange coefficient Δ·λ_j, the integer Δ·∏ i/(i-j) over i ≠ j in
+// 1..count.
 func (k *Key) lagrange(j, count int) *big.Int {
 	value, divisor := new(big.Int).Set(k.factorial), big.NewInt(1)
 	for i := 1; i <= count; i++ {

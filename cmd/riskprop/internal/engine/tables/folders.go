@@ -13,8 +13,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Files replaces each path by the files that [export.List] finds there. It leaves out parts that
-// turn out to be empty, and refuses a file that is reached twice.
+// Files expands paths into table files using [export.List]. It omits empty part files and returns
+// an error if a file is included twice.
 func Files(paths []string) ([]string, error) {
 	const none = "%s: no table found (marker files and empty parts are ignored): export it again"
 	l := listing{bySize: make(map[int64][]fs.FileInfo)}
@@ -34,15 +34,15 @@ func Files(paths []string) ([]string, error) {
 	return l.files, nil
 }
 
-// listing collects files.
+// listing collects file paths and detects duplicates.
 type listing struct {
 	files  []string
 	bySize map[int64][]fs.FileInfo
 }
 
-// add adds a file, or the files of a folder.
+// add adds the file at path or, for a folder, the files in it.
 func (l *listing) add(path string) error {
-	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) { // Open reports it
+	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) { // Open reports the missing file later
 		l.files = append(l.files, path)
 		return nil
 	}
@@ -76,11 +76,11 @@ func (l *listing) addFile(path string) error {
 	return nil
 }
 
-// isEmpty reports whether a file has no text, compressed or not.
+// isEmpty reports whether the file at path is empty after any decompression.
 func isEmpty(path string) bool {
 	t, err := Open(path, Options{})
 	if err == nil {
-		_ = t.Close() // it was only read
+		_ = t.Close() // read-only, so a close error loses no data
 	}
 	return errors.Is(err, tabular.ErrEmpty)
 }

@@ -2,13 +2,13 @@ package tables
 
 import "riskprop/party/ledger/tabular"
 
-// Fork is like [tabular.Fork], with the partition columns.
+// Fork is like [tabular.Fork], but appends the partition columns to each row.
 type Fork struct {
 	Table
 	text *tabular.Fork
 }
 
-// Fork returns a fork of a table of text.
+// Fork returns a new fork of t, which must be reading delimited text.
 func (t *Table) Fork() *Fork {
 	f := &Fork{*t, t.Reader.Fork()}
 	f.Reader = &f.text.Reader

@@ -20,15 +20,15 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// parquetFile delivers the names of the columns, and then the rows.
+// parquetFile reads a Parquet file as records: first the column names, then the rows.
 type parquetFile struct {
 	file    *parquet.File
 	data    *io.SectionReader
 	uses    func(field int) bool
 	columns []parquetColumn
-	fields  []int // that are decoded
-	group   int   // the next row group
-	left    int64 // rows of the current one
+	fields  []int // indexes of the columns to decode
+	group   int   // index of the next row group
+	left    int64 // unread rows in the current row group
 	record  tabular.Record
 }
 
@@ -70,9 +70,9 @@ func (p *parquetFile) open() (err error) {
 	return nil
 }
 
-// sized is a codec that unpacks a page to at most the size in its header, which the library passes
-// as the length of dst. It unpacks no bytes to no bytes: Spark writes a page of version 2 like this
-// if all its values are null.
+// truncatingCodec truncates a decompressed page to the size in its header, which parquet-go passes
+// as len(dst). It also accepts empty input, which Spark writes for a version 2 page whose values
+// are all null.
 type sized struct{ compress.Codec }
 
 func (c sized) Decode(dst, src []byte) ([]byte, error) {
@@ -83,7 +83,7 @@ func (c sized) Decode(dst, src []byte) ([]byte, error) {
 	return page[:min(len(page), len(dst))], err
 }
 
-// unpadded is a column chunk with the pages of [pageCheck.unpad].
+// unpaddedChunk is a column chunk whose pages were rewritten by [pageCheck.unpad].
 type unpadded struct {
 	*parquet.FileColumnChunk
 	pages io.Reader
@@ -94,7 +94,7 @@ func (u unpadded) Pages() parquet.Pages { return u.PagesFrom(u) }
 // ReadAt ignores the offset, as the library reads the pages of a chunk once and in order.
 func (u unpadded) ReadAt(p []byte, _ int64) (int, error) { return u.pages.Read(p) }
 
-// addColumns adds the columns of a group. The fields of a struct are named like debtor.iban.
+// addColumns adds group's columns, flattening structs into dotted names such as debtor.iban.
 func (p *parquetFile) addColumns(group *parquet.Column) {
 	for _, c := range group.Columns() {
 		if !c.Leaf() && !c.Repeated() && (len(c.Columns()) != 1 || !c.Columns()[0].Repeated()) {
@@ -157,7 +157,7 @@ func (p *parquetFile) readRow() (err error) {
 	return nil
 }
 
-// nextGroup opens the used columns of the next row group.
+// nextGroup advances to the next row group and opens the columns to be decoded.
 func (p *parquetFile) nextGroup() error {
 	if p.group == len(p.file.RowGroups()) {
 		if int64(p.record.Line-2) < p.file.NumRows() {
@@ -189,11 +189,11 @@ func (p *parquetFile) nextGroup() error {
 			return err
 		}
 		if check.padded {
-			meta.TotalCompressedSize = math.MaxInt64 // the new headers may be longer
+			meta.TotalCompressedSize = math.MaxInt64 // the re-encoded page headers may be longer
 			chunk = unpadded{chunk.(*parquet.FileColumnChunk), io.MultiReader(check.pages...)}
 		}
 		if c.values != nil {
-			_ = c.values.Close() // only returns buffers
+			_ = c.values.Close() // only releases buffers
 		}
 		c.values, c.unread = parquet.NewColumnChunkValueReader(chunk), nil
 		c.buffer = make([]parquet.Value, 64)
@@ -213,7 +213,8 @@ func (c *parquetColumn) next() (value parquet.Value, err error) {
 	return value, nil
 }
 
-// formatter returns how the values of a type become cells, or nil.
+// formatter returns the cell kind and formatting function for type t. The function is nil if t is
+// unsupported.
 func formatter(t parquet.Type) (tabular.Kind, func(parquet.Value) string) {
 	var logical format.LogicalTypeValue
 	if l := t.LogicalType(); l != nil {
@@ -249,7 +250,7 @@ func formatter(t parquet.Type) (tabular.Kind, func(parquet.Value) string) {
 		return tabular.Numeric, parquet.Value.String
 	case parquet.Float, parquet.Double:
 		return tabular.Numeric, formatReal
-	case parquet.Int96: // nanoseconds of a Julian day; Spark and Hive write it in UTC
+	case parquet.Int96: // Julian day plus nanoseconds; Spark and Hive write it in UTC
 		return tabular.Instant, func(v parquet.Value) string {
 			const unixEpoch = 2440588
 			return day(int64(v.Int96()[2]) - unixEpoch).Add(time.Duration(v.Int96().Int64())).Format(time.RFC3339Nano)
@@ -260,7 +261,8 @@ func formatter(t parquet.Type) (tabular.Kind, func(parquet.Value) string) {
 
 func day(sinceEpoch int64) time.Time { return time.Unix(sinceEpoch*24*60*60, 0).UTC() }
 
-// timeFormatter takes integers: the library drops a logical type that does not fit its column.
+// timeFormatter returns a function that formats times stored in unit. It can assume integer values
+// because parquet-go drops a logical type that does not match its column.
 func timeFormatter(unit format.TimeUnit, layout string) func(parquet.Value) string {
 	tick := int64(unit.Value.Duration())
 	perSecond := int64(time.Second) / tick
@@ -269,7 +271,7 @@ func timeFormatter(unit format.TimeUnit, layout string) func(parquet.Value) stri
 	}
 }
 
-// formatReal treats NaN as null, as data frames do.
+// formatReal formats a float or double. Like data frame libraries, it treats NaN as null.
 func formatReal(v parquet.Value) string {
 	x := v.Double()
 	exact := float64(1 << 53)

@@ -1,7 +1,7 @@
 package tables
 
-// parquet-go allocates whatever the sizes and counts in a file ask for, and running out of memory
-// cannot be recovered from. So the footer and the pages are checked here before it sees them.
+// parquet-go trusts a file's sizes and counts when allocating, and running out of memory is fatal.
+// This file therefore validates the footer and pages before parquet-go reads them.
 
 import (
 	"bufio"
@@ -27,7 +27,7 @@ import (
 
 const (
 	maxFooter = 16 << 20
-	maxPages  = 64 << 20 // bytes of the pages that are open at a time, unless the file itself is large
+	maxPages  = 64 << 20 // memory budget in bytes for pages open at once; raised for large files
 )
 
 var errPages = fmt.Errorf("the pages of a row group unpack to more than %d MB: write the file with smaller row groups",
@@ -78,11 +78,12 @@ type pageCheck struct {
 	data             *io.SectionReader
 	budget           int64
 	packed, unpacked []byte
-	padded           bool        // fastparquet wrote the file
-	pages            []io.Reader // of the last chunk, without the padding
+	padded           bool        // the file was written by fastparquet, which pads pages
+	pages            []io.Reader // unpadded pages of the last chunk checked, if padded is set
 }
 
-// chunk checks the pages of a column, and takes its dictionary and largest page off the budget.
+// checkChunk validates a column chunk's pages and deducts its dictionary and largest page from the
+// memory budget.
 func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, rows int64) error {
 	start := cmp.Or(meta.DictionaryPageOffset, meta.DataPageOffset)
 	section := io.NewSectionReader(p.data, start, meta.TotalCompressedSize)
@@ -133,8 +134,9 @@ func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, row
 	return nil
 }
 
-// unpad adds the page whose body is at an offset. Fastparquet ends each page of version 1 with 8
-// spare bytes. The library takes them for plain values: it warns on stderr or, for INT96, fails.
+// unpad appends the page whose body is at offset to p.pages, removing the padding if it is
+// plain-encoded. Fastparquet pads each version 1 page with 8 bytes, which parquet-go mistakes for
+// plain values: it warns on stderr or, for INT96, fails.
 func (p *pageCheck) unpad(h format.PageHeader, offset int64, codec format.CompressionCodec) {
 	if h.Type == format.DataPage && h.DataPageHeader.V.Encoding == format.Plain {
 		h.UncompressedPageSize -= 8
@@ -142,12 +144,12 @@ func (p *pageCheck) unpad(h format.PageHeader, offset int64, codec format.Compre
 			h.CompressedPageSize -= 8
 		}
 	}
-	header, _ := thrift.Marshal(new(thrift.CompactProtocol), &h) // it writes to memory
+	header, _ := thrift.Marshal(new(thrift.CompactProtocol), &h) // writing to memory cannot fail
 	p.pages = append(p.pages, bytes.NewReader(header), io.NewSectionReader(p.data, offset, int64(h.CompressedPageSize)))
 }
 
-// page checks that the encodings of a page hold no more values than its header says. It returns by
-// how many bytes shared prefixes expand it. Reading past the end panics, as in the library.
+// checkPage verifies that a page encodes no more values than its header declares. It returns the
+// extra bytes needed to expand shared prefixes. Like parquet-go, it may panic on truncated data.
 func (p *pageCheck) page(h *format.PageHeader, codec format.CompressionCodec, levelBits, values uint64) (int64, error) {
 	c := cursor{rest: p.packed}
 	encoding := h.DataPageHeader.V.Encoding
@@ -184,7 +186,7 @@ func (p *pageCheck) page(h *format.PageHeader, codec format.CompressionCodec, le
 	case encoding == format.DeltaByteArray:
 		prefixesFit := c.skipDeltas(values)
 		if ok = prefixesFit && c.skipDeltas(values); ok {
-			prefixes, _ := parquet.DeltaBinaryPacked.DecodeInt32(nil, body) // the library reports any error
+			prefixes, _ := parquet.DeltaBinaryPacked.DecodeInt32(nil, body) // parquet-go reports any error later
 			for _, n := range prefixes {
 				expanded += int64(uint32(n))
 			}
@@ -196,7 +198,7 @@ func (p *pageCheck) page(h *format.PageHeader, codec format.CompressionCodec, le
 	return expanded, nil
 }
 
-// decompress unpacks a page to at most size bytes.
+// decompress decompresses a page, failing if it expands beyond size bytes.
 func (p *pageCheck) decompress(codec format.CompressionCodec, packed []byte, size int) (page []byte, err error) {
 	if codec == format.Uncompressed || len(packed) == 0 {
 		return packed, nil
@@ -240,8 +242,8 @@ func (p *pageCheck) decompress(codec format.CompressionCodec, packed []byte, siz
 	return page, nil
 }
 
-// runsFit reports whether the run-length and bit-packed hybrid encoding holds at most this many
-// values, apart from padding.
+// runsFit reports whether data, in the RLE/bit-packed hybrid encoding, holds at most the given
+// number of values, allowing for padding.
 func runsFit(data []byte, width, values uint64) bool {
 	left := values + 1024
 	for c := (cursor{rest: data}); len(c.rest) > 0; {
@@ -260,10 +262,10 @@ func runsFit(data []byte, width, values uint64) bool {
 	return true
 }
 
-// cursor walks over encoded bytes.
+// cursor reads encoded bytes sequentially.
 type cursor struct {
 	rest []byte
-	cost int // estimated bytes of the Thrift values so far, once decoded
+	cost int // estimated memory, in bytes, to decode the Thrift values skipped so far
 }
 
 func (c *cursor) take(n uint64) []byte {
@@ -278,7 +280,8 @@ func (c *cursor) uvarint() uint64 {
 	return x
 }
 
-// skipDeltas passes over DELTA_BINARY_PACKED integers, and fails if there are too many.
+// skipDeltas skips a sequence of DELTA_BINARY_PACKED integers. It returns false if the header is
+// invalid or declares more than limit values.
 func (c *cursor) skipDeltas(most uint64) bool {
 	block := c.uvarint()
 	miniBlocks := c.uvarint()
@@ -313,7 +316,8 @@ const (
 	thriftStruct = 12
 )
 
-// skipThrift passes over a value, and fails if it is too deep or too large.
+// skipThrift skips one Thrift value. It returns false if the value is too deeply nested, too large
+// or of an unsupported type.
 func (c *cursor) skipThrift(kind byte, depth int) bool {
 	ok := depth < 16 && c.cost < 160<<20
 	switch kind {

@@ -15,8 +15,8 @@ var (
 	dateFolders     = regexp.MustCompile(`(?i)year=(\d+)/\w*month=(\d+)/\w*day=(\d+)/`)
 )
 
-// partitions returns the keys and values of the key=value folders of a path, as Hive names them.
-// Folders for year, month and day also give the key partition_date.
+// partitions parses the Hive-style key=value folders in path. Consecutive year, month and day
+// folders also produce a partition_date key.
 func partitions(path string) (keys, values []string) {
 	path = filepath.ToSlash(filepath.Dir(path)) + "/"
 	if date := dateFolders.FindStringSubmatch(path); date != nil {
@@ -28,7 +28,7 @@ func partitions(path string) (keys, values []string) {
 	return keys, values
 }
 
-// unescape returns the text that a key or value stands for. A null is empty.
+// unescape decodes a percent-encoded partition key or value. Null markers become "".
 func unescape(text string) string {
 	if text == "__HIVE_DEFAULT_PARTITION__" || text == "NULL" {
 		return ""
@@ -39,7 +39,7 @@ func unescape(text string) string {
 	return text
 }
 
-// withColumns returns options that judge a header as if it also had these columns.
+// withColumns returns a copy of o whose header detection treats keys as additional columns.
 func (o Options) withColumns(keys []string) Options {
 	isHeader, headerless := o.IsHeader, o.Headerless
 	if keys == nil || isHeader == nil || headerless == nil {
@@ -47,7 +47,7 @@ func (o Options) withColumns(keys []string) Options {
 	}
 	o.IsHeader = func(row []string) bool { return isHeader(slices.Concat(row, keys)) }
 	o.Headerless = func(row []string) bool { return headerless(slices.Concat(row, keys)) }
-	if isHeader(keys) { // they are all the names that are wanted, so any row would pass for the header
+	if isHeader(keys) { // keys alone satisfy isHeader, so it would accept any row
 		o.IsHeader, o.Headerless = nil, tabular.LooksLikeData
 	}
 	return o

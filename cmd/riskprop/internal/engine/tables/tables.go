@@ -1,7 +1,7 @@
 // Package tables opens a file as a table: delimited text (plain, gzip or zstd, also from a pipe),
-// Parquet or xlsx. The format is recognised by content, and other formats are refused by name.
-// Package riskprop/party/ledger/tabular describes how to read the rows and their values.
-// [Files] lists the parts of a table that is a folder.
+// Parquet or xlsx. The format is detected from the content; known unsupported formats are named in
+// the error. Package riskprop/party/ledger/tabular describes how to read rows and values. [Files]
+// lists the files of a table stored as a folder.
 package tables
 
 import (
@@ -23,7 +23,7 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Options describe a table. Those that do not apply to its format are ignored.
+// Options configures how a table is read. Options that do not apply to its format are ignored.
 type Options struct {
 	tabular.Options
 	// Sheet names the worksheet of an xlsx file. It may be empty if only one visible sheet has data,
@@ -41,25 +41,25 @@ const (
 	XLSX    Format = "xlsx"
 )
 
-// Table is an open table. Line is the row number of a worksheet; in Parquet, the header counts as
-// line 1. Cells of both formats are typed: see [tabular.Reader.Kind]. Parquet columns that
-// [tabular.Reader.Use] leaves out are not decoded and stay empty, unless it leaves out all.
+// Table is an open table. For xlsx, Line is the worksheet row number; for Parquet, the header is
+// line 1. Both formats have typed cells; see [tabular.Reader.Kind]. Parquet columns not selected by
+// [tabular.Reader.Use] or [Table.Decode] stay empty. If none is selected, all are decoded.
 type Table struct {
 	*tabular.Reader
-	Header []string // that of the Reader, and then the partition columns
+	Header []string // Reader.Header followed by the partition columns
 	Format Format
-	Sheet  string // that is read, for xlsx
+	Sheet  string // name of the worksheet being read (xlsx only)
 
 	partition  []string       // the values of the partition columns
-	currencies map[int]string // by field, what the number formats of the current row show
-	decoded    []int          // see Decode
-	sheets     []string       // that may hold rows of the table
+	currencies map[int]string // currency in each cell's number format in the current row, by field
+	decoded    []int          // extra fields requested by Decode
+	sheets     []string       // worksheets that may contain rows of the table
 	progress   func() (done, all int)
 	closers    []io.Closer
 }
 
-// Open opens a file and reads its header. Folders of the path that are named key=value become
-// partition columns, unless the file has such a column. Errors name the path.
+// Open opens the file at path and reads its header. Each key=value folder in path becomes a
+// partition column, unless the file already has that column. Errors include the path.
 func Open(path string, o Options) (*Table, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -79,8 +79,8 @@ func Open(path string, o Options) (*Table, error) {
 	return t, nil
 }
 
-// Decode has further fields of Parquet decoded. Unlike those of [tabular.Reader.Use], they may have
-// values that cannot be read.
+// Decode selects additional Parquet fields to decode. Unlike fields passed to [tabular.Reader.Use],
+// they may contain unreadable values without causing an error.
 func (t *Table) Decode(fields ...int) { t.decoded = fields }
 
 // Next is like [tabular.Reader.Next], and adds the partition columns to the row.
@@ -100,8 +100,8 @@ func (t *Table) Next() error {
 	return nil
 }
 
-// Number is like [tabular.Reader.Number], also for a partition column. The currency of a number in
-// a worksheet is the one that its format shows.
+// Number is like [tabular.Reader.Number], but also accepts partition columns. For a numeric
+// worksheet cell, the currency comes from its number format.
 func (t *Table) Number(field int) (tabular.Number, error) {
 	if field >= len(t.Reader.Header) {
 		return tabular.ParseNumber(t.Row[field], '.')
@@ -111,7 +111,8 @@ func (t *Table) Number(field int) (tabular.Number, error) {
 	return n, err
 }
 
-// Notes is like [tabular.Reader.Notes], and names the other sheets that have a table.
+// Notes is like [tabular.Reader.Notes], but also warns about unread sheets that may contain a
+// table.
 func (t *Table) Notes() []string {
 	notes := t.Reader.Notes()
 	for _, sheet := range t.sheets {
@@ -171,7 +172,8 @@ func randomAccess(file *os.File, content io.Reader, start []byte) (*io.SectionRe
 	return io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), err
 }
 
-// recoverDamage is deferred around libraries that panic on some corrupt files.
+// recoverDamage, when deferred, converts a panic into a damaged-file error. The parsing libraries
+// panic on some corrupt files.
 func recoverDamage(err *error) {
 	if recover() != nil {
 		*err = damaged(errInconsistent)
@@ -183,8 +185,8 @@ var errInconsistent = errors.New("inconsistent sizes or counts")
 // localLayout is the layout of a [tabular.LocalTime].
 const localLayout = "2006-01-02T15:04:05.999999999"
 
-// formatFloat writes a number that is too large to be an exact integer with an exponent, by which
-// callers recognise an id that has lost digits.
+// formatFloat formats x, using an exponent if |x| reaches exact, the limit for exactly
+// representable integers. The exponent tells callers that an id may have lost digits.
 func formatFloat(x, exact float64, bits int) string {
 	if math.Abs(x) >= exact {
 		return strconv.FormatFloat(x, 'E', -1, bits)
@@ -222,7 +224,7 @@ func peek(r io.Reader) (io.Reader, []byte, error) {
 	return buffered, start, err
 }
 
-// unpacked adds a remedy to the errors of a decompressor.
+// damageReader wraps a decompressor and reports its errors as file damage.
 type unpacked struct{ io.Reader }
 
 func (u unpacked) Read(p []byte) (int, error) {
@@ -233,12 +235,13 @@ func (u unpacked) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// damaged describes a library's error, which may contain bytes of the file.
+// damaged returns a damaged-file error. It quotes and truncates err's message, which may contain
+// bytes from the file.
 func damaged(err error) error {
 	return fmt.Errorf("the file is damaged or incomplete (%.160q): export or copy it again", err.Error())
 }
 
-// Progress returns how much of the table was read, in any unit, or 0, 0 if that is unknown.
+// Progress returns the amount read and the total, in a format-dependent unit, or 0, 0 if unknown.
 func (t *Table) Progress() (done, all int) { return t.progress() }
 
 func position(file *os.File) (done, all int) {

@@ -16,9 +16,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// part streams an XML file of a workbook in bounded memory.
+// xmlPart streams one of a workbook's XML files in bounded memory.
 type part struct {
-	text    io.LimitedReader // limits an element
+	text    io.LimitedReader // limits the size of each element
 	decoder *xml.Decoder
 	depth   int
 	size    int
@@ -43,7 +43,7 @@ func (p *part) token() (xml.Token, error) {
 	return token, err
 }
 
-// nextElement returns the next start tag at any depth, and renews the size limit.
+// nextElement resets the size limit and returns the next start tag at any depth.
 func (p *part) nextElement() (xml.StartElement, error) {
 	p.text.N = tabular.MaxRow
 	for {
@@ -54,11 +54,11 @@ func (p *part) nextElement() (xml.StartElement, error) {
 	}
 }
 
-// escaped matches how a workbook writes characters that XML lacks.
+// charEscape matches the xlsx escape for characters that XML cannot represent.
 var escaped = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
 
-// content reads the rest of a cell or shared string: its value or text, without phonetic hints. Of
-// a cell that has both, the text counts only if it is an inline string.
+// content reads the rest of a cell or shared string and returns its value (<v>) or text (<t>),
+// omitting phonetic hints. If both are present, it prefers the text only if inline is set.
 func (p *part) content(inline bool) (text string, formula bool, err error) {
 	var value, runs []byte
 	element, phonetic := "", false
@@ -84,7 +84,7 @@ func (p *part) content(inline bool) (text string, formula bool, err error) {
 	text = string(value)
 	if strings.Contains(text, "_x") {
 		text = escaped.ReplaceAllStringFunc(text, func(code string) string {
-			c, _ := strconv.ParseUint(code[2:6], 16, 16) // the pattern admits nothing else
+			c, _ := strconv.ParseUint(code[2:6], 16, 16) // the pattern guarantees four hex digits
 			return string(rune(c))
 		})
 	}
@@ -100,13 +100,13 @@ func attribute(element xml.StartElement, name string) string {
 	return ""
 }
 
-// worksheet delivers the rows of a sheet.
+// worksheet streams the rows of a sheet.
 type worksheet struct {
 	*part
 	book   *workbook
 	reader *tabular.Reader // nil until the header is known
 	record tabular.Record
-	merged map[int]int // by field, the last row in which cells are merged with those below
+	merged map[int]int // top row of each column's last vertically merged range
 }
 
 func (w *worksheet) next() (tabular.Record, error) {
@@ -120,7 +120,7 @@ func (w *worksheet) next() (tabular.Record, error) {
 		case err != nil:
 			return *r, err
 		case element.Name.Local == "row":
-			line, _ := strconv.Atoi(attribute(element, "r")) // optional
+			line, _ := strconv.Atoi(attribute(element, "r")) // the row number is optional
 			r.Line = max(r.Line+1, line)
 			err := w.readRow()
 			return *r, err
@@ -139,8 +139,8 @@ func (w *worksheet) addMerged(cells string) {
 	}
 }
 
-// checkMerged refuses data cells that are merged across rows: all but the first look filled and are
-// empty. A sheet lists them after its rows.
+// checkMerged rejects data cells merged across rows, because all but the first look filled but are
+// empty. It must run last, as a sheet lists merged ranges after its rows.
 func (w *worksheet) checkMerged() error {
 	for field, name := range w.reader.Header {
 		if row := w.merged[field]; row > w.reader.HeaderLine && w.reader.Uses(field) {
@@ -174,7 +174,9 @@ func (w *worksheet) readRow() error {
 		if err != nil {
 			return err
 		}
-		if (raw == "" && (!formula || cellType == "str")) || (w.reader != nil && column > len(w.reader.Header)) {
+		isBlank := raw == "" && (!formula || cellType == "str")
+		beyondHeader := w.reader != nil && column > len(w.reader.Header)
+		if isBlank || beyondHeader {
 			continue
 		}
 		text, kind, fault := w.book.value(raw, cellType, attribute(cell, "s"))
@@ -189,7 +191,7 @@ func (w *worksheet) readRow() error {
 	return nil
 }
 
-// value returns the canonical text of a cell, or why it has none.
+// value returns a cell's canonical text and kind, or an error if the cell is unreadable.
 func (b *workbook) value(raw, cellType, style string) (string, tabular.Kind, error) {
 	if raw == "" {
 		return "", tabular.Text,
@@ -242,7 +244,7 @@ func (b *workbook) number(x float64, format numberFormat) (string, tabular.Kind,
 		text = strings.Repeat("0", format.digits-len(text)) + text
 	}
 	if format.currency != "" && x != 0 {
-		text += " " + format.currency // which Table.Next takes off again
+		text += " " + format.currency // Table.Next strips this suffix
 	}
 	return text, tabular.Numeric, nil
 }

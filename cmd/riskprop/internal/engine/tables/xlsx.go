@@ -17,26 +17,26 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Limits of a workbook, in unpacked bytes.
+// Workbook size limits, in uncompressed bytes.
 const (
 	maxWorkbook = 1 << 30
 	maxStrings  = 128 << 20
 	maxMetadata = 16 << 20
-	maxRatio    = 100 // of unpacked to packed size, beyond the first maxMetadata bytes
+	maxRatio    = 100 // maximum compression ratio, beyond the first maxMetadata bytes
 )
 
 // workbook is an xlsx file. Excelize reads its sheet list and styles. The cells are streamed by
-// [worksheet], because excelize's iterator hides their types, takes an XML error for the end of the
+// [worksheet], because excelize's iterator hides their types, treats an XML error as the end of the
 // sheet, and copies large sheets to the temporary directory.
 type workbook struct {
-	parts    map[string]*zip.File // by lower-case name
+	parts    map[string]*zip.File // archive entries, keyed by lower-case name
 	sheets   []sheet
-	formats  []numberFormat // by style
+	formats  []numberFormat // indexed by cell style
 	date1904 bool
-	shared   strings.Builder // all shared strings
-	offsets  []uint32        // where each begins, and the last ends
-	unpacked uint64          // bytes of the parts opened so far
-	packed   uint64          // bytes of the file
+	shared   strings.Builder // all shared strings, concatenated
+	offsets  []uint32        // string i spans offsets[i] to offsets[i+1] in shared
+	unpacked uint64          // uncompressed size of the parts opened so far
+	packed   uint64          // file size in bytes
 }
 
 type sheet struct {
@@ -44,11 +44,11 @@ type sheet struct {
 	hidden     bool
 }
 
-// numberFormat is what a number format says about the value of a cell.
+// numberFormat describes how a cell's number format affects its value.
 type numberFormat struct {
 	date     bool
-	digits   int    // to which an integer is padded with zeros
-	currency string // the sign or code that is shown
+	digits   int    // width to which integers are zero-padded
+	currency string // displayed currency symbol or code
 }
 
 func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
@@ -75,7 +75,7 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 			continue
 		}
 		fits := err == nil && o.IsHeader != nil && o.IsHeader(w.reader.Header)
-		if fits || err != nil || len(w.reader.Header) > 2 { // a cover or a query has fewer columns
+		if fits || err != nil || len(w.reader.Header) > 2 { // narrower sheets are assumed to be cover pages or queries
 			t.sheets = append(t.sheets, s.name)
 		}
 		if o.Sheet != "" && !named {
@@ -118,7 +118,7 @@ func (b *workbook) open(data *io.SectionReader) (err error) {
 	for _, f := range archive.File {
 		b.parts[partName(f.Name)] = f
 	}
-	root, _ := b.related("") // without it, the usual place is tried
+	root, _ := b.related("") // on error, fall back to the default workbook path
 	main := cmp.Or(root["officeDocument"], "xl/workbook.xml")
 	switch {
 	case b.parts["xl/workbook.bin"] != nil:
@@ -133,7 +133,7 @@ func (b *workbook) open(data *io.SectionReader) (err error) {
 	return b.readMetadata(main)
 }
 
-// metadata returns the text of a part that is decoded as a whole, or nil if there is no such part.
+// metadata reads the named part into memory. It returns nil if the part does not exist.
 func (b *workbook) metadata(name string) ([]byte, error) {
 	if b.parts[name] == nil {
 		return nil, nil
@@ -152,8 +152,8 @@ func (b *workbook) metadata(name string) ([]byte, error) {
 	return text, nil
 }
 
-// related returns the parts to which a part refers, or the package if the name is empty. Each is
-// listed by its type, such as "styles", and by its type and id, such as "worksheetrId1".
+// relationships returns the parts referenced by the named part, or by the archive root if name is
+// empty. Each is keyed both by type ("styles") and by type plus id ("worksheetrId1").
 func (b *workbook) related(name string) (map[string]string, error) {
 	folder, base := path.Split(name)
 	text, err := b.metadata(folder + "_rels/" + base + ".rels")
@@ -183,8 +183,8 @@ func (b *workbook) related(name string) (map[string]string, error) {
 
 func partName(name string) string { return strings.ToLower(strings.ReplaceAll(name, `\`, "/")) }
 
-// readMetadata gives excelize a copy of the workbook without its cells, and with the styles in the
-// only place where it looks for them.
+// readMetadata loads the shared strings, sheet list and number formats. It passes excelize a copy
+// of the workbook without cells, with the styles at the fixed path that excelize expects.
 func (b *workbook) readMetadata(main string) error {
 	related, err := b.related(main)
 	book, bookErr := b.metadata(main)
@@ -196,7 +196,7 @@ func (b *workbook) readMetadata(main string) error {
 		`<Relationship Target="xl/workbook.xml" Type="` + excelize.SourceRelationshipOfficeDocument +
 		`"/></Relationships>`
 	var stripped bytes.Buffer
-	archive := zip.NewWriter(&stripped) // it writes to memory, and does not fail
+	archive := zip.NewWriter(&stripped) // writing to memory cannot fail
 	for name, text := range map[string][]byte{
 		"_rels/.rels": []byte(root), "xl/workbook.xml": book, "xl/styles.xml": styles,
 	} {
@@ -219,15 +219,16 @@ func (b *workbook) readMetadata(main string) error {
 	return nil
 }
 
-// literals matches the parts of a format code that do not format the value.
+// literals matches quoted text, escapes and other elements of a format code that are not digit or
+// date placeholders.
 var literals = regexp.MustCompile(`"[^"]*"|\[[^\]]*\]|[\\_*].|(?i:general|standard)`)
 
 func (b *workbook) readFormats(f *excelize.File) {
 	formats := make(map[int]numberFormat)
-	for id := range 59 { // built in: ECMA-376, part 1, 18.8.30
-		formats[id] = numberFormat{
-			date: (id >= 14 && id <= 22) || (id >= 27 && id <= 36) || (id >= 45 && id <= 47) || id >= 50,
-		}
+	for id := range 59 { // built-in formats; see ECMA-376, part 1, 18.8.30
+		isDateOrTime := (id >= 14 && id <= 22) || (id >= 45 && id <= 47)
+		isEastAsianDate := (id >= 27 && id <= 36) || id >= 50
+		formats[id] = numberFormat{date: isDateOrTime || isEastAsianDate}
 	}
 	if f.Styles.NumFmts != nil {
 		for _, custom := range f.Styles.NumFmts.NumFmt {
@@ -249,9 +250,10 @@ func (b *workbook) readFormats(f *excelize.File) {
 }
 
 var (
-	// tagged matches a currency in a format code, such as [$€-407] or [$HUF].
+	// currencyTag matches a currency in a format code, such as [$€-407] or [$HUF].
 	tagged = regexp.MustCompile(`^[^;]*\[\$([^\]-]*[^\]. -])`)
-	// unworded matches all of a format code but the words and signs beside a positive number.
+	// formatSyntax matches everything in a format code except the words and symbols displayed
+	// beside a positive number.
 	unworded = regexp.MustCompile(`;.*|\[[^\]]*\]|[_*].|(?i:general)|[\\"#0?,.()+-]`)
 )
 
@@ -260,7 +262,8 @@ func currencyOf(code string) string {
 	if match := tagged.FindStringSubmatch(code); match != nil {
 		return match[1]
 	}
-	n, _ := tabular.ParseNumber("1 "+unworded.ReplaceAllString(code, ""), '.') // other words give no currency
+	// Text that is not a currency leaves n.Currency empty.
+	n, _ := tabular.ParseNumber("1 "+unworded.ReplaceAllString(code, ""), '.')
 	return n.Currency
 }
 
@@ -284,7 +287,8 @@ func (b *workbook) readStrings(name string) error {
 	return err
 }
 
-// openPart opens a part of at most limit bytes. Package zip holds a part to its declared size.
+// openPart opens the named part, failing if it exceeds limit bytes uncompressed. Package zip
+// enforces the declared size.
 func (b *workbook) openPart(name string, limit uint64) (*part, error) {
 	f := b.parts[name]
 	if f == nil {
@@ -299,7 +303,7 @@ func (b *workbook) openPart(name string, limit uint64) (*part, error) {
 	if size > maxMetadata+maxRatio*f.CompressedSize64 || b.unpacked > maxMetadata+maxRatio*b.packed {
 		return nil, fmt.Errorf("the workbook unpacks to more than %d times its size: export the table as CSV", maxRatio)
 	}
-	text, err := f.Open() // holds nothing but memory
+	text, err := f.Open() // holds only memory, so it need not be closed
 	if err != nil {
 		return nil, damaged(err)
 	}

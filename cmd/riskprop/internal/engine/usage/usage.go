@@ -14,8 +14,8 @@ func CPU() float64 {
 	return cpu.Seconds()
 }
 
-// Peak returns the largest resident set of this process in bytes: since ResetPeak, if the system
-// can reset it, and since the start otherwise.
+// Peak returns this process's peak resident set size in bytes since the last successful ResetPeak,
+// or else since startup.
 func Peak() int64 {
 	status, _ := os.ReadFile("/proc/self/status") // Linux only
 	for line := range strings.Lines(string(status)) {
@@ -28,15 +28,15 @@ func Peak() int64 {
 	return peak
 }
 
-// ResetPeak gives unused memory back to the system, and lets Peak begin anew. That takes Linux, and
-// the superuser if the process may not dump its memory.
+// ResetPeak returns unused memory to the OS and resets Peak. The reset works only on Linux, and
+// requires root if the process is not dumpable.
 func ResetPeak() {
 	debug.FreeOSMemory()
 	_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0)
 }
 
-// Of returns the CPU time in seconds and the largest resident set in bytes of a child that has
-// ended. On Linux the latter is at least that of this process when it started the child.
+// Of returns an exited child's CPU time in seconds and peak resident set size in bytes. On Linux,
+// peak is at least this process's own peak when it started the child.
 func Of(child *os.ProcessState) (cpu float64, peak int64) {
 	return (child.UserTime() + child.SystemTime()).Seconds(), largest(child)
 }

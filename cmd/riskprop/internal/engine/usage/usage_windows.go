@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// self returns the CPU time of this process. How much memory it has used is not known here.
+// self returns this process's CPU time. Memory is not measured on Windows, so peak is 0.
 func self() (cpu time.Duration, peak int64) {
 	var created, exited, kernel, user windows.Filetime
 	if err := windows.GetProcessTimes(windows.CurrentProcess(), &created, &exited, &kernel, &user); err != nil {
