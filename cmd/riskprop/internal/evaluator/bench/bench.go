@@ -1,4 +1,5 @@
-// Package bench measures the time, memory and traffic of key generations, propagations and months.
+// Package bench measures the time, memory and traffic of key generation, propagation and monthly
+// runs.
 package bench
 
 import (
@@ -16,20 +17,20 @@ import (
 	"riskprop/party/plain"
 )
 
-// maxError is the largest error of a score that rounding explains, and maxAlertError that of an
-// alert, which may stand in for one of nearly the same score.
+// maxError is the rounding tolerance for scores. maxAlertError, the tolerance for alerts, is larger
+// because near ties may be broken either way.
 const maxError, maxAlertError = 1e-8, 1e-3
 
-// bench is a benchmark under way.
+// bench holds the state of a running benchmark.
 type bench struct {
 	*Options
 	*plan
 	ui     *ui.UI
-	dir    string // for all files; empty: there are none
+	dir    string // working directory; empty if none is needed
 	report *Report
 }
 
-// Run measures, and shows the results.
+// Run runs the benchmark or estimate and prints the results.
 func (o *Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	if o.Estimate {
 		return o.estimate(ctx, u, logger)
@@ -42,7 +43,7 @@ func (o *Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) erro
 	return u.Report(b.report)
 }
 
-// run measures everything that the options name.
+// run performs the measurements selected by o.
 func (o *Options) run(ctx context.Context, u *ui.UI, logger zerolog.Logger) (*bench, error) {
 	start := time.Now()
 	p, err := o.plan()
@@ -61,8 +62,8 @@ func (o *Options) run(ctx context.Context, u *ui.UI, logger zerolog.Logger) (*be
 	return b, nil
 }
 
-// folder returns the folder for all files, and what removes it if it is a temporary one. It is
-// empty if there are no files.
+// makeDir creates the working directory, or returns "" if none is needed. remove deletes the
+// directory if it is temporary.
 func (o *Options) folder() (dir string, remove func() error, err error) {
 	remove = func() error { return nil }
 	switch {
@@ -95,7 +96,7 @@ func (b *bench) measure(ctx context.Context, logger zerolog.Logger) (err error) 
 	if err := b.generateKeys(ctx, r); err != nil || b.Only == onlyKeygen {
 		return err
 	}
-	var in *folders.Input // of the last propagation
+	var in *folders.Input // input of the last propagation
 	for _, data := range b.datasets {
 		if in, err = data.input(b.dir); err != nil {
 			return err
@@ -116,7 +117,7 @@ func (b *bench) measure(ctx context.Context, logger zerolog.Logger) (err error) 
 	return err
 }
 
-// runner starts a server, and returns what runs the sessions.
+// newRunner starts a server and returns a runner that uses it.
 func (b *bench) runner(ctx context.Context, logger zerolog.Logger) (runner, error) {
 	if !b.Processes {
 		return newInProcess(ctx, b.ui, logger, b.plan)
@@ -128,7 +129,7 @@ func (b *bench) runner(ctx context.Context, logger zerolog.Logger) (runner, erro
 	return &processes{bench: b, logger: logger, cluster: c}, nil
 }
 
-// startCluster starts a server as a process of this program.
+// startCluster runs the current executable as a server in a child process.
 func (b *bench) startCluster(ctx context.Context) (*cluster.Cluster, error) {
 	if err := b.checkSpace(); err != nil {
 		return nil, err
@@ -143,7 +144,7 @@ func (b *bench) startCluster(ctx context.Context) (*cluster.Cluster, error) {
 
 // checkSpace returns an error if a server in b.dir could not reserve the banks' quotas.
 func (b *bench) checkSpace() error {
-	const heads = 65 << 20 // each bank's stream of heads reserves 64 MiB; the rest is for its files
+	const heads = 65 << 20 // per bank: 64 MiB for its stream of heads, 1 MiB for files
 	size := int64(len(b.banks)) * (b.plan.quota + heads)
 	if b.Keep != "" {
 		return folders.CheckLogSpace(b.dir, "--keep", size)
@@ -151,7 +152,8 @@ func (b *bench) checkSpace() error {
 	return folders.CheckLogSpace(os.TempDir(), "TMPDIR", size)
 }
 
-// generateKeys generates all keys. The last one is used.
+// generateKeys generates b.Repeat keys, unless each propagation generates its own. Later sessions
+// use the last key.
 func (b *bench) generateKeys(ctx context.Context, r runner) error {
 	if b.terms.Propagate.OwnKey() {
 		return nil
@@ -169,7 +171,7 @@ func (b *bench) generateKeys(ctx context.Context, r runner) error {
 	return nil
 }
 
-// propagate propagates the scores of a dataset, and checks them.
+// propagate measures one propagation and checks its scores against the plaintext computation.
 func (b *bench) propagate(ctx context.Context, r runner, session string, in *folders.Input) error {
 	m, err := r.propagate(ctx, session, in)
 	if err != nil {

@@ -10,12 +10,12 @@ import (
 
 // phase describes a phase of a propagation.
 type phase struct {
-	label string // for people
-	// accounts and edges are how many times the phase handles every account and every edge.
+	label string // display name
+	// accounts and edges count the phase's passes over all accounts and all edges.
 	accounts, edges int
 }
 
-// phases describes the phases of a propagation that updates all scores a number of times, by name.
+// phases returns the phases of a propagation, keyed by name. updates is the number of iterations.
 func phases(updates int) map[string]phase {
 	return map[string]phase{
 		propagate.Setup:      {"tags and edges", 1, 1},
@@ -27,11 +27,11 @@ func phases(updates int) map[string]phase {
 	}
 }
 
-// cost is what all parties together have spent.
+// cost records the time and traffic used by one or more parties.
 type cost struct {
-	Seconds float64 `json:"seconds"` // by the clock
+	Seconds float64 `json:"seconds"` // wall-clock time
 	CPU     float64 `json:"cpu_seconds"`
-	Bytes   int64   `json:"bytes_written"` // to the log
+	Bytes   int64   `json:"bytes_written"` // bytes written to the log
 }
 
 func (c cost) plus(d cost) cost { return cost{c.Seconds + d.Seconds, c.CPU + d.CPU, c.Bytes + d.Bytes} }
@@ -42,22 +42,22 @@ type rounds struct {
 	list []completion
 }
 
-// completion is the end of a round for one party.
+// completion records that one party finished a round.
 type completion struct {
 	cluster.Round
-	process string // the process whose CPU time is in Round
+	process string // process that Round.CPU was measured in
 	at      time.Time
 }
 
-// add adds a round that a party has just completed.
+// add records a round that a party has just completed.
 func (r *rounds) add(process string, round cluster.Round) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.list = append(r.list, completion{round, process, time.Now()})
 }
 
-// costs returns what each phase has cost. The first round begins when the last party has joined,
-// and every other one when the last party has completed the one before.
+// costs returns the cost of each phase. The first round is timed from when the last party joined,
+// and later rounds from when the last party completed the previous round.
 func (r *rounds) costs() map[string]cost {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -15,56 +15,57 @@ import (
 	"riskprop/schema"
 )
 
-// samples are the numbers of accounts that an estimate measures. CPU time and traffic are lines
-// through the two: a part that each run has, and a part for each account. The time by the clock is
-// not extrapolated, since it depends on what else the machine did in those seconds.
+// samples holds the account counts of the two runs that an estimate measures. CPU time and traffic
+// are extrapolated linearly, as a fixed cost plus a cost per account. Wall-clock time is not
+// extrapolated, since it depends on the machine's other load.
 var samples = [2]int{6_000, 29_000}
 
-// otherAccounts are those of a server that belong to no bank: the operator's, an auditor's, and two of
-// nats-server's own.
+// otherAccounts is the number of non-bank NATS accounts: the operator's, the auditor's, and two
+// internal to nats-server.
 const otherAccounts = 4
 
-// defaultLine is the speed of a bank's line in Mbit/s.
+// defaultLine is a bank's default bandwidth in Mbit/s.
 const defaultLine = 1000
 
-// estimateReport is the JSON object of an estimate, for banks of the same size.
+// estimateReport is the JSON output of bench --estimate. It assumes equally sized banks.
 type estimateReport struct {
 	Accounts     int     `json:"accounts"`
 	Transactions int     `json:"transactions"`
 	Parties      int     `json:"parties"`
 	Iterations   int     `json:"iterations"`
 	Samples      [2]int  `json:"measured_accounts"`
-	Seconds      float64 `json:"seconds"`           // with all parties and the server on this machine
-	CPU          float64 `json:"cpu_seconds"`       // of a party without workers
-	Processors   int     `json:"processors"`        // of a bank's machine
-	Alone        float64 `json:"computing_seconds"` // of a party with these processors to itself
-	Serial       float64 `json:"serial_seconds"`    // of these on one processor
-	Memory       int64   `json:"peak_bytes"`        // of a party
+	Seconds      float64 `json:"seconds"`           // duration with all parties and the server on this machine
+	CPU          float64 `json:"cpu_seconds"`       // CPU time per party, without workers
+	Processors   int     `json:"processors"`        // processors per bank
+	Alone        float64 `json:"computing_seconds"` // a party's compute time on a dedicated machine
+	Serial       float64 `json:"serial_seconds"`    // single-threaded portion of Alone
+	Memory       int64   `json:"peak_bytes"`        // peak memory per party
 	Server       int64   `json:"server_peak_bytes"`
-	Log          int64   `json:"log_bytes"`           // written by all parties together
-	Read         int64   `json:"read_bytes"`          // by a party, at most
-	Key          int64   `json:"key_bytes,omitempty"` // that a party writes on average for a key of protocol 6
+	Log          int64   `json:"log_bytes"`           // total bytes written by all parties
+	Read         int64   `json:"read_bytes"`          // maximum bytes read by one party
+	Key          int64   `json:"key_bytes,omitempty"` // mean bytes a party writes to generate a key (protocol 6)
 
-	Growth     float64 `json:"row_cost_factor"` // CPU time for a row of data, against the larger sample
-	Workers    int     `json:"workers"`         // each with as many processors
+	Growth     float64 `json:"row_cost_factor"` // CPU time per data row, relative to the larger sample
+	Workers    int     `json:"workers"`         // workers per bank, each as powerful as the bank's machine
 	Line       float64 `json:"line_mbit"`
 	RoundTrip  float64 `json:"round_trip_seconds"`
-	Transfer   float64 `json:"transfer_seconds"`        // of a party's upload and download, one after the other
-	Session    float64 `json:"session_seconds"`         // from start to end, with a machine, a line and workers for each bank
-	Overlapped float64 `json:"overlapped_seconds"`      // the same if memory does not limit reading ahead
-	Limit      int64   `json:"overlapped_memory_limit"` // the GOMEMLIMIT with which it does
+	Transfer   float64 `json:"transfer_seconds"`        // a party's upload time plus download time
+	Session    float64 `json:"session_seconds"`         // duration if each bank has its own machine, link and workers
+	Overlapped float64 `json:"overlapped_seconds"`      // like Session, but with unlimited read-ahead
+	Limit      int64   `json:"overlapped_memory_limit"` // GOMEMLIMIT needed to achieve Overlapped
 
 	Month *monthEstimate `json:"month"`
 
-	around float64 // the part of CPU before and after the rounds
+	around float64 // portion of CPU spent before and after the rounds
 }
 
-// estimate measures the samples, and shows what they say about the propagation and the month.
+// estimate measures small sample runs and prints the extrapolated cost of a propagation and a
+// monthly run.
 func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	if err := o.checkEstimate(); err != nil {
 		return err
 	}
-	sample := *o // one key serves both samples: the time to read a key varies much
+	sample := *o // the samples share a key, because read times vary widely between keys
 	sample.Accounts = samples[1]
 	sample.Transactions = int(float64(o.Transactions) * float64(samples[1]) / float64(o.Accounts))
 	sample.Scale = samples[:]
@@ -92,9 +93,9 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	return u.Report(e)
 }
 
-// checkEstimate refuses a propagation that is too small for an estimate, or too large to run.
+// checkEstimate rejects a propagation that is too small to estimate or too large to run.
 func (o *Options) checkEstimate() error {
-	banks := max(1, o.Banks) // the plan checks their number
+	banks := max(1, o.Banks) // avoid division by zero; plan validates o.Banks later
 	switch {
 	case o.Accounts <= samples[1]:
 		return fmt.Errorf("%d accounts take less time to measure than to estimate: omit --estimate", o.Accounts)
@@ -108,8 +109,8 @@ func (o *Options) checkEstimate() error {
 	return nil
 }
 
-// extrapolate draws a line through two measurements for every cost. The cost of a row of data also
-// grows with a power of the number of rows.
+// extrapolate scales each cost linearly from the two measured runs to o.Accounts. The CPU time per
+// data row also grows, in proportion to rows^rowExponent.
 func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateReport {
 	small := measured.Runs[0]
 	large := measured.Runs[1]
@@ -123,7 +124,7 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 		bytes := at(float64(small.phase(p.Phase).Bytes), float64(p.Bytes))
 		cpu := at(small.phase(p.Phase).CPU, p.CPU)
 		s := stage{cpu: cpu / parties, up: bytes / parties, down: bytes / parties}
-		if p.Phase == propagate.Packing || p.Phase == propagate.Opening { // only these have large messages for all
+		if p.Phase == propagate.Packing || p.Phase == propagate.Opening { // these phases broadcast large messages
 			s.down = bytes
 		}
 		w[p.Phase] = s
@@ -136,7 +137,9 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 		Workers: o.Workers, Line: cmp.Or(o.Line, defaultLine), RoundTrip: o.RoundTrip.Seconds(),
 	}
 	sampled := small.Rounds.plus(large.Rounds)
-	if k := measured.Keygen; k != nil { // the samples' keys were a matter of luck, but not their cost for a byte
+	// The length of a key search is random, so apply the measured CPU time per byte to an average
+	// search.
+	if k := measured.Keygen; k != nil {
 		both := k.Runs[0].plus(k.Runs[1].cost)
 		sampled = sampled.plus(both)
 		bytes := float64(measured.meanKey)
@@ -161,20 +164,22 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 	return e
 }
 
-// computing returns the seconds that a bank's machine takes for CPU time of which a part is serial.
+// computeSeconds converts cpu seconds of work, of which serial seconds are single-threaded, to
+// wall-clock time on a bank's machine.
 func (e *estimateReport) computing(cpu, serial float64) float64 {
 	return serial + (cpu-serial)/float64(e.Processors)
 }
 
-// bankSize returns what one bank has of a random network. Most transactions concern two banks.
+// bankSize returns one bank's expected size in a random network. Most transactions appear at two
+// banks.
 func (o *Options) bankSize() (accounts, transactions int) {
 	return o.Accounts / o.Banks, o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks)
 }
 
-// partyMemory returns the peak memory of a party in a random network.
+// partyMemory estimates the peak memory of a party in a random network.
 func (o *Options) partyMemory() int64 {
 	accounts, edges := o.bankSize()
-	// the chance that an account pays into the bank
+	// Probability that a given account makes a payment to this bank.
 	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks))
 	scores := int(pays * float64(o.Accounts-accounts))
 	return memory.Party(accounts, edges, scores, scores, int(o.KeyBits))

@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	peerAccounts    = 100  // of each other member
-	peerPayments    = 2000 // in a month, between each of them and the measured bank
+	peerAccounts    = 100  // accounts at each peer bank
+	peerPayments    = 2000 // monthly payments between each peer and the measured bank
 	reportsPerMonth = 20
-	// minMonthAccounts is enough for the reports of all months to name different accounts.
+	// minMonthAccounts is large enough that no account is reported twice across all months.
 	minMonthAccounts = (maxHistory + 3) * reportsPerMonth
 
-	outside = 99 // number of the non-member bank
+	outside = 99 // index of the non-member bank
 
 	mapping = `version: 1
 transactions:
@@ -25,23 +25,23 @@ time: {layout: YYYY-MM-DD, period: month}
 `
 )
 
-// lastDay returns the last day of a month, counted from 0.
+// lastDay returns the last day of month, where 0 is January 2024.
 func lastDay(month int) time.Time {
 	return time.Date(2024, time.Month(month+2), 0, 0, 0, 0, 0, time.UTC)
 }
 
 func monthName(month int) string { return lastDay(month).Format("2006-01") }
 
-// bankCode returns the code of a bank in the exports. Bank 0 is the one that is measured.
+// bankCode returns the code that identifies bank in the exports. Bank 0 is the measured bank.
 func bankCode(bank int) string { return fmt.Sprintf("BANKNL%02d", bank) }
 
-// account is an account in the exports.
+// account identifies an account in the generated exports.
 type account struct{ bank, number int }
 
 func (a account) id() string { return fmt.Sprintf("BK%02d-%012d", a.bank, a.number) }
 
-// writeExport writes a bank's payments of a month. It streams them, because the peak memory of a
-// child process includes that of its parent.
+// writeExport writes bank's payments for month to file. It streams them, because a child process's
+// reported peak memory includes its parent's.
 func (o *Options) writeExport(file io.Writer, bank, month int) error {
 	out := bufio.NewWriter(file)
 	name, days := monthName(month), lastDay(month).Day()
@@ -50,14 +50,15 @@ func (o *Options) writeExport(file io.Writer, bank, month int) error {
 		if r.IntN(2) == 0 {
 			from, to = to, from
 		}
-		_, _ = fmt.Fprintf(out, "%s-%02d,%s,%s,%s,%s,%.2f\n", name, 1+r.IntN(days), // Flush returns the error
+		// Write errors are reported by Flush.
+		_, _ = fmt.Fprintf(out, "%s-%02d,%s,%s,%s,%s,%.2f\n", name, 1+r.IntN(days),
 			from.id(), bankCode(from.bank), to.id(), bankCode(to.bank), math.Exp(4+r.NormFloat64()))
 	}
 	_, _ = out.WriteString("date,payer,payer_bic,payee,payee_bic,amount\n")
 	if bank == 0 {
 		r := random(0)
 		for i := range o.Transactions {
-			own := account{0, i} // so that every account occurs
+			own := account{0, i} // use every account at least once
 			if i >= o.Accounts {
 				own.number = r.IntN(o.Accounts)
 			}
@@ -70,7 +71,7 @@ func (o *Options) writeExport(file io.Writer, bank, month int) error {
 	}
 	for peer := 1; peer < o.Banks; peer++ {
 		if bank == 0 || bank == peer {
-			r := random(peer) // the same at both banks
+			r := random(peer) // both banks generate the same payments
 			for range peerPayments {
 				pay(r, account{0, r.IntN(o.Accounts)}, account{peer, r.IntN(peerAccounts)})
 			}
@@ -79,7 +80,8 @@ func (o *Options) writeExport(file io.Writer, bank, month int) error {
 	return out.Flush()
 }
 
-// labels returns a labels.csv with reports about the history of a month, and some about the month.
+// labels returns a labels.csv with reportsPerMonth reported accounts for each training month before
+// month. current is the number to add for month itself.
 func (o *Options) labels(month, current int) []byte {
 	text := []byte("id,label,date\n")
 	for i := (month - o.history()) * reportsPerMonth; i < month*reportsPerMonth+current; i++ {

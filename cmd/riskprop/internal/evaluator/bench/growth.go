@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	probeRows  = 4_000_000 // accounts and transactions of the larger network that is read, at most
-	probeRatio = 16        // of the two networks
+	probeRows  = 4_000_000 // maximum accounts plus transactions in rowExponent's larger network
+	probeRatio = 16        // size ratio of rowExponent's two networks
 )
 
-// rowExponent measures with which power of the number of rows the CPU time for each of them grows.
-// The samples of an estimate cannot show that: their tables fit the processor's caches, and their
-// sorts are shallow. Reading is cheap enough to be measured at a larger size, and stands for all
-// work on a bank's data.
+// rowExponent measures the exponent x such that CPU time per row grows as rows^x. The sample runs
+// are too small to show this: their tables fit in the CPU caches and their sorts are shallow.
+// Reading a ledger is cheap enough to measure at a larger size, so it serves as a proxy for all
+// data processing.
 func (o *Options) rowExponent(ctx context.Context) (float64, error) {
 	scale := min(1, probeRows/float64(o.Accounts+o.Transactions))
 	banks, spent := make(map[int]exampledata.Folder), make(map[int]float64)
@@ -32,7 +32,7 @@ func (o *Options) rowExponent(ctx context.Context) (float64, error) {
 		}
 		banks[times] = all[0]
 	}
-	for _, times := range []int{probeRatio, 1, 1, probeRatio} { // so that a drift in speed cancels out
+	for _, times := range []int{probeRatio, 1, 1, probeRatio} { // symmetric order cancels drift in machine speed
 		seconds, err := o.reading(ctx, banks[times], times)
 		if err != nil {
 			return 0, err
@@ -46,13 +46,13 @@ func (o *Options) rowExponent(ctx context.Context) (float64, error) {
 	return math.Log(large/small) / math.Log(probeRatio), nil
 }
 
-// reading returns the CPU time for reading the data of a bank several times.
+// readCPU reads bank's data the given number of times and returns the total CPU seconds.
 func (o *Options) reading(ctx context.Context, bank exampledata.Folder, times int) (float64, error) {
 	files := ledger.Files{Accounts: ledger.File{Name: config.AccountsFile, Data: bank.Accounts},
 		Transactions: ledger.File{Name: config.TransactionsFile, Data: bank.Transactions}}
 	spent := 0.0
 	for range times {
-		debug.FreeOSMemory() // so that every size pays for its page faults, as a new process does
+		debug.FreeOSMemory() // make every read incur page faults, as in a new process
 		before := usage.CPU()
 		_, err := files.Read(config.Parameters{}.Rules().Compacted(), bank.Bank, exampledata.BankNames(o.Banks))
 		if err != nil {

@@ -21,15 +21,15 @@ type inProcess struct {
 	terms   *terms
 	parties *local.Consortium
 	keys    []*keygen.Done
-	rounds  *rounds // of the present session
-	start   float64 // CPU time of this process before it
+	rounds  *rounds // completed rounds of the current session
+	start   float64 // process CPU time when the current session started
 }
 
 // newInProcess starts a server, and gives every bank an identity.
 func newInProcess(ctx context.Context, u *ui.UI, logger zerolog.Logger, p *plan) (*inProcess, error) {
 	r := &inProcess{ui: u, terms: p.terms}
-	// The parties log complete rounds at level info. This runner reads them; users see what they
-	// asked for.
+	// The runner needs the info-level lines that report completed rounds, so enable that level and
+	// filter the user's output separately.
 	shown := &zerolog.FilteredLevelWriter{
 		Writer: zerolog.LevelWriterAdapter{Writer: u.Logs()},
 		Level:  logger.GetLevel(),
@@ -40,7 +40,7 @@ func newInProcess(ctx context.Context, u *ui.UI, logger zerolog.Logger, p *plan)
 	return r, err
 }
 
-// Write reads a line that a party logs.
+// Write parses a party's log line and records the completed round, if any.
 func (r *inProcess) Write(line []byte) (int, error) {
 	if round, ok := cluster.ParseRound(line); ok {
 		round.CPU = usage.CPU() - r.start
@@ -82,7 +82,7 @@ func (r *inProcess) propagate(ctx context.Context, session string, in *folders.I
 	return m, nil
 }
 
-// run runs a session.
+// run calls session and measures its cost.
 func (r *inProcess) run(session func() error) (*measurement, error) {
 	usage.ResetPeak()
 	r.rounds, r.start = new(rounds), usage.CPU()

@@ -16,32 +16,33 @@ import (
 )
 
 const (
-	maxHistory      = 12 // months from which monthly trains
+	maxHistory      = 12 // maximum months of training data for riskprop monthly
 	monthAlertShare = 0.02
 )
 
-// monthReport is what a month costs one bank.
+// monthReport holds one bank's costs for a monthly run and related commands.
 type monthReport struct {
 	Accounts     int         `json:"accounts"`
 	Transactions int         `json:"transactions"`
 	History      int         `json:"history_months"`
-	First        commandCost `json:"first_month"` // also prepares the history
-	Month        commandCost `json:"monthly"`     // the next month, from the export to the report
-	Rounds       cost        `json:"rounds"`      // the part of Month in the session's rounds, with the key
+	First        commandCost `json:"first_month"` // first run, which also prepares the earlier months
+	Month        commandCost `json:"monthly"`     // second run, from export to report
+	Rounds       cost        `json:"rounds"`      // portion of Month spent in rounds, including key generation
 	Prepare      commandCost `json:"prepare"`
 	Label        commandCost `json:"new_label"`
 	Explain      commandCost `json:"explain"`
 }
 
-// months runs monthly in a consortium whose first bank is measured. The others are tiny, so that
-// this bank has the machine to itself outside the rounds.
+// monthRunner runs riskprop monthly at every bank and measures the first bank. The others are tiny,
+// so that it has the machine to itself outside the rounds.
 type months struct {
 	*bench
 	cluster  *cluster.Cluster
-	exported int // months
+	exported int // number of months exported so far
 }
 
-// measureMonth runs a first month, which fills what monthly keeps, and measures the next.
+// measureMonth runs riskprop monthly once to build up its saved state, then measures the following
+// month.
 func (b *bench) measureMonth(ctx context.Context) error {
 	c, err := b.startCluster(ctx)
 	if err != nil {
@@ -81,10 +82,11 @@ func (m *months) invite(ctx context.Context) error {
 	return m.cluster.Invite(ctx, session, codes)
 }
 
-// path returns a path in the folder of the measured bank.
+// path joins parts to the measured bank's home directory.
 func (m *months) path(parts ...string) string { return m.cluster.Home(m.banks[0], parts...) }
 
-// deliver writes the exports up to a month, and the labels with which it begins.
+// writeInputs writes any missing exports up to and including month, and the labels known when month
+// starts.
 func (m *months) deliver(ctx context.Context, month int) error {
 	for ; m.exported <= month; m.exported++ {
 		m.ui.Show("  generating the exports of %s …", monthName(m.exported))
@@ -101,7 +103,7 @@ func (m *months) deliver(ctx context.Context, month int) error {
 	return os.WriteFile(m.path(config.LabelsFile), m.labels(month, 0), 0o600)
 }
 
-// monthly runs a month at all banks. The costs are those of the measured bank.
+// monthly runs riskprop monthly at every bank and returns the measured bank's costs.
 func (m *months) monthly(ctx context.Context, month int) (all commandCost, rounds cost, err error) {
 	if err := m.deliver(ctx, month); err != nil {
 		return all, rounds, err
@@ -133,7 +135,8 @@ func (m *months) monthly(ctx context.Context, month int) (all commandCost, round
 	return all, rounds, nil
 }
 
-// commands measures single commands on a finished month.
+// measureCommands measures three commands on a finished month: prepare, monthly with one new label,
+// and explain.
 func (m *months) commands(ctx context.Context, month int, r *monthReport) (err error) {
 	run := func(args ...string) (commandCost, error) {
 		m.ui.Show("  running %s …", args[0])

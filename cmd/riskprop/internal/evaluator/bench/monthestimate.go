@@ -11,17 +11,18 @@ import (
 	"riskprop/party/human"
 )
 
-// monthSamples are the numbers of a bank's accounts whose months an estimate measures. The smaller
-// one fills the training sample, the reasons and the 100 cases, so these stay out of the slope.
+// monthSamples holds the bank sizes, in accounts, at which an estimate measures monthly runs. Even
+// the smaller reaches the limits on training examples, alert reasons and cases (100), so these
+// costs do not affect the extrapolated cost per account.
 var monthSamples = [2]int{10_000, 25_000}
 
-// monthEstimate is the estimate of a bank's month. Its local work is all but the session's rounds:
-// preparing, learning, reading and the reports.
+// monthEstimate is the estimated cost of a bank's monthly run. Local work is everything outside the
+// session's rounds: preparing, training, reading and reporting.
 type monthEstimate struct {
-	Transactions int     `json:"transactions"` // in the bank's export
+	Transactions int     `json:"transactions"` // payments in the bank's export
 	History      int     `json:"history_months"`
 	Samples      [2]int  `json:"measured_accounts"`
-	Seconds      float64 `json:"seconds"` // from the export to the report
+	Seconds      float64 `json:"seconds"` // wall-clock time from export to report
 	CPU          float64 `json:"cpu_seconds"`
 	Serial       float64 `json:"serial_seconds"`
 	Local        float64 `json:"local_seconds"`
@@ -29,10 +30,11 @@ type monthEstimate struct {
 	Memory       int64   `json:"peak_bytes"`
 }
 
-// maxDensity limits the payments of a sampled account, and so the samples' files to about 2 GB.
+// maxDensity caps the payments per account in sample runs, which limits their files to about 2 GB.
 const maxDensity = 40
 
-// sampleMonths returns the CPU seconds of the local work in each of monthSamples.
+// sampleMonths measures a monthly run at each size in monthSamples and returns the CPU seconds
+// spent outside the rounds.
 func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Logger) (local [2]float64, err error) {
 	accounts, transactions := o.bankSize()
 	density := min(maxDensity, max(1, float64(transactions)/float64(accounts)))
@@ -40,7 +42,7 @@ func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Log
 		sample := Options{
 			Only: onlyMonth, Estimate: true, History: o.History, Seed: o.Seed, Repeat: 1,
 			Accounts: size, Transactions: int(float64(size) * density),
-			Banks: 3, KeyBits: 256, Iterations: 1, // the rounds do not count
+			Banks: 3, KeyBits: 256, Iterations: 1, // minimal, since the rounds' cost is subtracted
 		}
 		b, err := sample.run(ctx, u, logger)
 		if err != nil {
@@ -51,14 +53,15 @@ func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Log
 	return local, nil
 }
 
-// extrapolateMonth adds local work to the rounds of a session.
+// extrapolateMonth estimates a monthly run by scaling up the sampled CPU times in local and adding
+// the rounds estimated in e.
 func (o *Options) extrapolateMonth(e *estimateReport, local [2]float64, exponent float64) *monthEstimate {
 	accounts, transactions := o.bankSize()
 	small, large := local[0], local[1]
-	size := float64(max(accounts, transactions/maxDensity)) // in sampled accounts
+	size := float64(max(accounts, transactions/maxDensity)) // equivalent account count at the samples' density
 	growth := math.Pow(size/float64(monthSamples[1]), exponent)
 	steps := (growth*size - float64(monthSamples[1])) / float64(monthSamples[1]-monthSamples[0])
-	// The local work includes what the session's estimate has around the rounds, so it is never less.
+	// Local work includes the session's startup and shutdown, so their cost is a lower bound.
 	cpu := max(e.around, large+steps*max(0, large-small))
 	m := &monthEstimate{Transactions: transactions, History: o.history(), Samples: monthSamples,
 		Memory: max(e.Memory, memory.Month(accounts, transactions))}

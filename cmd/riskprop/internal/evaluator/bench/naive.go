@@ -18,34 +18,34 @@ import (
 	"riskprop/party/propagate"
 )
 
-// sampleSize is the number of accounts in the sample for three banks. With more banks, each of
-// which decrypts every account, it is smaller.
+// sampleSize is the number of accounts sampled for three banks. The sample shrinks with more banks,
+// since each partially decrypts every score.
 const sampleSize = 16
 
-// naiveReport is the cost of the straightforward computation: CPU time of all parties together.
+// naiveReport is the naive implementation's estimated CPU time, summed over all parties.
 type naiveReport struct {
 	Accounts   int          `json:"sample_accounts"`
 	Edges      int          `json:"sample_edges"`
 	Operations operations   `json:"operations"`
-	Phases     []naivePhase `json:"phases"` // that consist of such operations
-	Total      naivePhase   `json:"total"`  // of these phases
+	Phases     []naivePhase `json:"phases"` // phases whose cost can be estimated from Operations
+	Total      naivePhase   `json:"total"`  // sum of Phases
 }
 
-// operations are the CPU seconds of one operation of each kind.
+// operations holds the CPU seconds per Paillier operation.
 type operations struct {
 	Encrypt     float64 `json:"encrypt_seconds"`
-	Weigh       float64 `json:"weigh_seconds"` // raise a ciphertext to a weight and multiply it to the others
+	Weigh       float64 `json:"weigh_seconds"` // add one weighted ciphertext to an encrypted sum
 	Rerandomize float64 `json:"rerandomize_seconds"`
-	Partial     float64 `json:"decrypt_partially_seconds"` // by one party
+	Partial     float64 `json:"decrypt_partially_seconds"` // one party's partial decryption
 	Combine     float64 `json:"combine_seconds"`
 }
 
-// naivePhase compares the estimate for a phase with its measured cost.
+// naivePhase compares a phase's estimated naive cost with riskprop's measured cost.
 type naivePhase struct {
 	Phase string  `json:"phase"`
 	Naive float64 `json:"naive_cpu_seconds"`
 	Own   float64 `json:"cpu_seconds"`
-	Ratio float64 `json:"ratio,omitempty"` // 0: no CPU time was measured
+	Ratio float64 `json:"ratio,omitempty"` // Naive/Own, or 0 if Own is 0
 	label string
 }
 
@@ -57,8 +57,8 @@ func compare(name, label string, estimate, own float64) naivePhase {
 	return p
 }
 
-// naive measures one update of the scores in a sample, computed in a straightforward way. It
-// checks the result, and compares the cost for all accounts with that of the last propagation.
+// naive times and verifies one iteration of the naive implementation on a sample. It scales the
+// cost to all accounts and compares it with the last propagation.
 func (b *bench) naive(ctx context.Context, key *sharedKey, in *folders.Input) (*naiveReport, error) {
 	public, err := naive.NewKey(key.N, key.Parties)
 	if err != nil {
@@ -78,10 +78,10 @@ func (b *bench) naive(ctx context.Context, key *sharedKey, in *folders.Input) (*
 	return report, nil
 }
 
-// size is the size of a propagation.
+// size holds the counts that determine a propagation's cost.
 type size struct {
 	accounts, edges, parties, updates int
-	sent                              int // number of accounts whose scores another bank gets
+	sent                              int // number of accounts whose scores are sent to another bank
 }
 
 func sizeOf(in *folders.Input, updates int) size {
@@ -96,8 +96,9 @@ func sizeOf(in *folders.Input, updates int) size {
 	return size{in.Accounts(), in.Edges(), len(in.Ledgers), updates, len(sent)}
 }
 
-// estimate returns the CPU seconds of each phase. All accounts are encrypted. Every update but the
-// last re-randomises the scores that another bank gets, and the last one all, as all are decrypted.
+// estimate returns the naive implementation's CPU seconds per phase. All initial scores are
+// encrypted. Each iteration rerandomizes the scores sent to other banks, except the last, which
+// rerandomizes all scores because all are decrypted.
 func (n size) estimate(each operations) map[string]float64 {
 	accounts, update := float64(n.accounts), float64(n.edges+n.accounts)*each.Weigh
 	return map[string]float64{
@@ -108,7 +109,8 @@ func (n size) estimate(each operations) map[string]float64 {
 	}
 }
 
-// compare estimates the cost for all accounts, and compares it with that of a propagation.
+// compare fills in r.Phases and r.Total from the naive estimate for size n and the costs measured
+// in run.
 func (r *naiveReport) compare(run runReport, n size) {
 	estimates := n.estimate(r.Operations)
 	estimate, own := 0.0, 0.0
@@ -122,7 +124,7 @@ func (r *naiveReport) compare(run runReport, n size) {
 	r.Total = compare("total", "total", estimate, own)
 }
 
-// sample is the straightforward computation for some accounts.
+// sample runs the naive implementation on a subset of the accounts.
 type sample struct {
 	ctx       context.Context
 	key       *naive.Key
@@ -137,20 +139,20 @@ type sample struct {
 	cost        operations
 }
 
-// row is an account of the sample. The first source is the account itself.
+// row is a sampled account. Its sources are the account itself, then its payers.
 type row struct {
 	sources []ledger.Endpoint
 	weights []uint64
-	want    float64 // its score after one update, computed in the clear
+	want    float64 // expected score after one iteration, computed in plaintext
 }
 
-// choose takes a number of accounts, evenly from all, with their incomes in the first period.
+// choose samples count evenly spaced accounts, with their incoming payments in the first period.
 func (s *sample) choose(in *folders.Input, t *terms, count int) {
 	s.scores = make(map[ledger.Endpoint]float64)
 	results := plain.Propagate(in.Ledgers, t.Delta[:1], 1)
 	all, seen := in.Accounts(), 0
 	for i, l := range in.Ledgers {
-		chosen := make(map[string]int) // rows
+		chosen := make(map[string]int) // account ID to index in s.rows
 		for a, account := range l.Accounts {
 			own := ledger.Endpoint{Bank: l.Bank, ID: account.ID}
 			s.scores[own] = account.Score
@@ -177,7 +179,7 @@ func (s *sample) choose(in *folders.Input, t *terms, count int) {
 	}
 }
 
-// run updates the scores of the sample, one kind of operation after the other, and checks them.
+// run updates and verifies the sampled scores, timing each kind of operation separately.
 func (s *sample) run() error {
 	for _, step := range []struct {
 		cost *float64

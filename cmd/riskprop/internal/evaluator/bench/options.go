@@ -20,7 +20,7 @@ import (
 	"riskprop/schema"
 )
 
-// Options are those of the command bench.
+// Options holds the flags of riskprop bench.
 type Options struct {
 	Accounts     int           `default:"300" help:"Total accounts across all banks."`
 	Transactions int           `default:"880" help:"Total transactions across all banks."`
@@ -59,7 +59,7 @@ const (
 	delta = "0.5"
 )
 
-// Sizes is a list of numbers of accounts, in ascending order.
+// Sizes is a list of account counts in ascending order.
 type Sizes []int
 
 // UnmarshalText parses a list such as 300,1k,10k.
@@ -94,8 +94,9 @@ func parseSize(text string) (int, error) {
 	return int(n) * unit, nil
 }
 
-// Validate returns an error for options that do not go together.
+// Validate rejects conflicting or out-of-range options.
 func (o *Options) Validate() error {
+	conflictsWithEstimate := o.Only != "" || o.Scale != nil || o.Against != "" || o.Repeat != 1 || o.Keep != ""
 	switch {
 	case o.Only == onlyKeygen && o.Scale != nil:
 		return errors.New("--scale cannot be used with --only keygen")
@@ -111,7 +112,7 @@ func (o *Options) Validate() error {
 		return errors.New("--history needs --only month or --estimate")
 	case o.history() < 1 || o.history() > maxHistory:
 		return fmt.Errorf("--history must be between 1 and %d months, got %d", maxHistory, o.history())
-	case o.Estimate && (o.Only != "" || o.Scale != nil || o.Against != "" || o.Repeat != 1 || o.Keep != ""):
+	case o.Estimate && conflictsWithEstimate:
 		return errors.New("--estimate cannot be used with --only, --scale, --against, --repeat or --keep")
 	case o.AlertShare != 0 && (o.Only == onlyKeygen || o.Against != "" || o.Repeat != 1):
 		return errors.New("--alert-share cannot be used with --only keygen, --against or --repeat")
@@ -133,21 +134,21 @@ func (o *Options) Validate() error {
 
 func (o *Options) history() int { return *cmp.Or(o.History, new(maxHistory)) }
 
-// plan is the work that follows from the options.
+// plan describes the sessions that a benchmark will run.
 type plan struct {
-	banks    []string // sorted
+	banks    []string // bank names, sorted
 	terms    *terms
 	datasets []dataset // one for each propagation
 	quota    int64     // bytes that each bank may write to the log
 }
 
-// dataset describes the data of a propagation.
+// dataset specifies the random data for one propagation.
 type dataset struct {
 	session string
 	exampledata.Config
 }
 
-// input makes the data, always the same, and writes them below dir unless it is empty.
+// input generates the dataset deterministically, and saves it under dir unless dir is "".
 func (d dataset) input(dir string) (*folders.Input, error) {
 	banks, err := exampledata.Random(d.Config)
 	if err == nil && dir != "" {
@@ -159,7 +160,7 @@ func (d dataset) input(dir string) (*folders.Input, error) {
 	return folders.New("random data", "random", banks, config.Parameters{}.Rules())
 }
 
-// plan checks everything that can be checked before the work begins.
+// plan builds the benchmark's plan, rejecting invalid parameters before any work starts.
 func (o *Options) plan() (*plan, error) {
 	if o.Repeat < 1 || o.Repeat > maxRepeat {
 		return nil, fmt.Errorf("--repeat must be between 1 and %d, got %d", maxRepeat, o.Repeat)
@@ -173,7 +174,7 @@ func (o *Options) plan() (*plan, error) {
 		p.datasets = append(p.datasets, data)
 	}
 	if o.Scale != nil {
-		p.datasets = p.datasets[1:] // the first one was the proportion only
+		p.datasets = p.datasets[1:] // with --scale, --accounts only sets the transactions per account
 	}
 	model := flags.Model{Iterations: o.Iterations}
 	if err := model.Delta.UnmarshalText([]byte(delta)); err != nil {
@@ -199,7 +200,7 @@ func (o *Options) plan() (*plan, error) {
 	return p, nil
 }
 
-// terms are what the parties agree on.
+// terms holds the session parameters shared by all parties.
 type terms struct {
 	Keygen     schema.KeygenManifest
 	Propagate  schema.PropagateManifest
@@ -207,10 +208,10 @@ type terms struct {
 	AlertShare float64
 }
 
-// quota returns more bytes than a bank will write. A party that has used up its quota waits for an
-// operator, and there is none.
+// quota returns a generous per-bank log quota in bytes. A party that exhausts its quota waits for
+// an operator, and a benchmark has none.
 func (o *Options) quota(p *plan) int64 {
-	const tags = 128 // bytes of a transaction, of both sides together
+	const tags = 128 // bytes written per transaction, by both banks combined
 	banks, ciphertext := float64(o.Banks), float64(o.KeyBits)/4
 	mean, high := memory.Key(p.terms.Keygen, o.Banks)
 	keys := float64(high + 2*mean*max(o.Repeat, len(p.datasets)))
@@ -222,15 +223,16 @@ func (o *Options) quota(p *plan) int64 {
 		bytes += (float64(scores+opening)*ciphertext + float64(d.Transactions)*tags) / banks
 	}
 	if o.Only == onlyMonth {
-		bytes *= 2 * banks // two sessions, in which one bank has all accounts
+		bytes *= 2 * banks // two sessions, each with nearly all accounts at one bank
 		keys *= 2
 	}
 	bytes += keys
-	margin := min(1e9, bytes+20e6) // for an unlucky key search, and for the overhead of small records
+	margin := min(1e9, bytes+20e6) // allow for a long key search and per-record overhead
 	return int64(bytes + margin)
 }
 
-// dataset describes data with a number of accounts, and transactions in proportion.
+// dataset returns a dataset with the given number of accounts and a proportional number of
+// transactions.
 func (o *Options) dataset(accounts int) (dataset, error) {
 	transactions := o.Transactions
 	if accounts != o.Accounts {

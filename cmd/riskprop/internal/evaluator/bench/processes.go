@@ -17,14 +17,14 @@ import (
 	"riskprop/party/riskprop"
 )
 
-const grace = 24 * time.Hour // slow parties are waited for
+const grace = 24 * time.Hour // long enough that slow parties do not time out
 
 // processes runs a server and every party as processes of the riskprop binary.
 type processes struct {
 	*bench
 	logger  zerolog.Logger
 	cluster *cluster.Cluster
-	key     string // session of the last key
+	key     string // ID of the latest key generation session
 }
 
 func (r *processes) generateKey(ctx context.Context, session string) (*measurement, error) {
@@ -49,14 +49,14 @@ func (r *processes) propagate(ctx context.Context, session string, _ *folders.In
 	return m, nil
 }
 
-// outcome is the JSON object of the command party.
+// outcome is the JSON output of riskprop party.
 type outcome struct {
 	riskprop.Outcome
 	CPU  float64 `json:"cpu_seconds"`
 	Peak int64   `json:"peak_bytes"`
 }
 
-// run runs a session. It also returns the JSON objects of the parties, sorted by bank.
+// run measures one session. It also returns each party's outcome, sorted by bank.
 func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*measurement, []outcome, error) {
 	var rounds rounds
 	outcomes := make([]outcome, len(r.cluster.Banks))
@@ -93,14 +93,14 @@ func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*mea
 	return m, outcomes, nil
 }
 
-// commandCost is what a process has used, with its children.
+// commandCost is the resource usage of a process and its children.
 type commandCost struct {
 	Seconds float64 `json:"seconds"`
 	CPU     float64 `json:"cpu_seconds"`
-	Peak    int64   `json:"peak_bytes"` // of the largest single process
+	Peak    int64   `json:"peak_bytes"` // peak memory of the largest single process
 }
 
-// timed runs processes side by side, and returns the cost of the first.
+// runTimed runs the processes concurrently and returns the cost of the first.
 func timed(ctx context.Context, c *cluster.Cluster, all ...*cluster.Process) (commandCost, error) {
 	if err := c.RunAll(ctx, all...); err != nil {
 		return commandCost{}, err
@@ -109,7 +109,7 @@ func timed(ctx context.Context, c *cluster.Cluster, all ...*cluster.Process) (co
 	return commandCost{all[0].Elapsed().Seconds(), cpu, peak}, nil
 }
 
-// sharedKey reads the share of every bank from the log.
+// sharedKey reads every bank's key share from the log.
 func (r *processes) sharedKey(ctx context.Context) (*sharedKey, error) {
 	key := new(sharedKey)
 	for _, bank := range r.cluster.Banks {

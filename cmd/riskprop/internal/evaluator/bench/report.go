@@ -12,12 +12,13 @@ import (
 	"riskprop/schema"
 )
 
-// Report is the JSON object of bench. Costs are those of all parties together: with the server if
-// all run in one process, without it otherwise. Seconds are by the clock, unless the name says cpu.
+// Report is the JSON output of riskprop bench. Session costs cover all parties, and include the
+// server if everything runs in one process. Times are wall-clock unless the field name contains
+// CPU.
 type Report struct {
-	Arithmetic string        `json:"arithmetic"` // code path of the arithmetic modulo N²
-	Processors int           `json:"processors"` // available to a process
-	Processes  bool          `json:"processes"`  // the server and every party are processes
+	Arithmetic string        `json:"arithmetic"` // backend for arithmetic modulo N²
+	Processors int           `json:"processors"` // value of GOMAXPROCS
+	Processes  bool          `json:"processes"`  // whether the server and parties ran as separate processes
 	KeyBits    uint32        `json:"key_bits"`
 	Parties    int           `json:"parties"`
 	Threshold  uint32        `json:"threshold"`
@@ -25,42 +26,44 @@ type Report struct {
 	Seed       uint64        `json:"seed"`
 	Keygen     *keygenReport `json:"key_generation,omitempty"`
 	Runs       []runReport   `json:"propagations,omitempty"`
-	Month      *monthReport  `json:"month,omitempty"`  // of one bank
-	Server     *serverUsage  `json:"server,omitempty"` // if it is a process
-	Naive      *naiveReport  `json:"naive,omitempty"`  // against the last propagation
-	Seconds    float64       `json:"seconds"`          // of the whole benchmark
+	Month      *monthReport  `json:"month,omitempty"`  // one bank's monthly costs
+	Server     *serverUsage  `json:"server,omitempty"` // nil if the server ran in-process
+	Naive      *naiveReport  `json:"naive,omitempty"`  // naive implementation compared with the last propagation
+	Seconds    float64       `json:"seconds"`          // duration of the whole benchmark
 
-	meanKey int // bytes that a party writes for an average key; only an estimate of protocol 6 sets it
+	meanKey int // mean bytes a party writes to generate a key; set only for protocol 6 estimates
 }
 
-// keygenReport is the cost of keys.
+// keygenReport lists the measured key generations.
 type keygenReport struct {
 	Runs    []keygenRun `json:"runs"`
-	Seconds *quartiles  `json:"quartiles,omitempty"` // of the seconds, if there are several keys
+	Seconds *quartiles  `json:"quartiles,omitempty"` // distribution of durations; nil for a single run
 }
 
-// keygenRun is the cost of one key.
+// keygenRun is the cost of generating one key.
 type keygenRun struct {
-	cost // of the rounds
+	cost // total over all rounds
 	keygen.Stats
-	Around *cost   `json:"start_and_end,omitempty"` // of the processes
-	CPUAll float64 `json:"all_cpu_seconds"`         // from start to end
-	Peaks  []int64 `json:"peak_bytes"`              // memory of every party, or of the process with all
+	Around *cost   `json:"start_and_end,omitempty"` // process startup and shutdown
+	CPUAll float64 `json:"all_cpu_seconds"`         // total CPU time, including Around
+	Peaks  []int64 `json:"peak_bytes"`              // peak memory of each process that runs parties
 }
 
 // runReport is the cost of a propagation.
 type runReport struct {
-	Accounts   int           `json:"accounts"`
-	Edges      int           `json:"edges"` // all transactions from one account to another are one edge
-	Phases     []phaseReport `json:"phases"`
-	Rounds     cost          `json:"total"`                   // of the phases
-	Around     *cost         `json:"start_and_end,omitempty"` // of the processes, which read the key and write the scores
-	CPUAll     float64       `json:"all_cpu_seconds"`         // from start to end
-	Micros     float64       `json:"microseconds_per_account"`
-	CPUMicros  float64       `json:"cpu_microseconds_per_account"`
-	Peaks      []int64       `json:"peak_bytes"`             // memory of every party, or of the process with all
-	PerAccount float64       `json:"peak_bytes_per_account"` // of all parties together
-	MaxError   float64       `json:"max_error"`              // against the computation in the clear
+	Accounts int           `json:"accounts"`
+	Edges    int           `json:"edges"` // distinct payer-payee pairs
+	Phases   []phaseReport `json:"phases"`
+	Rounds   cost          `json:"total"` // sum of Phases
+	// Around is the cost of process startup and shutdown, including reading the key and writing the
+	// scores.
+	Around     *cost   `json:"start_and_end,omitempty"`
+	CPUAll     float64 `json:"all_cpu_seconds"` // total CPU time, including Around
+	Micros     float64 `json:"microseconds_per_account"`
+	CPUMicros  float64 `json:"cpu_microseconds_per_account"`
+	Peaks      []int64 `json:"peak_bytes"`             // peak memory of each process that runs parties
+	PerAccount float64 `json:"peak_bytes_per_account"` // sum of Peaks divided by Accounts
+	MaxError   float64 `json:"max_error"`              // largest deviation from the plaintext scores
 }
 
 // phaseReport is the cost of a phase of a propagation.
@@ -68,12 +71,11 @@ type phaseReport struct {
 	Phase string `json:"phase"`
 	label string
 	cost
-	Accounts float64 `json:"accounts_per_second,omitempty"` // every update of a score counts
+	Accounts float64 `json:"accounts_per_second,omitempty"` // accounts are counted once per iteration
 	Edges    float64 `json:"edges_per_second,omitempty"`
 }
 
-// quartiles are the smallest and the largest of a list of numbers, and the three that cut it into
-// quarters.
+// quartiles is the five-number summary of a sample.
 type quartiles struct {
 	Min    float64 `json:"min"`
 	Q1     float64 `json:"q1"`
@@ -82,7 +84,7 @@ type quartiles struct {
 	Max    float64 `json:"max"`
 }
 
-// quartilesOf interpolates between the two numbers next to a quarter. The list must not be empty.
+// quartilesOf computes quartiles by linear interpolation. numbers must not be empty.
 func quartilesOf(numbers []float64) quartiles {
 	sorted := slices.Sorted(slices.Values(numbers))
 	at := func(quarters int) float64 {
@@ -94,7 +96,7 @@ func quartilesOf(numbers []float64) quartiles {
 	return quartiles{at(0), at(1), at(2), at(3), at(4)}
 }
 
-// newReport returns a report of what is known before the first session.
+// newReport returns a Report with the benchmark's settings filled in.
 func newReport(o *Options, p *plan) *Report {
 	return &Report{
 		Arithmetic: modular.Path(), Processors: runtime.GOMAXPROCS(0),
@@ -104,7 +106,7 @@ func newReport(o *Options, p *plan) *Report {
 	}
 }
 
-// addKey adds a key generation.
+// addKey records a key generation and returns its entry.
 func (r *Report) addKey(m *measurement) *keygenRun {
 	if r.Keygen == nil {
 		r.Keygen = new(keygenReport)
@@ -122,7 +124,7 @@ func (r *Report) addKey(m *measurement) *keygenRun {
 	return &k.Runs[len(k.Runs)-1]
 }
 
-// around returns what processes have cost outside the rounds; nil without processes.
+// overhead returns m's cost outside the rounds, or nil for an in-process benchmark.
 func (r *Report) around(m *measurement) *cost {
 	if !r.Processes {
 		return nil
@@ -130,7 +132,7 @@ func (r *Report) around(m *measurement) *cost {
 	return &m.around
 }
 
-// addRun adds a propagation.
+// addRun records a propagation and returns its entry.
 func (r *Report) addRun(m *measurement, in *folders.Input, manifest schema.PropagateManifest) *runReport {
 	run := runReport{Accounts: in.Accounts(), Edges: in.Edges(),
 		Rounds: m.rounds(), Around: r.around(m), CPUAll: m.cpu, Peaks: m.peaks}

@@ -17,23 +17,23 @@ type runner interface {
 	generateKey(ctx context.Context, session string) (*measurement, error)
 	propagate(ctx context.Context, session string, in *folders.Input) (*measurement, error)
 	sharedKey(ctx context.Context) (*sharedKey, error)
-	// stop ends everything that still runs. It returns the usage of the server if that is a
-	// process.
+	// stop shuts down the runner. It returns the server's resource usage, or nil for an in-process
+	// server.
 	stop() *serverUsage
 }
 
-// measurement is what a session has cost, and its result.
+// measurement holds a session's cost and result.
 type measurement struct {
 	phases map[string]cost
-	around cost    // of processes, before the first round and after the last one
-	cpu    float64 // from start to end
-	peaks  []int64 // largest resident sets in bytes: of all parties, or of this process
+	around cost    // process startup and shutdown, outside the rounds
+	cpu    float64 // total CPU seconds, including overhead
+	peaks  []int64 // peak resident bytes of each process that runs parties
 
-	search  keygen.Stats   // of a key generation
-	results []plain.Result // of a propagation, sorted by bank
+	search  keygen.Stats   // set if the session generated a key
+	results []plain.Result // propagated scores, sorted by bank
 }
 
-// rounds returns what all rounds have cost together.
+// rounds returns the total cost of all rounds.
 func (m *measurement) rounds() cost {
 	var sum cost
 	for _, c := range m.phases {
@@ -42,7 +42,8 @@ func (m *measurement) rounds() cost {
 	return sum
 }
 
-// takeKey moves the key generation out of a session of protocol 6, into a measurement of its own.
+// takeKey removes the key generation phase of a protocol 6 session from m and returns it as a
+// separate measurement.
 func (m *measurement) takeKey() *measurement {
 	key := m.phases[schema.Keygen]
 	delete(m.phases, schema.Keygen)
@@ -50,14 +51,14 @@ func (m *measurement) takeKey() *measurement {
 	return &measurement{phases: map[string]cost{schema.Keygen: key}, cpu: key.CPU, peaks: m.peaks, search: m.search}
 }
 
-// serverUsage is what a server has used, from start to end.
+// serverUsage is a server's resource usage over its lifetime.
 type serverUsage struct {
 	CPU  float64 `json:"cpu_seconds"`
 	Peak int64   `json:"peak_bytes"`
 }
 
-// sharedKey is a key with the shares of all parties, sorted by bank. Only a benchmark has them
-// together.
+// sharedKey is a public key with every party's secret share, sorted by bank. A real deployment
+// never holds them together.
 type sharedKey struct {
 	*paillier.Key
 	shares []*big.Int

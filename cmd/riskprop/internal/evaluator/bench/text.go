@@ -8,7 +8,7 @@ import (
 	"riskprop/party/human"
 )
 
-// show shows the report to people.
+// show prints the report as text.
 func (b *bench) show() {
 	r := b.report
 	if r.Month != nil {
@@ -44,7 +44,7 @@ func (b *bench) show() {
 	}
 }
 
-// showMonth shows what a month costs one bank.
+// showMonth prints one bank's monthly costs.
 func (b *bench) showMonth() {
 	r, m := b.report, b.report.Month
 	b.ui.Say("\nA bank with %d accounts, %d transactions a month and %s of history, plus %d tiny banks; "+
@@ -65,7 +65,7 @@ func (b *bench) showMonth() {
 	b.ui.Table(t)
 }
 
-// showPhases shows the cost of a key and of one propagation.
+// showPhases prints the cost of key generation and of each propagation phase.
 func (b *bench) showPhases() {
 	t := new(human.Table)
 	t.Add("phase", "seconds", "CPU s", "bytes written", "accounts/s", "edges/s")
@@ -118,7 +118,7 @@ func (b *bench) showSizes() {
 		"bytes/account is based on the combined peak memory of all parties.")
 }
 
-// showKeys shows how each key was found.
+// showKeys prints statistics for each key generation.
 func (b *bench) showKeys() {
 	k := b.report.Keygen
 	for i, run := range k.Runs {
@@ -135,7 +135,7 @@ func (b *bench) showKeys() {
 	}
 }
 
-// showRun shows the figures of a propagation that belong to no phase.
+// showRun prints a propagation's overall figures.
 func (b *bench) showRun(run runReport) {
 	where := "in the process"
 	if b.Processes {
@@ -147,7 +147,7 @@ func (b *bench) showRun(run runReport) {
 		human.Size(slices.Max(run.Peaks)), where, run.PerAccount, run.MaxError)
 }
 
-// showNaive compares the straightforward computation with the last propagation.
+// showNaive compares the naive implementation with the last propagation.
 func (b *bench) showNaive() {
 	n, run := b.report.Naive, b.report.Runs[len(b.report.Runs)-1]
 	b.ui.Say("\nThe naive implementation (plain math/big, no packing) was measured on %d of the %d accounts, "+

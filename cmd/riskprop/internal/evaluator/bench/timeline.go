@@ -6,18 +6,19 @@ import (
 	"riskprop/schema"
 )
 
-// stage is work of one party during which it uploads what it computes.
+// stage is one party's cost for a step in which computation and upload overlap.
 type stage struct {
-	cpu      float64 // seconds
-	up, down float64 // bytes
+	cpu      float64 // CPU seconds
+	up, down float64 // bytes uploaded and downloaded
 }
 
-// plus returns the sum with a multiple of another stage.
+// plus returns s + times*t, with negative fields clamped to zero.
 func (s stage) plus(times float64, t stage) stage {
 	return stage{max(0, s.cpu+times*t.cpu), max(0, s.up+times*t.up), max(0, s.down+times*t.down)}
 }
 
-// work is what one party does in each phase. The setup includes all before and after the rounds.
+// work maps each phase to one party's cost. The setup phase includes everything before and after
+// the rounds.
 type work map[string]stage
 
 func (w work) total() (sum stage) {
@@ -27,21 +28,23 @@ func (w work) total() (sum stage) {
 	return sum
 }
 
-// largestDownload returns the most bytes that a party can read ahead in a round.
+// largestDownload returns the maximum bytes a party could prefetch in one round.
 func (w work) largestDownload(iterations int) float64 {
 	return max(w[propagate.Encryption].down, w[propagate.Scores].down/float64(max(1, iterations-1)),
 		w[propagate.Packing].down, w[propagate.Opening].down)
 }
 
-// rate returns the bytes per second in each direction: that of the line, or a window per round trip.
+// rate returns the throughput in bytes per second each way: the bandwidth, capped at one transfer
+// window per round trip.
 func (e *estimateReport) rate() float64 { return min(e.Line*1e6/8, memory.Window/e.RoundTrip) }
 
-// session returns the seconds of a whole run, if a party reads so many bytes of a round ahead.
+// sessionSeconds estimates a session's duration if parties prefetch up to readAhead bytes per
+// round.
 func (e *estimateReport) session(w work, ahead float64) float64 {
 	processors := float64(e.Processors)
 	rate := e.rate()
 	largest := w.largestDownload(e.Iterations)
-	early := min(memory.Hidden, ahead/largest) // the share of a download that overlaps
+	early := min(memory.Hidden, ahead/largest) // fraction of a download that overlaps other work
 	if largest < float64(e.Parties)*memory.LeastAhead {
 		early = 0
 	}
@@ -52,7 +55,7 @@ func (e *estimateReport) session(w work, ahead float64) float64 {
 		}
 		return max(computing, s.up/rate, early*s.down/rate) + (1-early)*s.down/rate
 	}
-	// A round of scores computes the weighted sums, and then does what the first round does.
+	// Each later iteration costs as much as the initial encryption, plus the weighted sums.
 	later := float64(e.Iterations - 1)
 	data, encryption := w[propagate.Setup], w[propagate.Encryption]
 	sums := w[propagate.Scores].plus(-later, encryption)
@@ -60,7 +63,7 @@ func (e *estimateReport) session(w work, ahead float64) float64 {
 	if e.Key > 0 {
 		rounds += memory.AlertRounds
 	}
-	rest := w[propagate.Opening].plus(1, w[propagate.Comparison]).plus(1, w[schema.Keygen]) // workers take no part
+	rest := w[propagate.Opening].plus(1, w[propagate.Comparison]).plus(1, w[schema.Keygen]) // not offloaded to workers
 	return e.computing(data.cpu, e.Serial) + (data.up+data.down)/rate +
 		(1+later)*seconds(encryption, e.Workers) + seconds(sums, e.Workers) + seconds(w[propagate.Packing], e.Workers) +
 		seconds(rest, 0) + rounds*memory.RoundTrips*e.RoundTrip

@@ -39,11 +39,11 @@ func showChain(u *ui.UI, ledgers []*ledger.Ledger, p config.Parameters) {
 	u.Text("\nRisk follows the money (a plaintext illustration that no bank sees):\n" + t.String())
 }
 
-// scoreColumns returns the table's header, and the scores of all accounts for each of its columns
-// after the initial one.
+// scoreColumns returns the table header and the columns that follow "start". Each column holds one
+// score per account.
 func scoreColumns(ledgers []*ledger.Ledger, delta []float64) (header []string, columns [][]float64) {
 	network := plain.Join(ledgers)
-	if ledgers[0].Rules.Neighbourhood { // its intermediate values are not scores
+	if ledgers[0].Rules.Neighbourhood { // this method's intermediate values are not scores
 		var final []float64
 		for _, bank := range network.Propagate(delta, 1) {
 			for _, s := range bank.Scores {
@@ -60,10 +60,11 @@ func scoreColumns(ledgers []*ledger.Ledger, delta []float64) (header []string, c
 	return header, columns
 }
 
-// followMoney starts at the riskiest account, and follows the largest payment of the first period
-// until it returns to an earlier account. It returns indexes into accounts, whose ids must be unique.
+// followMoney starts at the riskiest account and follows each account's largest first-period
+// payment until the chain ends or loops. It returns indexes into accounts, whose IDs must be
+// unique.
 func followMoney(ledgers []*ledger.Ledger, accounts []ledger.Account) (chain []int) {
-	largest := make(map[string]ledger.Edge) // by payer
+	largest := make(map[string]ledger.Edge) // each payer's largest edge
 	for _, l := range ledgers {
 		for i := range l.Len() {
 			e := l.Entry(i)

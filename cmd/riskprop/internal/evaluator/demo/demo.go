@@ -1,4 +1,4 @@
-// Package demo has the commands that read the data of all banks: demo and plain.
+// Package demo implements the demo and plain commands, which read every bank's data.
 package demo
 
 import (
@@ -28,7 +28,7 @@ import (
 	"riskprop/schema"
 )
 
-// DemoOptions are those of the command demo.
+// DemoOptions holds the flags of riskprop demo.
 type DemoOptions struct {
 	Data     flags.Folder `placeholder:"DIR" help:"Folder with one subfolder per bank (default: the built-in example, or a generated month with --setup)."`
 	Out      flags.Folder `xor:"out" placeholder:"DIR" help:"New folder for the results (default: scores, replacing earlier results)."`
@@ -41,14 +41,14 @@ type DemoOptions struct {
 	Shared
 }
 
-// PlainOptions are those of the command plain.
+// PlainOptions holds the flags of riskprop plain.
 type PlainOptions struct {
 	Data flags.Folder `required:"" placeholder:"DIR" help:"Folder with one subfolder per bank."`
 	Out  flags.Folder `placeholder:"DIR" help:"New folder for the results (default: plain, replacing earlier results)."`
 	Shared
 }
 
-// Shared has the flags of both commands.
+// Shared holds the flags common to demo and plain.
 type Shared struct {
 	flags.Model
 	Noise      float64  `default:"0" placeholder:"SIGMA" help:"Standard deviation of the noise on scores that leave a bank, 0 to 1, such as 0.05."`
@@ -59,7 +59,7 @@ type Shared struct {
 	ui.Format
 }
 
-// Validate is called by the parser of the command line.
+// Validate rejects server flags that would be unused. The command-line parser calls it.
 func (o DemoOptions) Validate() error {
 	if o.Servers.Given() && o.Setup == "" && !trial.IsName(string(o.Teardown)) {
 		return errors.New("--server, --ca, --inbox-prefix and --allow-non-tls need --setup DIR, " +
@@ -68,22 +68,24 @@ func (o DemoOptions) Validate() error {
 	return nil
 }
 
-// A trial has the defaults of the templates for a consortium and for a new bank.
+// Trial defaults, matching the configuration templates for a consortium and a new bank.
 const (
 	trialAlertShare        = 0.02
 	trialHubLimit   uint32 = 100
 )
 
-// setUp sets up a trial with the parameters of the flags.
+// setUp implements --setup, which creates a trial consortium.
 func (o DemoOptions) setUp(ctx context.Context, u *ui.UI) error {
-	_, banks, err := folders.Find(string(o.Data)) // the example has as many banks as the generated month
+	// Without --data, Find returns the built-in example, which has as many banks as the trial's
+	// generated data.
+	_, banks, err := folders.Find(string(o.Data))
 	if err != nil {
 		return err
 	}
 	switch {
 	case o.AlertShare == nil && o.Noise == 0 && o.OpenShare == 1:
 		o.AlertShare = new(trialAlertShare)
-	case o.AlertShare != nil && *o.AlertShare == 1: // all scores, which takes no comparison
+	case o.AlertShare != nil && *o.AlertShare == 1: // releasing all scores needs no comparison phase
 		o.AlertShare = nil
 	}
 	job := riskprop.Local{Banks: banks}
@@ -113,7 +115,7 @@ func (o DemoOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 		string(o.Data), o.Out.Results("scores"))
 }
 
-// Run computes on the pooled data what demo computes under encryption, after the same checks.
+// Run performs the same checks and computation as demo, but on pooled, unencrypted data.
 func (o PlainOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return o.run(ctx, u, riskprop.Local{Plaintext: true, Hooks: u.Hooks(logger)},
 		string(o.Data), o.Out.Results("plain"))
@@ -139,7 +141,7 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 	explain := func(err error) error { return err }
 	job.Loaded = func(ledgers []*ledger.Ledger) (err error) {
 		for i, l := range ledgers {
-			ledgers[i] = l.Compact() // in place, so that the run and its check share one copy
+			ledgers[i] = l.Compact() // in place, so the run and the plaintext check share one copy
 		}
 		in.Ledgers = ledgers
 		var paths []string
@@ -174,7 +176,7 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		report.Matching[bank] = outcome.Results[bank].Run.Matching
 		outcome.Results[bank].Freeze()
 		outcome.Results[bank].RunFolder = out.Path(bank)
-		if data == "" { // the commands in the report need the data as files
+		if data == "" { // the commands suggested in the report need the example data on disk
 			outcome.Results[bank].Folder = out.Path(bank, exampleFolder)
 			files = append(files, exampleFiles(bank)...)
 		}
@@ -216,7 +218,8 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 	return u.Report(report)
 }
 
-// checkEvidencePath returns an error if the evidence would take the name of a result or its folder.
+// checkEvidencePath returns an error if evidence is the path of a result file or of a directory
+// containing one.
 func checkEvidencePath(evidence string, out disk.Output, results []string) error {
 	for _, result := range results {
 		rest, err := filepath.Rel(evidence, out.Path(result))
@@ -228,8 +231,8 @@ func checkEvidencePath(evidence string, out disk.Output, results []string) error
 	return nil
 }
 
-// setParameters passes the flags to a job. It checks those of the key itself, since a 0 would
-// select the library's default.
+// setParameters copies the flags into job and returns the key manifest. It validates the key flags
+// here, because the library would replace 0 with a default.
 func (o Shared) setParameters(job *riskprop.Local) (key schema.KeygenManifest, err error) {
 	if o.OpenShare == 0 {
 		return key, errors.New("--open-share 0 would release no scores: use a share above 0 and up to 1, such as 0.25")
@@ -250,14 +253,15 @@ func (o Shared) setParameters(job *riskprop.Local) (key schema.KeygenManifest, e
 	return key, cmp.Or(err, key.Validate(len(job.Banks)))
 }
 
-// onePeriod adds up the periods of the built-in example, for the method that takes one.
+// onePeriod merges the built-in example's periods, because the neighbourhood method requires a
+// single period.
 type onePeriod ledger.Files
 
 func (d onePeriod) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
 	return ledger.Files(d).ReadOnePeriod(rules, bank, banks)
 }
 
-// exampleFolder is where a bank's results get a copy of its part of the built-in example.
+// exampleFolder is the subfolder of a bank's results that holds a copy of its example data.
 const exampleFolder = "data"
 
 func exampleFiles(bank string) []disk.File {

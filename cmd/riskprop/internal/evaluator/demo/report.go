@@ -20,27 +20,28 @@ import (
 // risesShown is the number of accounts shown for each bank.
 const risesShown = 5
 
-// casesShown is the same for cases.
+// casesShown is the number of cases shown for each bank.
 const casesShown = 3
 
-// Report is the JSON object of the commands demo and plain. plain leaves out what it does not have.
+// Report is the JSON output of demo and plain. The latter omits measurements specific to encrypted
+// runs.
 type Report struct {
 	KeyBits      uint32           `json:"key_bits"`
 	Parties      int              `json:"parties"`
 	Threshold    uint32           `json:"threshold"`
 	Accounts     int              `json:"accounts"`
-	Transactions int              `json:"transactions"` // with the same source, destination and period they count as one
+	Transactions int              `json:"transactions"` // distinct (source, destination, period) triples
 	Periods      int              `json:"periods"`
-	Iterations   int              `json:"iterations"` // in a period
+	Iterations   int              `json:"iterations"` // iterations per period
 	Seconds      Seconds          `json:"seconds"`
-	MaxError     *float64         `json:"max_error,omitempty"`     // against the computation in the clear
-	BytesWritten map[string]int64 `json:"bytes_written,omitempty"` // on the log, by bank
+	MaxError     *float64         `json:"max_error,omitempty"`     // largest deviation from the plaintext scores
+	BytesWritten map[string]int64 `json:"bytes_written,omitempty"` // bytes each bank wrote to the log
 	Keygen       *keygen.Stats    `json:"keygen,omitempty"`
 
 	Matching map[string][]analysis.Match `json:"matching"`
 }
 
-// Seconds are how long the phases of a run took.
+// Seconds holds the duration of each phase of a run.
 type Seconds struct {
 	Keygen    float64 `json:"keygen,omitzero"`
 	Propagate float64 `json:"propagate,omitzero"`
@@ -48,7 +49,7 @@ type Seconds struct {
 	Total     float64 `json:"total"`
 }
 
-// showInput says what is computed, and for plain how much data the banks have.
+// showInput announces the computation. If plaintext is set, it also prints each bank's size.
 func showInput(u *ui.UI, in *folders.Input, plaintext bool) {
 	if !plaintext {
 		u.Say("%d banks propagate risk through %s without pooling their data.", len(in.Ledgers), in.Name)
@@ -69,7 +70,7 @@ func risesTable(banks []string, results map[string]*analysis.Result) *human.Tabl
 	t.Add("bank", "largest rises", "before", "after", "rise")
 	for _, bank := range banks {
 		rises := largestRises(byID(results[bank]))
-		if results[bank].Run.AlertShare > 0 { // the rounding of a released score is no rise
+		if results[bank].Run.AlertShare > 0 { // ignore rises caused by rounding the released scores
 			rises = slices.DeleteFunc(rises, func(s ledger.Score) bool { return s.Final-s.Initial < 0.00005 })
 		}
 		for _, s := range rises {
@@ -84,8 +85,9 @@ func risesTable(banks []string, results map[string]*analysis.Result) *human.Tabl
 	return t
 }
 
-// findsTable lists the first unreported accounts of every bank, for the neighbourhood method. Its
-// rises say little, since the initial score is a factor of the priority.
+// topUnreportedTable lists each bank's highest-ranked unreported accounts. It replaces risesTable
+// for the neighbourhood method, where rises say little because the initial score is a factor in the
+// priority.
 func findsTable(banks []string, results map[string]*analysis.Result) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "top unreported", "rank", "alone", "initial", "g", "priority")
@@ -113,8 +115,8 @@ func largestRises(scores []ledger.Score) []ledger.Score {
 	return sorted[:min(len(sorted), risesShown)]
 }
 
-// showFindings shows what the banks see only together, or else what each has to look at. It says if
-// their books differ, since such payments may not have counted.
+// showFindings prints the findings gained from joint scoring, or each bank's summary if there are
+// none. It also reports mismatches between ledgers, since those payments may have been excluded.
 func showFindings(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
 	u.Say("")
 	matches := slices.Concat(slices.Collect(maps.Values(report.Matching))...)
@@ -129,8 +131,8 @@ func showFindings(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repo
 	}
 }
 
-// showStories shows the account of each bank that has gained most from the others, and reports
-// whether there is any.
+// showStories prints an example per bank of an alert that ranks higher with joint scores than with
+// the bank's own data. It reports whether it found any.
 func showStories(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome) bool {
 	var stories []string
 	for _, bank := range banks {
@@ -144,7 +146,7 @@ func showStories(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome) bool 
 	return stories != nil
 }
 
-// showResults shows the results of plain.
+// showResults prints the results of riskprop plain.
 func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
 	var opened []string
 	for _, bank := range banks {
