@@ -11,19 +11,20 @@ import (
 	"riskprop/party/human"
 )
 
-// result has the outcomes of [Options.rows] on one network.
+// result holds the outcome of each of [Options.rows] on one network.
 type result struct {
 	outcomes []outcome
-	noModel  error     // why there is no model
-	ahead    []float64 // by step; nil without models
+	noModel  error     // why no local model is available, or nil
+	ahead    []float64 // average precision on a new month, indexed like stepNames; nil without models
 }
 
-// line has the figures of a row over all networks, in percent. Those that do not apply are nil.
+// line holds a row's figures, in percent, averaged over all networks. Figures that do not apply are
+// nil.
 type line struct {
 	Row
 	Alone            *Estimate `json:"alone,omitempty"`
 	Joint            *Estimate `json:"joint,omitempty"`
-	Dominant         int       `json:"dominant_sources,omitempty"` // a mean number
+	Dominant         int       `json:"dominant_sources,omitempty"` // mean count, not a percentage
 	Recovered        *Estimate `json:"scores_recovered,omitempty"`
 	Guessed          *Estimate `json:"scores_guessed,omitempty"`
 	Correlation      *Estimate `json:"scores_correlation,omitempty"`
@@ -34,7 +35,7 @@ type line struct {
 	ReportsAUC       *Estimate `json:"reports_auc_among_launderers,omitempty"`
 }
 
-// summarize sets the lines.
+// summarize averages the per-network results into r, and selects the best simple list.
 func (r *report) summarize(results []result) {
 	r.summarizeAhead(results)
 	best := math.Inf(-1)
@@ -57,18 +58,17 @@ func (r *report) summarize(results []result) {
 
 func meanOf(e *Estimate) float64 { return cmp.Or(e, new(Estimate)).Mean }
 
-// line returns that of a row that was measured.
+// line returns the figures for row, which must have been measured.
 func (r *report) line(row Row) line {
 	return r.Rows[slices.IndexFunc(r.Rows, func(l line) bool { return l.Row == row })]
 }
 
-// display writes a report for people.
+// display prints a report in human-readable form.
 type display struct {
 	*report
 	*ui.UI
 }
 
-// show shows the tables to people.
 func (r display) show() {
 	if r.Data != "" {
 		r.Say("%s: %d accounts at %d banks.", r.Data, r.Accounts, r.Banks)
@@ -89,7 +89,7 @@ func (r display) show() {
 	}
 }
 
-// showSummary shows the one table that is always shown.
+// showSummary prints the main table and its legend.
 func (r display) showSummary() {
 	t := &human.Table{Left: []int{0, 1, 2}}
 	t.Add("ranking", "scores", "limits", "alone", "joint", "scores recovered", "correlation", "reports inferred")
@@ -127,7 +127,7 @@ func (r display) showSummary() {
 	}
 }
 
-// limitsName names the limits of a row in the first table.
+// limitsName returns the text of the "limits" column in the summary table.
 func (r Row) limitsName() string {
 	switch {
 	case r.Hidden:
@@ -140,7 +140,7 @@ func (r Row) limitsName() string {
 	return ""
 }
 
-// showSweep shows what each limit costs and hides.
+// showSweep prints how each disclosure limit affects precision and how much a bank can still infer.
 func (r display) showSweep() {
 	r.Say("Each limit separately. The largest bank may add chains of accounts, " +
 		"or take the mean of runs over the same data:")
@@ -170,7 +170,8 @@ func (r display) showSweep() {
 	r.Table(t)
 }
 
-// recovery shows how many of the dominant sources are recovered.
+// recovery formats the "scores recovered" column: the percentage, its baseline and the number of
+// dominant sources.
 func (l line) recovery() string {
 	if l.Recovered == nil {
 		return ""
@@ -178,7 +179,7 @@ func (l line) recovery() string {
 	return fmt.Sprintf("%s of %4d", beside(l.Recovered, l.Guessed), l.Dominant)
 }
 
-// interval shows an estimate with its interval, if it has one.
+// interval formats e with its confidence interval, if it has one.
 func interval(e *Estimate) string {
 	switch {
 	case e == nil:
@@ -189,7 +190,7 @@ func interval(e *Estimate) string {
 	return fmt.Sprintf("%.1f ±%4.1f", e.Mean, e.Plus)
 }
 
-// beside shows a figure, and its baseline if it has one.
+// withBaseline formats e, followed by baseline in parentheses if it is not nil.
 func beside(e, baseline *Estimate) string {
 	switch {
 	case e == nil:

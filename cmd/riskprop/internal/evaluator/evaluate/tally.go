@@ -5,34 +5,38 @@ import (
 	"riskprop/party/ledger"
 )
 
-// groupRules are the ways to group alerts: that of the report, and two baselines.
+// groupRules names the ways of grouping alerts: the report's cases, and two baselines.
 var groupRules = [...]string{"cases", "direct", "any shared"}
 
-// tallies has a tally for each of groupRules.
+// tallies holds one tally per entry of groupRules.
 type tallies [len(groupRules)]tally
 
-// tally has sums over banks.
+// tally holds the counts used to evaluate a grouping rule, summed over all banks.
 type tally struct {
 	banks, alerts, launderers, cases int
 	largest, inLargest               int // alerts and launderers in each bank's largest case
 
-	// Pairs of alerts, if the schemes are known.
-	joined, joinedGuilty int // in one case; of those, the pairs of launderers
-	related, linkable    int // in one scheme; of those, the pairs that its payments at the bank connect
-	right                int // in one case and in one scheme
+	// Pairs of alerts, counted only if the laundering schemes are known.
+	joined, joinedGuilty int // pairs in the same case; the subset in which both are launderers
+	related, linkable    int // pairs in the same scheme; the subset linked by its payments at this bank
+	right                int // pairs in both the same case and the same scheme
 
-	asked, askedRight int // accounts that cases with a launderer ask about; those of its scheme
+	// asked counts the accounts suggested for an inquiry by cases that contain a launderer.
+	// askedRight counts the subset in the same scheme as one of the case's alerts.
+	asked, askedRight int
 
-	lists, listed, listedRight int // lists of whom to ask, their accounts, and the launderers among them
+	// These count the lists of accounts to ask other banks about, the listed accounts, and the
+	// launderers among them.
+	lists, listed, listedRight int
 }
 
-// truth is what is known about accounts, by their IDs.
+// truth is the ground truth about accounts, keyed by account ID.
 type truth struct {
-	labels  labels         // of one bank
-	schemes map[string]int // of all banks; nil if they are not known
+	labels  labels         // labels of one bank's accounts
+	schemes map[string]int // scheme number of each launderer at any bank; nil if unknown
 }
 
-// add judges the cases of one bank, and the baselines on the same alerts.
+// add tallies one bank's cases, and the two baseline groupings of the same alerts.
 func (all *tallies) add(p *ledger.Payments, cases []analysis.Case, known truth) {
 	var alerts []uint32
 	isAlert, found := make(map[uint32]bool), make(partition)

@@ -10,36 +10,38 @@ import (
 	"riskprop/party/plain"
 )
 
-// outcome has the figures of a row on one network. NaN is one that does not apply.
+// outcome holds the figures measured for one row on one network. A figure that does not apply is
+// NaN.
 type outcome [figures]float64
 
-// The figures. Those from dominant on are about the accounts of other banks, as one bank sees them.
+// Indexes into an outcome. The figures from dominant onwards measure how much the largest bank can
+// infer about other banks' accounts.
 const (
-	alone            = iota // average precision
-	joint                   // the same
-	dominant                // number of the foreign sources that dominate an account
-	recovered               // share of them whose score as sent is found within the tolerance
-	guessed                 // the same for the best guess of one value for all
-	correlation             // of the estimates with those scores
-	initialRecovered        // as recovered, for initial scores
-	initialGuessed          // as guessed
-	reportsFound            // average precision of the guess who is reported
-	reportsSuspected        // the same from the bank's own data alone
-	reportsAUC              // chance that the guess ranks a reported account above another launderer
+	alone            = iota // average precision if each bank uses only its own data
+	joint                   // average precision of the joint propagation
+	dominant                // number of foreign sources with over 80 % of some account's foreign weight
+	recovered               // share of dominant sources whose sent score is inferred within infer.Tolerance
+	guessed                 // baseline for recovered, using the best constant guess
+	correlation             // correlation between the dominant sources' inferred and true sent scores
+	initialRecovered        // like recovered, but for initial scores
+	initialGuessed          // like guessed, but for initial scores
+	reportsFound            // average precision in guessing which foreign accounts were reported
+	reportsSuspected        // baseline for reportsFound, using only the bank's own data
+	reportsAUC              // probability that the bank ranks a reported account above an unreported launderer
 	figures
 )
 
 func noOutcome() outcome { return outcome(slices.Repeat([]float64{math.NaN()}, figures)) }
 
-// trial is one network on which rows are measured. All slices are by bank.
+// trial is one network on which rows are measured. Its slices are indexed by bank.
 type trial struct {
-	ledgers []*ledger.Ledger // with the default rules, and one period
+	ledgers []*ledger.Ledger // read with the default rules and merged into one period
 	labels  []labels
-	model   []*learn.Scoring // nil if a bank has none
+	model   []*learn.Scoring // local model scores; nil if any bank has no model
 	seed    uint64
 
 	hubLimit    uint32
-	undisclosed bool // no bank is curious
+	undisclosed bool // do not measure how much the largest bank can infer
 }
 
 func newTrial(d *data, seed uint64) *trial {
@@ -50,7 +52,7 @@ func newTrial(d *data, seed uint64) *trial {
 	return t
 }
 
-// measure returns the figures of a row.
+// measure runs the ranking method that r describes and returns its figures.
 func (t *trial) measure(r Row) outcome {
 	o := noOutcome()
 	if r.Scores == "" {
@@ -70,14 +72,16 @@ func (t *trial) measure(r Row) outcome {
 	if !r.Chains && r.Runs == 0 {
 		o[joint] = t.precision(func(bank int) []float64 { return finals(s.results[bank]) })
 	}
-	onlyMinAmount := !r.MinAmount.IsZero() && r.Limits == Limits{MinAmount: r.MinAmount} // that only hinders probes
+	// A minimum amount only hinders active probing, so disclosure is not measured if it is the sole
+	// limit.
+	onlyMinAmount := !r.MinAmount.IsZero() && r.Limits == Limits{MinAmount: r.MinAmount}
 	if !t.undisclosed && !onlyMinAmount {
 		s.disclose(&o, max(1, r.Runs), t.labels)
 	}
 	return o
 }
 
-// prepared returns the ledgers that the banks bring to the session of a row.
+// prepared returns the banks' ledgers with r's rules, minimum amount and initial scores applied.
 func (t *trial) prepared(r Row) []*ledger.Ledger {
 	ledgers := make([]*ledger.Ledger, len(t.ledgers))
 	for bank, l := range t.ledgers {
@@ -95,7 +99,8 @@ func (t *trial) prepared(r Row) []*ledger.Ledger {
 	return ledgers
 }
 
-// rescored returns a copy of a ledger with other scores, of which only a part may be sent.
+// rescored returns a copy of l with new initial scores. sent[i] is the portion of scores[i] that
+// propagates to other banks.
 func rescored(l *ledger.Ledger, scores, sent []float64) *ledger.Ledger {
 	copied := *l
 	copied.Accounts = make([]ledger.Account, len(scores))
@@ -120,8 +125,8 @@ func finals(r plain.Result) []float64 {
 	return list
 }
 
-// precision returns the average precision if each bank ranks its unreported accounts by some
-// values. Banks are weighted by the launderers that they have to find.
+// precision returns the average precision when each bank ranks its unreported accounts by
+// values(bank). Each bank is weighted by its number of unreported launderers.
 func (t *trial) precision(values func(bank int) []float64) float64 {
 	sum, sought := 0.0, 0
 	for bank, l := range t.ledgers {

@@ -6,11 +6,13 @@ import (
 	"riskprop/exampledata"
 )
 
-// base is the world of the tables that compare rules and settings.
+// baseWorld returns the name of the synthetic world used for the tables that compare rules and
+// settings.
 func base() string { return exampledata.Worlds()[0].Name }
 
-// The settings that are compared in all worlds: the one that suits the rules of the reference best,
-// and the one that this package suggests, see docs/evaluation.md.
+// These settings are compared in every world. classic is the best setting for the reference rules,
+// suggested is the recommended one, and wageless is suggested with the noWages rules. See
+// docs/evaluation.md.
 var (
 	classic   = setting(reference, 0.5, 1, 1)
 	suggested = setting(ownFunds, 0.8, 3, 1)
@@ -21,7 +23,8 @@ func setting(rules string, delta float64, iterations, periods int) Setting {
 	return Setting{Rules: rules, Delta: delta, Iterations: iterations, Periods: periods}
 }
 
-// compared returns the settings whose ranking is compared with that of each bank alone.
+// compared returns the settings for which the joint ranking is compared with each bank's ranking
+// alone.
 func compared() []Setting {
 	return []Setting{
 		classic, setting(reference, 0.5, 3, 1), setting(ownFunds, 0.5, 3, 1), suggested, wageless,
@@ -29,7 +32,7 @@ func compared() []Setting {
 	}
 }
 
-// grid has the settings that are compared with one another.
+// grid lists the parameter values that are measured in every combination.
 var grid = struct {
 	rules      []string
 	periods    []int
@@ -37,15 +40,15 @@ var grid = struct {
 	iterations []int
 }{[]string{reference, ownFunds}, []int{1, 2, 4}, []float64{0.3, 0.5, 0.8}, []int{1, 2, 3, 5}}
 
-// minSources has the values of min_sources that are compared.
+// minSources lists the min_sources values to compare.
 var minSources = []int{0, 2, 3, 5}
 
-// initial is the ranking without a propagation.
+// initial returns the variant that ranks by initial score, without propagation.
 func initial(world string) variant {
 	return variant{world, Initial, Setting{Rules: reference, Periods: 1}}
 }
 
-// variants returns what is measured in a world, each once, sorted by periods.
+// variants returns the distinct variants to measure in world, sorted by number of periods.
 func variants(world string) []variant {
 	list := []variant{initial(world)}
 	add := func(s Setting, views ...View) {

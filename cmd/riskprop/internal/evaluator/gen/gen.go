@@ -1,4 +1,4 @@
-// Package gen writes generated data of banks.
+// Package gen implements the gen command, which writes synthetic bank data.
 package gen
 
 import (
@@ -12,7 +12,7 @@ import (
 	"riskprop/exampledata"
 )
 
-// Options are those of the command gen.
+// Options holds the flags of the gen command.
 type Options struct {
 	Out          flags.Folder `required:"" placeholder:"DIR" help:"New or empty folder for the data."`
 	Banks        int          `default:"3" help:"Number of banks, 3 to 31."`
@@ -27,7 +27,7 @@ type Options struct {
 	Launderers   float64      `placeholder:"SHARE" help:"With --months: share of the accounts that launder in each month, such as 0.001 (default: 0.01)."`
 }
 
-// Validate is called by the parser of the command line.
+// Validate rejects invalid flag combinations. The command-line parser calls it.
 func (g Options) Validate() error {
 	switch {
 	case g.Months == 0 && g.Launderers != 0:
@@ -40,7 +40,7 @@ func (g Options) Validate() error {
 	return nil
 }
 
-// Run writes the folders of banks with a random network.
+// Run generates a random payment network and writes each bank's data to its own folder.
 func (g Options) Run(ctx context.Context, u *ui.UI) error {
 	u.Show("  generating %d accounts …", g.Accounts)
 	write, err := g.generate()
@@ -66,7 +66,7 @@ func (g Options) Run(ctx context.Context, u *ui.UI) error {
 	return nil
 }
 
-// generate returns a function that writes the data into a folder.
+// generate builds the data in memory and returns a function that writes it to dir.
 func (g *Options) generate() (func(dir string) error, error) {
 	if g.Months == 0 {
 		banks, err := g.network()
@@ -81,7 +81,7 @@ func (g *Options) size() exampledata.Size {
 	return exampledata.Size{Banks: g.Banks, Accounts: g.Accounts, Seed: g.Seed}
 }
 
-// network returns the folders of a random network.
+// network generates a random payment network and returns the contents of each bank's folder.
 func (g *Options) network() ([]exampledata.Folder, error) {
 	if !g.Labelled {
 		return exampledata.Random(exampledata.Config{

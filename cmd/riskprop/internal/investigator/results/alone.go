@@ -1,5 +1,6 @@
-// Package results has the commands with which an investigator computes, reads and follows up a
-// bank's results: alone, report, explain, request and compare. They need only the bank's own files.
+// Package results implements the commands that an investigator uses to compute, read and follow up
+// a bank's results: alone, report, explain, request and compare. They need only the bank's own
+// files.
 package results
 
 import (
@@ -17,7 +18,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// AloneOptions are those of the command alone.
+// AloneOptions holds the flags of the alone command.
 type AloneOptions struct {
 	Data flags.Folder  `required:"" placeholder:"DIR" help:"Folder named after the bank, with its accounts.csv and transactions.csv."`
 	Out  flags.Folder  `placeholder:"DIR" help:"New folder for the results (default: alone, replacing earlier results)."`
@@ -26,7 +27,7 @@ type AloneOptions struct {
 	ui.Format
 }
 
-// Run computes what a bank sees without the others. Their accounts count with a score of 0.
+// Run scores a bank's accounts from its own data. Accounts at other banks are given a score of 0.
 func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	bank, err := folders.Name(string(o.Data))
 	if err != nil {
@@ -67,9 +68,8 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(map[string]any{"run": result.Run, "top": top, "scores": out.Path(bank, config.ScoresFile)})
 }
 
-// parameters returns the model's parameters, and refuses a method, minimum amount or hub limit
-// that a session would refuse. It allows more iterations than a session, where the key's size limits
-// them.
+// parameters returns the model parameters. It validates the method, minimum amount and hub limit as
+// a session would, but allows more iterations, since a session's limit comes from the key size.
 func (o AloneOptions) parameters() (config.Parameters, error) {
 	p, err := o.Parameters()
 	if err == nil && (p.Rules().Neighbourhood || !p.MinAmount.IsZero() || p.HubLimit > 0) {
@@ -93,7 +93,7 @@ func (o AloneOptions) banks(bank string, input ledger.Files) ([]string, error) {
 	return slices.Compact(banks), nil
 }
 
-// sayRanking shows the first accounts, or why there is no ranking.
+// sayRanking prints the top-ranked accounts, or the reason why there is no ranking.
 func (o AloneOptions) sayRanking(u *ui.UI, r *analysis.Result, first []analysis.Account) {
 	switch why := r.WhyEmpty(); {
 	case why != "":
@@ -107,7 +107,7 @@ func (o AloneOptions) sayRanking(u *ui.UI, r *analysis.Result, first []analysis.
 	u.Say("An account is listed as new if its score has at least doubled, and known otherwise.")
 }
 
-// sayFlow shows the first accounts by the method flow.
+// sayFlow prints the top-ranked accounts for the flow method.
 func sayFlow(u *ui.UI, r *analysis.Result, first []analysis.Account) {
 	u.Say("Scored %s at %s alone. Payers at other banks are given a score of 0.",
 		human.Count(len(r.Accounts), "account"), r.Run.Bank)
@@ -120,7 +120,7 @@ func sayFlow(u *ui.UI, r *analysis.Result, first []analysis.Account) {
 	u.Table(t)
 }
 
-// sayNeighbourhood shows the first accounts by the method neighbourhood.
+// sayNeighbourhood prints the top-ranked accounts for the neighbourhood method.
 func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Result, first []analysis.Account) {
 	u.Say("Scored %s at %s alone, with the neighbourhood method. Accounts at other banks have a score of 0, "+
 		"but pass on risk from %[2]s's accounts.",
@@ -171,7 +171,8 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 	return result, nil
 }
 
-// warnEmptyPeriods warns if most periods have no payment, as when a date was taken for a period.
+// warnEmptyPeriods warns if most periods have no payments, as happens when dates are used as period
+// numbers.
 func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
 	used := 0
 	for period := range l.Periods() {

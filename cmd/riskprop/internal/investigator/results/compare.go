@@ -8,14 +8,14 @@ import (
 	"riskprop/party/human"
 )
 
-// CompareOptions are those of the command compare.
+// CompareOptions holds the arguments of the compare command.
 type CompareOptions struct {
 	Run1 string `arg:"" help:"Folder with the scores.csv and run.json of one of the bank's runs."`
 	Run2 string `arg:"" help:"Folder of the run to compare it with."`
 	ui.Format
 }
 
-// Run says how two runs of a bank differ, and what that has done to the ranking.
+// Run prints how two of a bank's runs differ in parameters, input data and ranking.
 func (o CompareOptions) Run(u *ui.UI) error {
 	c, err := analysis.Compare(o.Run1, o.Run2)
 	if err != nil {

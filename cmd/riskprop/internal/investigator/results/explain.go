@@ -16,7 +16,7 @@ import (
 	"riskprop/party/human"
 )
 
-// ExplainOptions are those of the command explain.
+// ExplainOptions holds the flags and arguments of the explain command.
 type ExplainOptions struct {
 	storedRun
 	ID  string `arg:"" help:"Account id. Use --month all to search every stored month."`
@@ -26,8 +26,8 @@ type ExplainOptions struct {
 
 const allMonths = "all"
 
-// Validate checks the flags that name the run. With --month all, it also refuses --all and an id
-// that cannot be searched for.
+// Validate checks the flags that select the run. With --month all, it also rejects --all and an ID
+// that is blank or invalid UTF-8.
 func (o ExplainOptions) Validate() error {
 	switch {
 	case o.Month != allMonths:
@@ -39,7 +39,7 @@ func (o ExplainOptions) Validate() error {
 	return o.storedRun.Validate()
 }
 
-// Run says where the score of an account comes from. It reads only the bank's own files.
+// Run explains where an account's score comes from. It reads only the bank's own files.
 func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
 	if o.Month == allMonths {
 		return o.showHistory(ctx, u)
@@ -86,7 +86,7 @@ func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(report)
 }
 
-// showHistory shows the account in all kept months.
+// showHistory prints the account's history across all stored months.
 func (o ExplainOptions) showHistory(ctx context.Context, u *ui.UI) error {
 	p, err := o.party()
 	if err != nil {
@@ -106,7 +106,7 @@ func (o ExplainOptions) showHistory(ctx context.Context, u *ui.UI) error {
 	return nil
 }
 
-// fields returns an account for JSON: its row of scores.csv, without the empty cells.
+// accountFields returns the account's row of scores.csv as a JSON object, omitting empty cells.
 func fields(a analysis.Account) map[string]any {
 	texts := map[string]string{
 		"id":              a.ID,

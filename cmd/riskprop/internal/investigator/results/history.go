@@ -18,7 +18,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// history is what a bank has stored about an account, in all months.
+// history collects the information that a bank has stored about one account, across all months.
 type history struct {
 	ID          string           `json:"id"`
 	Rows        []historyRow     `json:"rows"`
@@ -31,10 +31,10 @@ type history struct {
 
 	party   *config.Party
 	search  search
-	sources []string // the absolute paths of the labels that have been read
+	sources []string // absolute paths of the label files already read
 }
 
-// historyRow is an account in a run, or in data that no readable run has used.
+// historyRow describes an account in one run, or in a data folder that no readable run has used.
 type historyRow struct {
 	Month        string `json:"month,omitempty"`
 	Kind         string `json:"kind"` // joint, local or data
@@ -95,7 +95,7 @@ func readHistory(ctx context.Context, u *ui.UI, p *config.Party, id string) (*hi
 	return h, nil
 }
 
-// fail records the errors that are not nil.
+// addErrors appends the non-nil errors to h.Unreadable.
 func (h *history) fail(month string, errs ...error) {
 	for _, err := range errs {
 		if err != nil {
@@ -137,7 +137,7 @@ func (h *history) addFiles(month, path string) {
 }
 
 func (h *history) addLabels(month string, source config.LabelSource) {
-	path, _ := filepath.Abs(source.Path) // after an error, loading fails too
+	path, _ := filepath.Abs(source.Path) // if Abs fails, so does Load below
 	if resolved, err := filepath.EvalSymlinks(path); err == nil {
 		path = resolved
 	}
@@ -150,7 +150,8 @@ func (h *history) addLabels(month string, source config.LabelSource) {
 	if journal == nil {
 		return
 	}
-	// Search the text too, since a line without a label is no event. Load has reported any error.
+	// Search the file itself too, since journal.Events omits lines without a label. Load has
+	// already reported any read error.
 	found, _ := h.search.files(source.Path)
 	h.Files = append(h.Files, found...)
 	for _, e := range journal.Events {
@@ -168,7 +169,7 @@ func (h *history) addLabels(month string, source config.LabelSource) {
 	}
 }
 
-// addRun adds the rows of the run in a folder, and returns the folder of its data.
+// addRun adds the account's rows for the run stored in dir, and returns the run's data folder.
 func (h *history) addRun(month, data, dir string) (string, error) {
 	r, err := analysis.Read(data, dir)
 	if err != nil {
@@ -192,7 +193,7 @@ func (h *history) addRun(month, data, dir string) (string, error) {
 	return run.Data, err
 }
 
-// addData adds the rows of a folder of data.
+// addData adds the account's rows for the data folder dir.
 func (h *history) addData(month, dir string) error {
 	files, err := config.ReadBank(dir)
 	if err != nil {
@@ -209,8 +210,8 @@ func (h *history) addData(month, dir string) error {
 	return nil
 }
 
-// rows returns a row for each bank that has an account with the id: a copy of base, with that
-// account's amounts and outcomes.
+// rows returns one row for each bank that has an account with the requested ID. Each is a copy of
+// base with that account's amounts and outcomes filled in.
 func (h *history) rows(base historyRow, payments *ledger.Payments) (rows []historyRow) {
 	for number, account := range payments.Endpoints {
 		if !h.search.matches(account.ID) {
@@ -240,7 +241,7 @@ func (h *history) outcomes(row historyRow) (words []string) {
 	return slices.Compact(words)
 }
 
-// amounts returns what an account has received and paid.
+// amounts returns the total amounts that account received and paid.
 func amounts(payments *ledger.Payments, account uint32) (in, out float64) {
 	if account < payments.Nobody() {
 		return payments.In[account].Float(), payments.Out[account].Float()

@@ -9,10 +9,10 @@ import (
 	"riskprop/party/config"
 )
 
-// storedPath is a file or folder of a bank that may name accounts.
+// storedPath is one of a bank's files or folders that may contain account IDs.
 type storedPath struct {
 	path string
-	data string // for an entry among the results: the folder of its data
+	data string // input data folder if path holds results; otherwise empty
 }
 
 // listStored lists a bank's data and results by month, including copies that users have made. Paths
@@ -38,14 +38,14 @@ func listStored(p *config.Party) (map[string][]storedPath, []error) {
 	}
 	runs, err := files.Results()
 	for _, run := range runs {
-		data, _ := files.SessionData(run.Month(), run.Session) // reading the run reports the error
+		data, _ := files.SessionData(run.Month(), run.Session) // any error is reported when the run is read
 		add(string(run.Month()), run.Dir, cmp.Or(data, p.Data))
 	}
 	return stored, append(errs, err)
 }
 
-// holds reports whether a folder contains one of the named files. It ignores hidden folders, which
-// are unfinished output.
+// containsAny reports whether the folder at path contains any of the named files. It returns false
+// for hidden folders, which hold unfinished output.
 func holds(path string, names ...string) bool {
 	if name := filepath.Base(path); name[0] == '.' && strings.Trim(name, ".") != "" {
 		return false

@@ -13,7 +13,7 @@ import (
 	"riskprop/party/human"
 )
 
-// ReportOptions are those of the command report.
+// ReportOptions holds the flags of the report command.
 type ReportOptions struct {
 	storedRun
 	Previous    flags.Folder `placeholder:"RUN" help:"Earlier run to compare with (default: the latest earlier month in a sibling folder)."`
@@ -25,13 +25,13 @@ type ReportOptions struct {
 	ui.Format
 }
 
-// Limits of the flags, beyond which the report is too large for a browser.
+// Upper bounds for the flags. Higher values would make the report too large for a browser.
 const (
 	maxTop    = 100_000
 	maxAlerts = config.MaxAlerts
 )
 
-// Validate refuses limits that are out of range.
+// Validate checks the ranges of the numeric flags and the selection of the run.
 func (o ReportOptions) Validate() error {
 	switch {
 	case o.Top < 1 || o.Top > maxTop:
@@ -46,7 +46,7 @@ func (o ReportOptions) Validate() error {
 	return o.storedRun.Validate()
 }
 
-// caseReport is a case in the JSON of the command report.
+// caseReport is one case in the report command's JSON output.
 type caseReport struct {
 	Case     int                `json:"case"`
 	Open     int                `json:"open"`
@@ -60,7 +60,7 @@ type caseReport struct {
 	Fact      string `json:"fact"`
 }
 
-// Run writes the report and the cases of a stored run again, with today's outcomes.
+// Run regenerates the report and cases of a stored run, using the current labels.
 func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	r, err := o.read(u)
 	if err != nil {
@@ -111,7 +111,8 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(result)
 }
 
-// showCases computes the cases, and says on a terminal that writing is next.
+// showCases computes the cases, and shows progress messages for that step and for writing the
+// report.
 func showCases(u *ui.UI, r *analysis.Result) {
 	u.Show("  grouping the alerts into cases …")
 	u.Show("  writing the report of %s …", human.Count(len(r.Cases()), "case"))

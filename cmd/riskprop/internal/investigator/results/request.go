@@ -15,7 +15,7 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// RequestOptions are those of the command request write.
+// RequestOptions holds the flags of the "request write" command.
 type RequestOptions struct {
 	storedRun
 	Case  []string     `required:"" placeholder:"REFERENCE,…" help:"Case references from report.html or cases.csv. Case numbers also work, but can change when the report is rebuilt."`
@@ -25,7 +25,7 @@ type RequestOptions struct {
 	ui.Format
 }
 
-// Validate refuses a case that can be neither a reference nor a number.
+// Validate rejects --case values that look like neither a case reference nor a case number.
 func (o RequestOptions) Validate() error {
 	for _, name := range o.Case {
 		if caseNumber(name) == "" && !strings.Contains(name, "-") {
@@ -46,7 +46,7 @@ func caseNumber(name string) string {
 	return ""
 }
 
-// Run writes a request to each bank that the cases ask.
+// Run writes an information request for each bank to be asked about the selected cases.
 func (o RequestOptions) Run(ctx context.Context, u *ui.UI) error {
 	r, err := o.read(u)
 	if err != nil {
@@ -82,14 +82,14 @@ func (o RequestOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(map[string][]string{"files": paths})
 }
 
-// AskedOptions are those of the command request read.
+// AskedOptions holds the flags and arguments of the "request read" command.
 type AskedOptions struct {
 	storedRun
 	File string `arg:"" help:"The CSV file of another bank's request."`
 	ui.Format
 }
 
-// Run shows the accounts that a request names, with their cases.
+// Run prints the accounts listed in another bank's request, along with their cases.
 func (o AskedOptions) Run(u *ui.UI) error {
 	r, err := o.read(u)
 	if err != nil {
@@ -130,7 +130,7 @@ func sayAsked(u *ui.UI, r *analysis.Result, a *analysis.Asked) {
 	u.Cases(list, 5)
 }
 
-// sayBooks says how the payments of a request compare with the books.
+// sayBooks prints how the payments listed in a request compare with the bank's own records.
 func sayBooks(u *ui.UI, a *analysis.Asked) {
 	money := func(amount float64, currency string) string {
 		return human.Printable(strings.TrimSpace(fmt.Sprintf("%.2f %s", amount, currency)))

@@ -20,13 +20,14 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// search finds an account in files.
+// search finds occurrences of an account ID in files.
 type search struct {
-	ids  []string       // normalized
-	word *regexp.Regexp // an id as a whole word, also as JSON escapes it
+	ids  []string       // normalized spellings of the ID
+	word *regexp.Regexp // matches the ID as a whole word, plain or JSON-encoded
 }
 
-// newSearch accepts the spellings that [analysis.Result.Find] does. The id is valid UTF-8.
+// newSearch returns a search for id, which must be valid UTF-8. It accepts the same spellings as
+// [analysis.Result.Find].
 func newSearch(id string) search {
 	bare := ledger.Unescape(strings.TrimSpace(id))
 	ids := []string{ledger.NormalizeID(id), ledger.NormalizeID(cmp.Or(bare, id))}
@@ -41,9 +42,9 @@ func newSearch(id string) search {
 
 func (s search) matches(id string) bool { return slices.Contains(s.ids, ledger.NormalizeID(id)) }
 
-// files returns the files at or below a path that name the account, and the errors of those that it
-// could not read. A cache is not searched, but is listed if another file in its folder names the
-// account.
+// files returns the files at or below path that mention the account, along with any read errors;
+// errs may contain nils. A cache folder is not searched, but is listed if there is a match under
+// its parent.
 func (s search) files(path string) (found []string, errs []error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -59,7 +60,8 @@ func (s search) files(path string) (found []string, errs []error) {
 	entries, err := os.ReadDir(path)
 	errs = append(errs, err)
 	for _, entry := range entries {
-		// Release 0.3.0 linked each month to the bank's labels, which are searched once.
+		// Skip the symlink to the bank's labels that release 0.3.0 put in each month's folder. Its
+		// target is searched separately.
 		linked := entry.Name() == config.LabelsFile && entry.Type() == os.ModeSymlink && config.LabelsOf(path).Monthly
 		if below := filepath.Join(path, entry.Name()); below != cache.Dir(path) && !linked {
 			more, failures := s.files(below)
@@ -88,7 +90,7 @@ func (s search) inFile(path string, info os.FileInfo) (bool, error) {
 	return s.inText(path, file)
 }
 
-// inTable searches the columns of ids, or all columns of a table that has none.
+// inTable searches the ID columns of a CSV file, or every column if it has no ID column.
 func (s search) inTable(path string, text io.Reader) (bool, error) {
 	rows, err := tabular.NewReader(path, text, tabular.Options{})
 	if err != nil {
@@ -107,7 +109,7 @@ func (s search) inTable(path string, text io.Reader) (bool, error) {
 	}
 	rows.Use(fields...)
 	rows.Keys(fields...)
-	for row := rows.Header; err == nil; row = rows.Row { // a table may lack its header
+	for row := rows.Header; err == nil; row = rows.Row { // the first row may be data rather than a header
 		if slices.ContainsFunc(fields, func(field int) bool { return s.matches(row[field]) }) {
 			return true, nil
 		}
@@ -126,7 +128,8 @@ func (s search) inText(path string, text io.Reader) (bool, error) {
 	lines.Buffer(nil, maxLine)
 	for lines.Scan() {
 		line := lines.Text()
-		if plain := html.UnescapeString(line); s.word.MatchString(line) || (plain != line && s.word.MatchString(plain)) {
+		plain := html.UnescapeString(line)
+		if s.word.MatchString(line) || (plain != line && s.word.MatchString(plain)) {
 			return true, nil
 		}
 	}

@@ -16,17 +16,17 @@ import (
 	"riskprop/party/human"
 )
 
-// storedRun has the flags that name a run and its data.
+// storedRun holds the flags that select a stored run and its input data.
 type storedRun struct {
 	Month  string       `placeholder:"2026-11" help:"Use the latest finished run of this month (YYYY-MM or last) instead of --data and --scores."`
 	Config string       `placeholder:"FILE" help:"The bank's configuration, for --month or for the run of a trial (default: config.yaml)."`
 	Data   flags.Folder `placeholder:"DIR" help:"Folder with the run's original input data and the current labels.csv (default: the folder that the run used)."`
 	Scores flags.Folder `placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or the path of scores.csv."`
 
-	loaded *config.Party // with --month, once it is resolved
+	loaded *config.Party // configuration loaded by resolve; nil without --month
 }
 
-// Validate refuses flags that do not name exactly one run.
+// Validate checks that the flags select exactly one run.
 func (s storedRun) Validate() error {
 	switch {
 	case s.Month == "" && s.Scores == "" && s.configuredRun() == "":
@@ -47,8 +47,8 @@ func (s storedRun) party() (*config.Party, error) {
 	return p, err
 }
 
-// configuredRun returns the folder of the run that the configuration names, as a trial's does.
-// Otherwise it returns "".
+// configuredRun returns the results folder of the configured session, or "" if there is none. A
+// trial's configuration, for example, specifies a session.
 func (s storedRun) configuredRun() flags.Folder {
 	p, err := s.party()
 	if err != nil || p.Session == "" || p.Scores == "" {
@@ -61,7 +61,7 @@ func (s storedRun) configuredRun() flags.Folder {
 	return flags.Folder(p.Store().RunDir(session.ID))
 }
 
-// resolve sets Data and Scores, from the month or the run that is named.
+// resolve fills in s.Data and s.Scores from the selected month or run.
 func (s *storedRun) resolve() error {
 	if s.Month == "" && s.Scores == "" {
 		s.Scores = s.configuredRun()
@@ -120,11 +120,11 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 	return r, nil
 }
 
-// follow links a result to its previous run: the named one, or else one that it finds among the
-// neighbouring folders. It returns the folder of that run, or "".
+// linkPrevious links r to the previous run and returns that run's folder, or "" if there is none.
+// It uses named if set, and otherwise searches the sibling folders.
 func (s storedRun) follow(r *analysis.Result, named flags.Folder) (string, error) {
 	runs := filepath.Join(s.folder(), "..")
-	if r.Run.Local != nil { // see config.Party.LocalFolder
+	if r.Run.Local != nil { // local reports are one level deeper; see config.Party.LocalFolder
 		runs = filepath.Join(runs, "..")
 	}
 	previous := cmp.Or(string(named), r.FindPrevious(runs))

@@ -23,7 +23,7 @@ import (
 	"riskprop/party/human"
 )
 
-// BackupOptions are those of the command log backup.
+// BackupOptions holds the flags of the "log backup" command.
 type BackupOptions struct {
 	Operator
 	Out  flags.Folder `required:"" placeholder:"DIR" help:"Folder for backups. Each gets a subfolder named after the log and the time."`
@@ -33,7 +33,7 @@ type BackupOptions struct {
 	ui.Format
 }
 
-// Validate returns an error for a number that is out of range.
+// Validate rejects a negative --keep, and --keep combined with --without-common.
 func (o *BackupOptions) Validate() error {
 	if o.Keep < 0 {
 		return fmt.Errorf("--keep must be at least 1, got %d", o.Keep)
@@ -44,10 +44,10 @@ func (o *BackupOptions) Validate() error {
 	return nil
 }
 
-// backupPatience is how long to wait for servers that are starting.
+// serverTimeout is how long to wait for the servers to start, or for the common stream to catch up.
 const backupPatience = 30 * time.Second
 
-// Run saves each log to a new folder, which is complete or not there.
+// Run backs up each log to a new folder, which appears atomically once it is complete.
 func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, logger, o.Config, func(s *site) error { return o.backupAll(ctx, s) })
 }
@@ -61,7 +61,8 @@ func (o BackupOptions) backupAll(ctx context.Context, s *site) error {
 	}
 	logs, err := s.expected(ctx)
 	err = errors.Join(err, s.each(ctx, logs, func(s *site, log logspec.Log) error {
-		if o.WithoutCommon && log.Stored != nil && log.Stored.Err == nil { // only where it is necessary
+		// Even with --without-common, try a full backup first if the log appears to be readable.
+		if o.WithoutCommon && log.Stored != nil && log.Stored.Err == nil {
 			err := BackupOptions{Out: o.Out}.backup(ctx, s, log)
 			if s.report.Backup != "" {
 				return err
@@ -112,13 +113,15 @@ func (o BackupOptions) backup(ctx context.Context, s *site, log logspec.Log) err
 	return o.compare(ctx, s, folder, partial)
 }
 
-// compare checks that the latest backup continues the earlier ones, and deletes the expired ones.
+// compare checks that the backup in folder contains the heads of the earlier backups. With --keep,
+// it first prunes the expired ones.
 func (o BackupOptions) compare(ctx context.Context, s *site, folder, trash string) (err error) {
 	if o.Keep > 0 {
 		err = s.prune(ctx, folder, trash, o.Keep)
 	}
 	err = cmp.Or(s.checkLatest(ctx, folder), err)
-	if errors.Is(err, context.Canceled) { // not wrapped: it would be reported as if nothing had been written
+	// Do not wrap a cancellation, or the CLI would report that nothing was written.
+	if errors.Is(err, context.Canceled) {
 		return errors.New(
 			"the backup was saved, but comparing it with the earlier ones was interrupted: run this command again")
 	}
@@ -127,8 +130,8 @@ func (o BackupOptions) compare(ctx context.Context, s *site, folder, trash strin
 
 func partialFolder(out, log string) string { return filepath.Join(out, "."+log+".partial") }
 
-// beginBackup makes a folder for an unfinished backup, in place of one that was interrupted. release
-// deletes it, unless it has got another name.
+// beginBackup takes the log's backup lock and creates a staging folder, replacing any left by an
+// interrupted backup. release deletes the folder, unless it has been renamed, and unlocks.
 func beginBackup(out, log string) (partial string, release func(), err error) {
 	if err := disk.MakeFolder(out); err != nil {
 		return "", nil, err
@@ -149,7 +152,7 @@ func beginBackup(out, log string) (partial string, release func(), err error) {
 		return "", nil, errors.Join(err, disk.UnlockAndClose(lock))
 	}
 	return partial, func() {
-		_ = os.RemoveAll(partial) // the next backup tries again
+		_ = os.RemoveAll(partial) // on failure, the next backup removes it
 		_ = disk.UnlockAndClose(lock)
 	}, nil
 }
@@ -208,7 +211,7 @@ func (s *site) save(ctx context.Context, x *inspector, folder string, withoutCom
 	return m, disk.Create(filepath.Join(folder, manifestFile), append(text, '\n'), disk.Secret)
 }
 
-// meter is a writer that reports how much was written.
+// meter is a writer that calls progress with the total byte count after each write.
 type meter struct {
 	w        io.Writer
 	n        int64

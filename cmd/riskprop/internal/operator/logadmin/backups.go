@@ -18,7 +18,8 @@ import (
 	"riskprop/party/human"
 )
 
-// backupsByLog returns the folders of all backups in a folder, the oldest of each log first.
+// backupsByLog returns the paths of the backups in folder, keyed by log name and sorted oldest
+// first.
 func backupsByLog(folder string) (map[string][]string, error) {
 	entries, err := os.ReadDir(folder)
 	if err != nil {
@@ -35,20 +36,21 @@ func backupsByLog(folder string) (map[string][]string, error) {
 	return all, nil
 }
 
-// backups returns the folders of all backups of a log, the oldest first.
+// backups returns the paths of log's backups in folder, oldest first.
 func backups(folder, log string) ([]string, error) {
 	all, err := backupsByLog(folder)
 	return all[log], err
 }
 
-// isBackup reports whether a folder is one backup, rather than the folder of all.
+// isBackup reports whether folder is a single backup rather than a folder of backups.
 func isBackup(folder string) bool {
 	_, err := os.Lstat(filepath.Join(folder, manifestFile))
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// backedUp returns the logs for which --from has a backup. From the folder of all backups it takes
-// no retired log, and names the logs that are left out.
+// backedUp returns the logs in plan that have a backup at the path from. Given a folder of backups,
+// it skips retired logs, and warns of skipped and missing backups. If a single fixed log is
+// configured, it returns plan unchanged.
 func (s *site) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, err error) {
 	if !s.several() {
 		return plan, nil
@@ -84,7 +86,8 @@ func (s *site) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, er
 	return logs, nil
 }
 
-// logOfBackup returns the log that a backup's manifest names.
+// logOfBackup returns the log in plan that the backup in folder belongs to, according to its
+// manifest.
 func (s *site) logOfBackup(folder string, plan []logspec.Log) (_ []logspec.Log, err error) {
 	for _, log := range plan {
 		var b *backup
@@ -101,10 +104,10 @@ func (s *site) logOfBackup(folder string, plan []logspec.Log) (_ []logspec.Log, 
 	return nil, err
 }
 
-// nameOrphans warns of the backups of logs that the servers do not have.
+// warnOrphans warns of backups in folder whose logs are not on the servers.
 func (s *site) nameOrphans(ctx context.Context, folder string) {
-	all, _ := backupsByLog(folder) // the backup has reported an unreadable folder
-	delete(all, s.log.Name)        // and a missing log
+	all, _ := backupsByLog(folder) // the backup step has already reported an unreadable folder
+	delete(all, s.log.Name)        // if this log is missing, that has already been reported
 	if len(all) == 0 {
 		return
 	}
@@ -118,7 +121,7 @@ func (s *site) nameOrphans(ctx context.Context, folder string) {
 			continue
 		}
 		remedy := "if it was lost, run riskprop log restore; if it was retired, delete them yourself"
-		if retired, _ := s.party.HasHeads(log); retired { // the other remedy is safe in case of doubt
+		if retired, _ := s.party.HasHeads(log); retired { // on error, the default advice is safe
 			remedy = "it was retired, so delete them with riskprop forget --backups"
 		}
 		s.report.Orphans = append(s.report.Orphans, all[log]...)
@@ -127,10 +130,11 @@ func (s *site) nameOrphans(ctx context.Context, folder string) {
 	}
 }
 
-// currentBackup returns the latest backup in a folder if it passes log check, and each of its
-// streams ends with the same record as on the servers. Otherwise it returns "".
+// currentBackup returns the path of the latest backup in folder if it passes "log check" and each
+// of its streams has the same record count and last timestamp as on the servers. Otherwise it
+// returns "".
 func (s *site) currentBackup(ctx context.Context, folder string, stored *jet.Stored) string {
-	all, _ := backups(folder, s.log.Name) // a new backup reports the error
+	all, _ := backups(folder, s.log.Name) // any error is reported when a new backup is made
 	if len(all) == 0 || stored.Err != nil {
 		return ""
 	}
@@ -164,7 +168,7 @@ func (s *site) currentBackup(ctx context.Context, folder string, stored *jet.Sto
 	return latest
 }
 
-// sameCounts reports whether a log has some saved streams, with as many messages.
+// sameCounts reports whether each of streams exists in stored with the same message count.
 func sameCounts(streams []savedStream, stored *jet.Stored) bool {
 	return !slices.ContainsFunc(streams, func(saved savedStream) bool {
 		state := stored.Stream(saved.Name)

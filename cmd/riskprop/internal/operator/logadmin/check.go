@@ -19,7 +19,7 @@ import (
 	"riskprop/schema"
 )
 
-// CheckOptions are those of the command log check.
+// CheckOptions holds the flags of the "log check" command.
 type CheckOptions struct {
 	Operator
 	From flags.Folder `placeholder:"DIR" help:"Check this backup instead of the live logs. Given a folder of backups, check the latest of each log."`
@@ -27,8 +27,8 @@ type CheckOptions struct {
 	ui.Format
 }
 
-// Run reads whole logs or backups, and checks them as an [inspector] does. The error wraps
-// [ErrDamaged] if something is wrong.
+// Run reads the logs or their backups in full and checks them with an [inspector]. If it finds
+// damage, the error wraps [ErrDamaged].
 func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, logger, o.Config, func(s *site) error { return o.checkAll(ctx, s) })
 }
@@ -42,7 +42,7 @@ func (o CheckOptions) checkAll(ctx context.Context, s *site) error {
 	return errors.Join(err, s.each(ctx, logs, func(s *site, _ logspec.Log) error { return o.check(ctx, s) }))
 }
 
-// logs returns the logs to check. Backups need no connection.
+// logs returns the logs to check. It connects to the servers unless --from is set.
 func (o CheckOptions) logs(ctx context.Context, s *site) ([]logspec.Log, error) {
 	if o.From == "" {
 		if err := s.dial(ctx, backupPatience); err != nil {
@@ -75,14 +75,15 @@ func (o CheckOptions) check(ctx context.Context, s *site) error {
 	return s.check(ctx, x)
 }
 
-// inspector returns a quiet inspector.
+// inspector returns an inspector that prints only problems.
 func (s *site) inspector() *inspector {
 	x := newInspector(s.UI, &s.report, s.rosters())
 	x.quiet = true
 	return x
 }
 
-// rosters returns the present roster, the former ones of an invitation, and those of --earlier.
+// rosters returns the current roster, the invitation's former rosters, and the rosters loaded with
+// --earlier.
 func (s *site) rosters() (rosters []*schema.Roster) {
 	for _, file := range s.consortia() {
 		for _, c := range file.All() {
@@ -92,7 +93,8 @@ func (s *site) rosters() (rosters []*schema.Roster) {
 	return rosters
 }
 
-// check verifies every replica, and then checks the streams as a backup would have them.
+// check verifies the replicas of the live log, and then inspects a snapshot of each stream, as a
+// backup does.
 func (s *site) check(ctx context.Context, x *inspector) error {
 	if err := jet.CheckSnapshots(s.connection); err != nil {
 		return err
@@ -132,7 +134,7 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 	return x.withRemedy(x.conclude("the log " + s.log.Name + scope))
 }
 
-// withRemedy adds the repair to the error for a live log.
+// withRemedy appends repair advice to an error from checking a live log.
 func (x *inspector) withRemedy(err error) error {
 	switch {
 	case x.problems > x.harmless:
@@ -143,12 +145,13 @@ func (x *inspector) withRemedy(err error) error {
 	return err
 }
 
-// coverage turns the result of jet.Verify into an error, or a qualifier for the closing line.
+// coverage interprets the result of jet.Verify. If that is only a warning that some replicas were
+// not verified, scope is a caveat to append to the final message.
 func coverage(u *ui.UI, verified error, cluster bool) (scope string, err error) {
 	switch p, _ := errors.AsType[*jet.Problem](verified); {
 	case errors.Is(verified, jet.ErrDamaged):
 		return "", fmt.Errorf("%w: %w", ErrDamaged, verified)
-	case verified == nil, !cluster: // the snapshots cover a single server
+	case verified == nil, !cluster: // on a single server, the snapshots already cover the only replica
 		return "", nil
 	case p == nil || !p.Warning:
 		return "", fmt.Errorf("not every running replica could be verified: %w", verified)

@@ -16,7 +16,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// ForgetOptions are those of the command forget.
+// ForgetOptions holds the flags of the forget command.
 type ForgetOptions struct {
 	Config  string         `required:"" placeholder:"FILE" help:"Configuration of a member, the operator or the auditor."`
 	Before  flags.Month    `placeholder:"MONTH" help:"The first month to keep, such as 2026-01."`
@@ -28,7 +28,7 @@ type ForgetOptions struct {
 	ui.Format
 }
 
-// Validate refuses months that are most likely typing errors.
+// Validate rejects missing or conflicting flags, and a --before that lies in the future.
 func (o ForgetOptions) Validate() error {
 	switch {
 	case o.Before == "" && ((o.Yes && len(o.Hold)+len(o.Lift) == 0) || len(o.Except) > 0):
@@ -46,7 +46,7 @@ func (o ForgetOptions) Validate() error {
 
 func currentMonth() string { return dates.Month(time.Now()) }
 
-// forgetReport is what forget --json writes.
+// forgetReport is the JSON output of the forget command.
 type forgetReport struct {
 	Party  string   `json:"party"`
 	DryRun bool     `json:"dry_run"`
@@ -56,20 +56,20 @@ type forgetReport struct {
 	Error string    `json:"error,omitempty"`
 }
 
-// logFate says what becomes of a log, or would without a dry run.
+// logOutcome describes how forget handled a log or, in a dry run, how it would.
 type logFate struct {
 	Log     string   `json:"log"`
 	Result  string   `json:"result"`
-	Month   string   `json:"month,omitempty"`   // for which it is kept
-	Awaited []string `json:"awaited,omitempty"` // members that have not released it
-	Left    []string `json:"left,omitempty"`    // former members that have not, and are not awaited
-	Open    []string `json:"open,omitempty"`    // months that the auditor's saved heads may lack runs of
-	Heads   string   `json:"heads,omitempty"`   // the file
-	Bytes   int64    `json:"bytes,omitempty"`   // on each replica
+	Month   string   `json:"month,omitempty"`   // retained month that prevents the log's deletion
+	Awaited []string `json:"awaited,omitempty"` // current members that have not yet released the log
+	Left    []string `json:"left,omitempty"`    // former members that did not release the log and need not
+	Open    []string `json:"open,omitempty"`    // months that may get more runs after the auditor saves the heads
+	Heads   string   `json:"heads,omitempty"`   // path of the saved heads file
+	Bytes   int64    `json:"bytes,omitempty"`   // size of the log on each replica
 	Backups []string `json:"backups,omitempty"`
 }
 
-// The results of a logFate.
+// Values of logOutcome.Result.
 const (
 	fateKept     = "kept"
 	fateMissing  = "missing"
@@ -80,7 +80,7 @@ const (
 	fateFailed   = "failed"
 )
 
-// forgetting is one call of forget.
+// forgetter holds the state of one invocation of the forget command.
 type forgetting struct {
 	*site
 	ForgetOptions
@@ -88,8 +88,8 @@ type forgetting struct {
 	result forgetReport
 }
 
-// Run deletes a bank's files of old months and releases their logs, or retires released logs for the
-// operator. For the auditor it only saves their heads.
+// Run deletes a bank's files for old months and releases their logs for deletion. For the operator
+// it retires released logs, and for the auditor it only saves their heads.
 func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	s, err := loadSite(u, logger, o.Config)
 	if err != nil {
@@ -171,7 +171,8 @@ func (f *forgetting) run(ctx context.Context) error {
 	return f.releaseLogs(ctx)
 }
 
-// warnOfExceptions names those that may be typing errors, and those of a bank that this call ends.
+// warnOfExceptions warns of --except months that may be mistyped or are not on hold, and of
+// previously kept months that this invocation would delete.
 func (f *forgetting) warnOfExceptions() {
 	for _, month := range f.months.Except {
 		if month >= f.months.Before {
@@ -211,8 +212,8 @@ func (s *site) isMember(name string) bool {
 	return members != nil && slices.Contains(members.Roster().Names(), name)
 }
 
-// candidates returns the logs whose terms have only forgotten months, and reports those that have
-// both forgotten and kept ones.
+// candidates returns the logs that start before --before and whose months are all forgotten or
+// reassigned to other logs. The other logs that start before --before are reported as kept.
 func (f *forgetting) candidates() (logs []config.Log) {
 	for _, log := range f.party.Logs(time.Now()) {
 		switch kept := f.months.FirstKept(log.Months); {
@@ -229,14 +230,15 @@ func (f *forgetting) candidates() (logs []config.Log) {
 	return logs
 }
 
-// eachLog reports what a step does with each log, unless its result is empty. A failure stops no
-// other log.
+// eachLog calls step for each log and reports the outcome, unless its Result is empty. If one log
+// fails, it continues with the rest.
 func (f *forgetting) eachLog(ctx context.Context, logs []config.Log, step func(config.Log, *logFate) error) error {
 	var errs []error
 	for _, log := range logs {
 		fate := logFate{Log: log.Name}
 		err := step(log, &fate)
-		if ctx.Err() != nil { // not wrapped: it would be reported as if nothing had been changed
+		// Do not wrap a cancellation, or the CLI would report that nothing was changed.
+		if ctx.Err() != nil {
 			return errors.New("interrupted; run the same command to resume")
 		}
 		if err != nil {

@@ -19,8 +19,8 @@ import (
 	"riskprop/party/human"
 )
 
-// retireLogs deletes the released logs and their backups. The saved heads mark a log as retired, so
-// that any later call completes an interrupted one.
+// retireLogs deletes the released logs and their backups. A saved heads file marks a log as
+// retired, so a later invocation can finish an interrupted deletion.
 func (f *forgetting) retireLogs(ctx context.Context) error {
 	for _, folder := range f.Backups {
 		if _, err := os.ReadDir(string(folder)); err != nil {
@@ -49,12 +49,12 @@ func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stor
 		err = f.handle.Sibling(log.Name).CheckOwner(ctx)
 	}
 	switch foreign := errors.Is(err, jet.ErrOtherOwner); {
-	case foreign && retired: // the name was taken after this consortium had deleted its log
+	case foreign && retired: // another consortium reused the name after this log was deleted
 		stored, err = jet.Stored{}, nil
 	case foreign && logspec.Renamed(f.party, log.Name):
 		return nil
 	}
-	hasCommon := stored.Stream(log.Name).Name != "" // it is deleted first
+	hasCommon := stored.Stream(log.Name).Name != "" // deletion removes the common stream first
 	switch {
 	case err != nil:
 		return err
@@ -90,7 +90,7 @@ func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stor
 	return err
 }
 
-// hasBackups reports whether any folder may have a finished or unfinished backup of a log.
+// hasBackups reports whether any --backups folder may contain a complete or partial backup of log.
 func (f *forgetting) hasBackups(log string) bool {
 	return slices.ContainsFunc(f.Backups, func(folder flags.Folder) bool {
 		entries, err := os.ReadDir(string(folder))
@@ -99,14 +99,14 @@ func (f *forgetting) hasBackups(log string) bool {
 	})
 }
 
-// keptInHeads returns a kept month that has a session in a log's saved heads, or "". The command
-// log retire deletes a log of any age.
+// keptInHeads returns a month that must be kept and has a session in log's saved heads, or "". A
+// retired log can contain such a month because "log retire" deletes logs regardless of age.
 func (f *forgetting) keptInHeads(ctx context.Context, log config.Log) (string, error) {
 	saved, err := archive.Open(f.party.HeadsFile(log.Name), nil)
 	if err != nil {
 		return "", err
 	}
-	defer saved.Close() // it is only read
+	defer saved.Close() // read-only, so a close error loses no data
 	found, err := f.readFirstHeads(ctx, saved, log.Name, f.stillMembers(log.Members), f.months)
 	return found.kept, err
 }
@@ -115,8 +115,8 @@ func (f *forgetting) stillMembers(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !f.isMember(name) })
 }
 
-// saveIfReleased saves the heads of a log that all its remaining members have released. Otherwise it
-// sets the result.
+// saveIfReleased saves log's heads if all its remaining members have released it. If a release is
+// missing or a month must be kept, it sets outcome.Result instead.
 func (f *forgetting) saveIfReleased(ctx context.Context, log config.Log, stored jet.Stored, fate *logFate) error {
 	members := slices.DeleteFunc(slices.Clone(log.Members), func(name string) bool {
 		return !slices.Contains(stored.Members, name)
@@ -152,8 +152,8 @@ func (f *forgetting) saveIfReleased(ctx context.Context, log config.Log, stored 
 	return f.saveHeads(ctx, live, fate)
 }
 
-// nameOrphans names the backups of a log that is neither on the servers nor retired. They may be its
-// only copy.
+// warnOrphans warns of the backups of a log that is neither on the servers nor retired. They are
+// kept because they may be its only copy.
 func (f *forgetting) nameOrphans(log config.Log, fate *logFate) error {
 	if !log.Replaced {
 		fate.Result = fateMissing
@@ -172,7 +172,8 @@ func (f *forgetting) nameOrphans(log config.Log, fate *logFate) error {
 	return nil
 }
 
-// deleteBackups deletes those of a retired log in one folder, with any unfinished one.
+// deleteBackups deletes a retired log's backups in folder, including any partial one. A dry run
+// only lists them.
 func (f *forgetting) deleteBackups(ctx context.Context, folder string, fate *logFate) error {
 	s := f.on(logspec.Log{LogConfig: jet.LogConfig{Name: fate.Log}})
 	s.nameCopies(folder)
@@ -206,9 +207,9 @@ func (f *forgetting) deleteBackups(ctx context.Context, folder string, fate *log
 	return errors.Join(errs...)
 }
 
-// nameCopies warns of the backups of a log that a person has copied or renamed.
+// warnCopies warns of the log's backups in folder that were manually copied or renamed.
 func (s *site) nameCopies(folder string) {
-	own, _ := backups(folder, s.log.Name) // deleting them reports the error
+	own, _ := backups(folder, s.log.Name) // deleteBackups reports any error
 	own = append(own, partialFolder(folder, s.log.Name))
 	entries, _ := os.ReadDir(folder)
 	for _, entry := range entries {
@@ -224,17 +225,18 @@ func (s *site) nameCopies(folder string) {
 	}
 }
 
-// checkSaved returns an error if a backup has a head that the saved heads lack, as after a restore.
-// The members have then released another log than the one in the backup.
+// checkSaved returns an error if the backup in folder has a head that is not among the saved heads,
+// as can happen after a restore. The log that the members released then differs from the one in the
+// backup.
 func (s *site) checkSaved(ctx context.Context, folder string) error {
 	path := s.party.HeadsFile(s.log.Name)
 	saved, err := archive.Open(path, nil)
 	if err != nil {
 		return err
 	}
-	defer saved.Close() // it is only read
+	defer saved.Close() // read-only, so a close error loses no data
 	return history{site: s, headsOnly: true}.records(ctx, folder, func(_ string, r bus.Record) error {
-		data, _ := saved.Get(ctx, r.Subject) // a missing record has no data
+		data, _ := saved.Get(ctx, r.Subject) // a missing record yields no data and fails the comparison below
 		if bus.CheckRecord(r.Subject, r.Data) == nil && !bytes.Equal(data, r.Data) {
 			return fmt.Errorf("%w: the backup has heads that are missing from %s", errDiverged, path)
 		}
