@@ -12,24 +12,25 @@ import (
 	"riskprop/party/ledger"
 )
 
-// step is a stage in ranking a new month that has no reported accounts yet, such as the local
-// model, with the average precision that the ranking reaches at that stage.
+// step is one stage, such as the local model, in ranking a new month that has no reported accounts
+// yet.
 type step struct {
 	Name     string `json:"step"`
-	Estimate        // of the average precision
+	Estimate        // average precision of the ranking at this stage
 }
 
-// stepNames are in the order of the figures of [Options.ahead]. Each step builds on the one before.
+// stepNames names the results of [Options.measureNewMonth], in order. Each step builds on the
+// previous one.
 var stepNames = []string{"local model", "with experience", "neighbourhood alone", "neighbourhood joint", "alerts"}
 
-// learned has what the banks learn from a network, by bank.
+// learned holds the results of training on one network, indexed by bank.
 type learned struct {
 	features  []*learn.Features
 	histories []*learn.History
-	results   []*learn.Scoring // of the network itself
+	results   []*learn.Scoring // models and their scores for the training network
 }
 
-// train trains each bank's model, which knows only the reported accounts.
+// train trains each bank's model. Only reported accounts serve as positive examples.
 func (d *data) train(ctx context.Context, seed uint64) (l learned, err error) {
 	for bank, name := range d.banks {
 		f, err := learn.Read(ctx, d.files[bank], name)
@@ -52,7 +53,8 @@ func (d *data) train(ctx context.Context, seed uint64) (l learned, err error) {
 	return l, nil
 }
 
-// ahead scores a month with the models of the past, and with no report of its own.
+// measureNewMonth scores a month with the models in past, ignoring the month's own reports. It
+// returns the average precision after each step.
 func (o Options) ahead(t trial, now []*learn.Features, past learned) (ap []float64, err error) {
 	random := rand.New(rand.NewPCG(t.seed, 0))
 	seeded := func(sum, sensitivity int64) (int64, error) {
@@ -91,7 +93,8 @@ func (o Options) ahead(t trial, now []*learn.Features, past learned) (ap []float
 	return ap, nil
 }
 
-// summarizeAhead sets the figures of a new month, from the networks that have them.
+// summarizeNewMonth fills in r.NewMonth, averaging each step over the networks on which it was
+// measured.
 func (r *report) summarizeAhead(results []result) {
 	for i, name := range stepNames {
 		var samples []float64

@@ -19,17 +19,17 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// data is a labelled network. All slices are sorted by bank.
+// data is a payment network with labelled launderers. All slices are in order of bank name.
 type data struct {
-	folders.Input // with the default rules
+	folders.Input // ledgers read with the default rules
 	banks         []string
 	files         []ledger.Files
 	labels        []labels
-	words         []map[string]string // of the labels, as the banks write them
-	marked        bool                // reported accounts get a score of 1, which the files lack
+	words         []map[string]string // original label text, by account ID
+	marked        bool                // whether read overrides the scores of reported accounts with 1
 }
 
-// read returns the ledgers of all banks under some rules.
+// read parses every bank's ledger using the rules r.
 func (d *data) read(r ledger.Rules) ([]*ledger.Ledger, error) {
 	var ledgers []*ledger.Ledger
 	for i, bank := range d.banks {
@@ -56,14 +56,14 @@ func (d *data) mark(ledgers []*ledger.Ledger) {
 	}
 }
 
-// scored reports whether any account has a score.
+// hasScores reports whether any account has a positive initial score.
 func (d *data) scored() bool {
 	return slices.ContainsFunc(d.Ledgers, func(l *ledger.Ledger) bool {
 		return slices.ContainsFunc(l.Accounts, func(a ledger.Account) bool { return a.Score > 0 })
 	})
 }
 
-// export returns the data of a generated network.
+// export converts a generated network into ledgers and labels.
 func export(n *exampledata.Network, layout exampledata.Layout) (*data, error) {
 	list, err := n.Export(layout)
 	if err != nil {
@@ -132,9 +132,10 @@ func (d *data) seeks() bool {
 	return slices.ContainsFunc(d.labels, func(own labels) bool { return own.sought() > 0 })
 }
 
-// seekFilings makes launderers of the accounts that are reported in other words, such as SAR. Data
-// sets that mark their launderers so have nobody else to find. In a journal of outcomes, it does the
-// same for words such as mule.
+// useFilingsAsTargets treats accounts labelled with a synonym of "reported", such as SAR, as
+// unreported launderers. Data sets that label their launderers this way would otherwise have
+// nothing to detect. In a file of investigation outcomes, labels such as "mule" are treated
+// likewise.
 func (d *data) seekFilings(u *ui.UI) {
 	filings := make(map[string]int)
 	for bank, own := range d.labels {
@@ -152,15 +153,15 @@ func (d *data) seekFilings(u *ui.UI) {
 	}
 }
 
-// drawShare returns a random share of ids, which it shuffles.
+// drawShare shuffles ids in place and returns the given fraction of them.
 func drawShare(random *rand.Rand, ids []string, share float64) []string {
 	random.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
 	return ids[:int(math.Round(share*float64(len(ids))))]
 }
 
-// drawReports applies an explicit --reported to the data from dir: it labels that share of each
-// bank's launderers as reported, with a score of 1. Existing reports are not drawn again, since the
-// initial scores may depend on them.
+// drawReports applies an explicit --reported to d, which was read from dir: it randomly labels that
+// share of each bank's launderers as reported, with a score of 1. If d already has reports, it is
+// left unchanged, since the initial scores may depend on them.
 func (o Options) drawReports(u *ui.UI, d *data, dir string) {
 	if !o.reportedGiven {
 		return
@@ -184,7 +185,8 @@ func (o Options) drawReports(u *ui.UI, d *data, dir string) {
 		drawn, launderers, dir, o.Seed)
 }
 
-// readData is readBanks for the month that is to be measured.
+// readData reads the month in --data, and ensures that it has launderers to detect and scores to
+// propagate.
 func (o Options) readData(u *ui.UI) (*data, error) {
 	dir := string(o.Data)
 	d, err := readBanks(u, dir)
@@ -225,7 +227,7 @@ func readLabels(u *ui.UI, l *ledger.Ledger, source config.LabelSource) (own ledg
 	for _, id := range slices.Sorted(maps.Keys(own.ByID)) {
 		switch _, known := l.Index(id); {
 		case known:
-		case journal.Format.OutcomesOnly: // of another month
+		case journal.Format.OutcomesOnly: // the outcome may belong to another month
 			delete(own.ByID, id)
 		default:
 			return own, fmt.Errorf("%s: account %s is not in %s: fix the id, or remove the line",

@@ -1,4 +1,4 @@
-// Package evaluate measures how well each method finds launderers where they are known, and what
+// Package evaluate measures how well each method detects launderers in labelled data, and how much
 // its results disclose. No bank sees another's accounts, so every bank ranks its own.
 package evaluate
 
@@ -24,8 +24,8 @@ import (
 	"riskprop/schema"
 )
 
-// Options are those of the command evaluate. The defaults of AlertShare and MinAmount are those of
-// the template, configs/neighbourhood.yaml.
+// Options holds the flags of the evaluate command. The defaults of AlertShare and MinAmount match
+// the template configs/neighbourhood.yaml.
 type Options struct {
 	Months       int          `placeholder:"N" help:"Count the launderers found over N consecutive months, such as 7, where only investigated accounts get outcomes. Defaults to all months in --data, if any."`
 	Launderers   float64      `placeholder:"SHARE" help:"With generated months: share of the accounts that launder each month, such as 0.001 (default: set by the scenario)."`
@@ -50,25 +50,26 @@ type Options struct {
 	Cases        bool         `help:"Instead, measure how well the cases of the report match the schemes. With --data, only their sizes."`
 	ui.Format
 
-	meanScore     float64 // of the loop over months
-	reportedGiven bool    // Reported is from the command line
+	meanScore     float64 // mean to which scores are scaled in a multi-month evaluation
+	reportedGiven bool    // whether --reported was set explicitly
 }
 
-// AfterApply is called by the parser of the command line.
+// AfterApply is a Kong hook that records whether --reported was set and applies the output format.
 func (o *Options) AfterApply(c *kong.Context, u *ui.UI) error {
 	o.reportedGiven = flags.Given(c, "reported") != nil
 	return o.Format.AfterApply(u)
 }
 
-// ReadsOneNetwork reports whether --data names the banks' folders, rather than months.
+// ReadsOneNetwork reports whether --data holds a single set of bank folders rather than several
+// months.
 func (o Options) ReadsOneNetwork() bool { return o.Data != "" && !o.overMonths() }
 
 const (
-	minSeeds = 2 // for an interval
+	minSeeds = 2 // a confidence interval needs two samples
 	maxSeeds = 1000
 )
 
-// Run measures, and shows the tables.
+// Run performs the evaluation and prints the results.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	o.meanScore = defaultMeanScore
 	if o.Session != "" {
@@ -120,6 +121,11 @@ func (o *Options) readSession() error {
 }
 
 func (o Options) check() error {
+	gridRequested := o.Grid != nil && *o.Grid
+	hasSingleMonthFlag := o.Cases || o.History != "" || o.WholeSchemes || gridRequested
+	// The literals below are the flags' defaults.
+	customNoise := o.Noise != 0.05 || o.OpenShare != 0.25
+	customNetwork := o.Accounts != 20000 || o.Banks != 3 || o.Scenario != "base"
 	switch {
 	case o.seeds() < minSeeds || o.seeds() > maxSeeds:
 		return fmt.Errorf("--seeds must be between %d and %d, got %d", minSeeds, maxSeeds, o.seeds())
@@ -131,13 +137,13 @@ func (o Options) check() error {
 		return errors.New("--capacity must be positive and needs --months")
 	case o.Launderers != 0 && (o.Months == 0 || o.Data != ""):
 		return errors.New("--launderers needs --months and cannot be used with --data")
-	case o.overMonths() && (o.Cases || o.History != "" || o.WholeSchemes || (o.Grid != nil && *o.Grid)):
+	case o.overMonths() && hasSingleMonthFlag:
 		return errors.New("--cases, --history, --whole-schemes and --grid cannot be used with several months")
-	case o.overMonths() && (o.Noise != 0.05 || o.OpenShare != 0.25): // the flags' defaults, as below
+	case o.overMonths() && customNoise:
 		return errors.New("--noise and --open-share cannot be used with several months: use --alert-share")
-	case o.overMonths() && o.Data != "" && (o.Accounts != 20000 || o.Banks != 3 || o.Scenario != "base"):
+	case o.overMonths() && o.Data != "" && customNetwork:
 		return errors.New("--accounts, --banks and --scenario cannot be used with --data")
-	case o.Cases && (o.Sweep || (o.Grid != nil && *o.Grid)):
+	case o.Cases && (o.Sweep || gridRequested):
 		return errors.New("--cases cannot be used with --sweep or --grid")
 	case o.History != "" && (o.Data == "" || o.Cases):
 		return errors.New("--history needs --data and cannot be used with --cases")
@@ -153,10 +159,11 @@ func (o Options) check() error {
 // overMonths reports whether consecutive months are evaluated.
 func (o Options) overMonths() bool { return o.Months != 0 || len(o.monthFolders()) > 0 }
 
-// grid reports whether the grid is wanted. Scripts expect it in the JSON, under "cases".
+// wantsGrid reports whether to compare the flow method's settings (--grid). --json implies this by
+// default, because scripts expect the results under "cases".
 func (o Options) grid() bool { return !o.Cases && !o.overMonths() && *cmp.Or(o.Grid, &o.JSON) }
 
-// seeds returns the number of networks of each scenario.
+// seeds returns the number of networks, or random draws, per scenario.
 func (o Options) seeds() int {
 	switch {
 	case o.Seeds != nil:
@@ -180,12 +187,11 @@ func (o Options) world() (exampledata.World, error) {
 		fmt.Errorf("unknown scenario %q: choose one of %s", o.Scenario, strings.Join(names, ", "))
 }
 
-// size returns that of generated network i.
+// size returns the dimensions and seed of generated network i.
 func (o Options) size(i int) exampledata.Size {
 	return exampledata.Size{Banks: o.Banks, Accounts: o.Accounts, Seed: o.Seed + uint64(i)}
 }
 
-// generated measures generated networks.
 func (o Options) generated(ctx context.Context, u *ui.UI) (*report, error) {
 	results, err := o.tryAll(ctx, u, nil)
 	if err != nil {
@@ -196,7 +202,9 @@ func (o Options) generated(ctx context.Context, u *ui.UI) (*report, error) {
 		r.noModel = cmp.Or(r.noModel, one.noModel)
 	}
 	if r.noModel != nil && slices.ContainsFunc(results, func(one result) bool { return one.noModel == nil }) {
-		if results, err = o.tryAll(ctx, u, r.noModel); err != nil { // so that all have the same rows
+		// Training failed on some networks. Repeat without models, so that all networks have the
+		// same rows.
+		if results, err = o.tryAll(ctx, u, r.noModel); err != nil {
 			return nil, err
 		}
 	}
@@ -208,7 +216,7 @@ func (o Options) generated(ctx context.Context, u *ui.UI) (*report, error) {
 	return r, err
 }
 
-// tryAll calls try for each generated network.
+// measureNetworks generates a network for each seed and calls measureNetwork on it.
 func (o Options) tryAll(ctx context.Context, u *ui.UI, noModel error) ([]result, error) {
 	return eachNetwork(ctx, u, "network", o.seeds(), func(i int) (result, error) {
 		_, d, err := o.generate(o.size(i))
@@ -223,7 +231,8 @@ func (o Options) tryAll(ctx context.Context, u *ui.UI, noModel error) ([]result,
 	})
 }
 
-// generate returns a network of the scenario, and its data with days and reports.
+// generate generates a network for the scenario, and exports it with payment dates and reported
+// accounts.
 func (o Options) generate(size exampledata.Size) (*exampledata.Network, *data, error) {
 	world, err := o.world()
 	if err != nil {
@@ -238,7 +247,7 @@ func (o Options) generate(size exampledata.Size) (*exampledata.Network, *data, e
 	return n, d, err
 }
 
-// given measures the data of the user.
+// evaluateUserData evaluates the network in --data.
 func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 	u.Show("  measuring %s …", o.Data)
 	d, err := o.readData(u)
@@ -269,8 +278,8 @@ func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 	return r, err
 }
 
-// try measures all rows on one network, and the same as a new month after an earlier one. The rows
-// have no model if there is a reason against it.
+// measureNetwork measures every row on d, and also scores d as a new month with models trained on
+// earlier. Rows that need a model are omitted if noModel is non-nil or training on d fails.
 func (o Options) try(ctx context.Context, d, earlier *data, seed uint64, noModel error) (result, error) {
 	t := newTrial(d, seed)
 	t.hubLimit = o.HubLimit
@@ -281,7 +290,8 @@ func (o Options) try(ctx context.Context, d, earlier *data, seed uint64, noModel
 	if earlier != d {
 		past, err = earlier.train(ctx, seed)
 	}
-	if err == nil && len(own.features) == len(d.banks) { // the new month needs no reports
+	// Scoring d as a new month needs its features, but not a model trained on its reports.
+	if err == nil && len(own.features) == len(d.banks) {
 		r.ahead, err = o.ahead(*t, own.features, past)
 	}
 	if err != nil && o.History != "" {
@@ -300,7 +310,7 @@ func eachNetwork[T any](ctx context.Context, u *ui.UI, what string, n int, do fu
 	})
 }
 
-// each returns the results of do for 0 to n-1, computed on all processors.
+// each calls do for 0 to n-1 in parallel, and returns the results in order.
 func each[T any](ctx context.Context, n int, do func(i int) (T, error)) ([]T, error) {
 	results := make([]T, n)
 	group, running := errgroup.WithContext(ctx)

@@ -11,34 +11,34 @@ import (
 	"riskprop/party/plain"
 )
 
-// variant is one way to rank the accounts of a world.
+// variant is one combination of scenario, view and settings to evaluate.
 type variant struct {
 	World string `json:"world,omitempty"`
 	View  View   `json:"view"`
 	Setting
 }
 
-// View says what a bank knows.
+// View specifies which information a bank uses to rank its accounts.
 type View string
 
-// Views. A bank alone can treat income from other banks in two ways.
+// The possible views. A bank working alone can treat income from other banks in two ways.
 const (
 	Initial     View = "initial score" // nothing is propagated
-	AloneIgnore View = "alone, ignore" // income from other banks does not count
-	AloneIncome View = "alone, income" // it counts, with a score of 0
+	AloneIgnore View = "alone, ignore" // income from other banks is ignored
+	AloneIncome View = "alone, income" // income from other banks is included with a score of 0
 	Joint       View = "joint"
 )
 
-// Setting is what the members of a session agree on.
+// Setting holds the propagation parameters that a session's members agree on.
 type Setting struct {
-	Rules      string  `json:"rules"` // a name in rules
+	Rules      string  `json:"rules"` // name of a rule set; see [rules]
 	Delta      float64 `json:"delta"`
 	Iterations int     `json:"iterations"`
 	Periods    int     `json:"periods"`
 	MinSources int     `json:"min_sources"` // see [ledger.Sources.Withheld]
 }
 
-// The names of rules.
+// Names of the rule sets.
 const (
 	reference = "reference"
 	ownFunds  = "own funds"
@@ -46,7 +46,7 @@ const (
 	noOutside = "own funds, outside ignored"
 )
 
-// rules returns the rules with a name.
+// rules returns the named rule set.
 func rules(name string) ledger.Rules {
 	r := ledger.Rules{OwnFunds: name != reference, Outside: name != noOutside, Reconcile: true}
 	if name == noWages {
@@ -58,10 +58,10 @@ func rules(name string) ledger.Rules {
 // experiment is one network on which variants are measured.
 type experiment struct {
 	*data
-	network *exampledata.Network        // nil: a user's data, where variants of one period stand for all
-	all     int                         // periods of a user's data
-	periods int                         // of the data
-	ledgers map[string][]*ledger.Ledger // by the name of the rules
+	network *exampledata.Network        // nil for user-supplied data
+	all     int                         // period count of user-supplied data; overrides Setting.Periods
+	periods int                         // number of periods that data was exported with; 1 for user-supplied data
+	ledgers map[string][]*ledger.Ledger // cached ledgers, by rule set name
 	joined  map[joinedKey][]*plain.Network
 }
 
@@ -70,13 +70,14 @@ type joinedKey struct {
 	view  View
 }
 
-// use replaces the data.
+// setData switches the experiment to d and resets its caches.
 func (e *experiment) use(d *data, periods int) {
 	e.data, e.periods = d, periods
 	e.ledgers, e.joined = map[string][]*ledger.Ledger{ownFunds: d.Ledgers}, make(map[joinedKey][]*plain.Network)
 }
 
-// measureWorlds measures networks of all worlds, and returns their qualities, sorted by seed.
+// measureWorlds measures the variants on one network per scenario and seed. Results are ordered by
+// scenario, then seed.
 func (o Options) measureWorlds(ctx context.Context, u *ui.UI) ([]qualities, error) {
 	worlds := exampledata.Worlds()
 	return eachNetwork(ctx, u, "grid: network", len(worlds)*o.seeds(), func(i int) (qualities, error) {
@@ -89,7 +90,8 @@ func (o Options) measureWorlds(ctx context.Context, u *ui.UI) ([]qualities, erro
 	})
 }
 
-// measureGrid measures the data of a user. Variants of one period stand for all their periods.
+// measureGrid measures the one-period variants on user-supplied data, running each over all periods
+// in d.
 func (r *report) measureGrid(d *data) error {
 	e := &experiment{all: d.Periods()}
 	e.use(d, 1)
@@ -102,10 +104,9 @@ func (r *report) measureGrid(d *data) error {
 	return err
 }
 
-// qualities has those of the variants that were measured on one network.
+// qualities holds the quality of each variant measured on one network.
 type qualities map[variant]Quality
 
-// run measures some variants.
 func (e *experiment) run(variants []variant) (qualities, error) {
 	result := make(qualities)
 	for _, v := range variants {
@@ -138,7 +139,8 @@ func (e *experiment) measure(v variant) (Quality, error) {
 			continue
 		}
 		withheld := 0
-		if v.MinSources > 0 { // a withheld score is replaced by what the bank finds alone
+		// Replace each withheld score with the score that the bank computes alone.
+		if v.MinSources > 0 {
 			alone := e.join(v.Rules, AloneIncome)[i].Propagate(delta, periods)[0].Scores
 			sources := e.ledgers[v.Rules][i].MatchedSources(result.Matching, v.MinSources)
 			for account, closed := range sources.Withheld(v.MinSources, periods, len(delta)) {
@@ -155,7 +157,8 @@ func (e *experiment) measure(v variant) (Quality, error) {
 	return mean(all), nil
 }
 
-// load divides the four weeks into the periods of a variant, and reads the ledgers by its rules.
+// load prepares the ledgers for v: it splits the four generated weeks into v.Periods periods and
+// parses them using v.Rules.
 func (e *experiment) load(v variant) (err error) {
 	if v.Periods != e.periods {
 		d, err := export(e.network, exampledata.Layout{Periods: v.Periods})

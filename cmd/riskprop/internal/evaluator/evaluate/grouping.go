@@ -16,15 +16,15 @@ import (
 	"riskprop/party/plain"
 )
 
-// grouping has the figures of one way to group the alerts of a method, by the keys of
-// [groupFigures]. Those that do not apply are missing.
+// grouping holds the statistics for one way of grouping a method's alerts into cases. Figures uses
+// the keys from [groupFigures], and omits those that do not apply.
 type grouping struct {
 	Method  string               `json:"method"`
 	Rule    string               `json:"rule"`
 	Figures map[string]*Estimate `json:"figures"`
 }
 
-// groupFigure is a quotient of two sums of a [tally].
+// groupFigure is a named ratio of two counters in a [tally].
 type groupFigure struct {
 	key, text   string
 	percent     bool
@@ -48,7 +48,7 @@ func groupFigures(t tally) []groupFigure {
 	}
 }
 
-// groupAll measures the cases of each network, by method.
+// groupAll returns each network's case statistics, keyed by method.
 func (o Options) groupAll(ctx context.Context, u *ui.UI) ([]map[string]tallies, error) {
 	if o.Data == "" {
 		return eachNetwork(ctx, u, "network", o.seeds(), func(i int) (map[string]tallies, error) {
@@ -62,7 +62,7 @@ func (o Options) groupAll(ctx context.Context, u *ui.UI) ([]map[string]tallies, 
 	return each(ctx, 1, func(int) (map[string]tallies, error) { return o.groupBoth(ctx, d, d, nil, o.Seed) })
 }
 
-// runGrouping measures the cases, and shows their table.
+// runGrouping implements --cases: it reports how well alerts are grouped into cases.
 func (o Options) runGrouping(ctx context.Context, u *ui.UI) error {
 	networks, err := o.groupAll(ctx, u)
 	if err != nil {
@@ -117,7 +117,8 @@ func showGrouping(u *ui.UI, columns []grouping) {
 	u.Say("Precision is the share of same-case alert pairs that also share a scheme; recall is the reverse.")
 }
 
-// groupGenerated measures one network: flow on its cash scores, and neighbourhood on its reports.
+// groupGenerated generates a network and tallies its cases. The flow method starts from cash-based
+// scores, and the neighbourhood method from a trained model.
 func (o Options) groupGenerated(ctx context.Context, size exampledata.Size) (map[string]tallies, error) {
 	n, reported, err := o.generate(size)
 	if err != nil {
@@ -130,7 +131,8 @@ func (o Options) groupGenerated(ctx context.Context, size exampledata.Size) (map
 	return o.groupBoth(ctx, cash, reported, n.Schemes(), size.Seed)
 }
 
-// groupBoth measures flow on initial scores, and neighbourhood on a model of the reports.
+// groupBoth tallies the cases of both methods. Flow uses the scores in initial; neighbourhood uses
+// models trained on reported.
 func (o Options) groupBoth(
 	ctx context.Context, initial, reported *data, schemes map[string]int, seed uint64,
 ) (map[string]tallies, error) {
@@ -146,7 +148,8 @@ func (o Options) groupBoth(
 	return both, err
 }
 
-// group runs a method, and judges the cases of all banks. Model and schemes may be nil.
+// group runs the propagation described by p and tallies every bank's cases. model and schemes may
+// be nil.
 func (d *data) group(p config.Parameters, model []*learn.Scoring, schemes map[string]int) (sum tallies, err error) {
 	m, err := p.Propagate(1)
 	if err != nil {
@@ -182,10 +185,10 @@ func (d *data) group(p config.Parameters, model []*learn.Scoring, schemes map[st
 	return sum, nil
 }
 
-// judgeList counts the accounts on one bank's list of whom to ask. Those at non-members have no
-// labels, and count as honest.
+// tallyAskList counts the counterparties that one bank's cases suggest asking about, and the
+// launderers among them. Accounts at non-member banks have no labels and are assumed honest.
 func (d *data) judgeList(t *tally, cases []analysis.Case) {
-	listed := make(map[int]bool) // by place
+	listed := make(map[int]bool) // keyed by AskRank
 	for _, c := range cases {
 		for _, p := range c.Counterparties {
 			if p.AskRank > 0 && !listed[p.AskRank] {

@@ -8,7 +8,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// The simple lists, which need neither a model nor a propagation.
+// Names of the simple lists: baseline rankings that need neither a model nor propagation.
 const (
 	byScore          = "initial score"
 	byIncome         = "income"
@@ -23,7 +23,7 @@ func simpleLists() []string {
 	return []string{byScore, byIncome, byMemberIncome, bySpending, byPayers, byPayees, byCounterparties}
 }
 
-// list returns what a simple list or the local model ranks the accounts of a bank by.
+// list returns the ranking value of each of bank's accounts. name is a simple list or localModel.
 func (t *trial) list(name string, bank int) []float64 {
 	if name == localModel {
 		return t.model[bank].Scores
@@ -63,8 +63,8 @@ func (t *trial) list(name string, bank int) []float64 {
 	return values
 }
 
-// ranked returns the ids by falling value. Ties are in a random order, since simulators and banks
-// may number their accounts by kind.
+// ranked returns ids sorted by descending value. Ties are broken pseudo-randomly, since simulators
+// and banks may number their accounts by type.
 func ranked(ids []string, values []float64) []string {
 	order := rand.New(rand.NewPCG(1, 1)).Perm(len(ids))
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(values[b], values[a]) })

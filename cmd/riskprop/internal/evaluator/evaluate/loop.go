@@ -14,22 +14,23 @@ import (
 )
 
 const (
-	defaultMeanScore = 0.01 // the common scale of the templates
-	delay            = 2    // months from an alert to the first run that knows its outcome
-	lookBack         = 12   // earlier months that train, as in monthly
+	defaultMeanScore = 0.01 // mean_score in the session templates
+	delay            = 2    // months until an alert's outcome is available to a run
+	lookBack         = 12   // months of history used for training, as in the monthly command
 )
 
-// policy is how the banks rank their accounts, month after month.
+// policy describes how the banks rank their accounts in a multi-month evaluation.
 type policy struct {
 	name     string
 	view     View // Initial, AloneIncome or Joint
-	unscaled bool // there is no common scale, and a report gives the score 1 for ever
-	visible  bool // reports are not hidden
-	rated    bool // the last bank has a random rating instead of a model
+	unscaled bool // scores are not scaled to a common mean, and reported accounts keep a score of 1
+	visible  bool // reported accounts send their score of 1 to other banks
+	rated    bool // the last bank uses random ratings instead of a model
 }
 
-// policies are indexed by the constants below. The others need --sweep. On the common scale, visible
-// reports would change nothing, since no report concerns the month that is scored.
+// policies lists the policies to compare; those after jointPolicy need --sweep. Visible reports are
+// only tried unscaled: with scaling, they would change nothing, because no known report belongs to
+// the month being scored.
 var policies = []policy{
 	{name: localModel, view: Initial},
 	{name: "alone", view: AloneIncome},
@@ -42,24 +43,24 @@ var policies = []policy{
 
 const alonePolicy, jointPolicy = 1, 2
 
-// draw is a series of months with one choice of the first reports.
+// draw is one simulation over consecutive months, with its own random choice of initial reports.
 type draw struct {
 	options Options
 	months  []*month
 	seed    uint64
-	models  map[string]*learn.Model // by bank, months and reports, on which alone training depends
+	models  map[string]*learn.Model // cache keyed by the training inputs: bank, months and reports
 }
 
 // desk is the state of a bank's investigations under one policy.
 type desk struct {
-	taken   map[string]bool // accounts with an outcome, or waiting for one
-	reports [][]string      // by the month that they concern
+	taken   map[string]bool // accounts already investigated or under investigation
+	reports [][]string      // reported account IDs, indexed by the month of the laundering
 
 	investigated, found int
 	untrained           int // months in which the bank had no model
 }
 
-// run returns each bank's desk after the last month.
+// run simulates all months under p and returns each bank's final state.
 func (d *draw) run(ctx context.Context, p policy) ([]*desk, error) {
 	desks := d.firstReports()
 	for k := 1; k < len(d.months); k++ {
@@ -82,7 +83,8 @@ func (d *draw) run(ctx context.Context, p policy) ([]*desk, error) {
 	return desks, nil
 }
 
-// firstReports returns desks that have reported a share of the first month's launderers.
+// initialDesks returns each bank's starting state, in which a random share of the first month's
+// launderers is already reported.
 func (d *draw) firstReports() (desks []*desk) {
 	first, random := d.months[0], rand.New(rand.NewPCG(d.seed, 4))
 	for _, l := range first.Ledgers {
@@ -139,7 +141,8 @@ func (d *draw) score(ctx context.Context, p policy, k, bank int, known [][]strin
 	return s, context.Cause(ctx)
 }
 
-// withRatings gives each account a lasting score that says nothing about it.
+// withRatings returns a copy of f whose scores are hashed from the account IDs, and so are
+// uninformative but stable across months.
 func withRatings(f learn.Features) *learn.Features {
 	var ratings []float64
 	for _, a := range f.Ledger.Accounts {
@@ -169,8 +172,8 @@ func (p policy) rank(ledgers []*ledger.Ledger, alertShare float64) [][]float64 {
 	return values
 }
 
-// investigate takes the first accounts of a ranking that are new to the desk, and reports those
-// that launder in the month.
+// investigate examines up to capacity top-ranked accounts that have not been investigated before,
+// and reports those that launder in m.
 func (d *desk) investigate(m *month, bank int, ranking []string, capacity int) {
 	ranking = slices.DeleteFunc(ranking, func(id string) bool { return d.taken[id] })
 	var reports []string

@@ -16,36 +16,36 @@ import (
 	"riskprop/party/ledger"
 )
 
-// loopReport is the result of an evaluation over months. Fractions are means over the draws, and
-// leave out the first month, which only trains.
+// loopReport is the result of a multi-month evaluation. Its statistics are averaged over the draws,
+// and exclude the first month, which is only used for training.
 type loopReport struct {
 	Data           string    `json:"data,omitempty"`
 	Seeds          int       `json:"seeds"`
 	Seed           uint64    `json:"seed"`
-	MeanScore      float64   `json:"mean_score"` // 0: unscaled
+	MeanScore      float64   `json:"mean_score"` // 0 means scores are not scaled
 	HubLimit       uint32    `json:"hub_limit,omitempty"`
 	Months         int       `json:"months"`
-	Accounts       int       `json:"accounts"` // in the first month
+	Accounts       int       `json:"accounts"` // number of accounts in the first month
 	Banks          int       `json:"banks"`
-	BaseRate       float64   `json:"base_rate"`  // percent of the accounts that launder in a month
-	Launderers     float64   `json:"launderers"` // distinct ones, without those reported at the start
+	BaseRate       float64   `json:"base_rate"`  // percentage of accounts that launder per month
+	Launderers     float64   `json:"launderers"` // distinct launderers, excluding those reported initially
 	Investigations float64   `json:"investigations"`
 	Loops          []loopRow `json:"loops"`
 
 	banks []string
 }
 
-// loopRow has the numbers of launderers that a policy finds.
+// loopRow records how many launderers one policy finds.
 type loopRow struct {
 	Ranking   string             `json:"ranking"`
 	Found     *Estimate          `json:"found"`
-	Gain      *Estimate          `json:"gain"` // over the policy alone, in the same draws
+	Gain      *Estimate          `json:"gain"` // extra launderers found versus "alone" in the same draws
 	ByDraw    []float64          `json:"by_draw"`
 	ByBank    map[string]float64 `json:"by_bank"`
-	Untrained float64            `json:"months_without_model"` // of all banks together
+	Untrained float64            `json:"months_without_model"` // months without a model, summed over banks
 }
 
-// runLoops measures the policies on consecutive months.
+// runLoops runs a multi-month evaluation of the policies and prints the results.
 func (o Options) runLoops(ctx context.Context, u *ui.UI) (err error) {
 	var months []*month
 	if o.Data != "" {
@@ -85,7 +85,7 @@ func (o Options) runLoops(ctx context.Context, u *ui.UI) (err error) {
 	return u.Report(r)
 }
 
-// describe adds what there is to find in a draw.
+// addPopulation records the size of d, and adds its base rate and launderer count to r's totals.
 func (r *loopReport) describe(d *draw) {
 	r.Months, r.Accounts = len(d.months), d.months[0].Accounts()
 	r.banks = d.months[0].Banks()
@@ -105,7 +105,7 @@ func (r *loopReport) describe(d *draw) {
 	r.Launderers += float64(len(sought))
 }
 
-// measure adds the results of draw i.
+// measure runs each policy on d and records the results as draw i.
 func (r *loopReport) measure(ctx context.Context, d *draw, i int) error {
 	for p := range r.Loops {
 		desks, err := d.run(ctx, policies[p])

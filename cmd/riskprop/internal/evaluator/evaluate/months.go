@@ -22,11 +22,11 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// month is one of several consecutive months. All slices are sorted by bank.
+// month holds one month of a multi-month evaluation. All slices are in order of bank name.
 type month struct {
-	folders.Input // named as in 2026-01, with the rules of the session
+	folders.Input // ledgers read with the session's rules; Name is YYYY-MM
 	middle        ledger.Date
-	next          string // the name of the month after it
+	next          string // name of the following month
 	features      []*learn.Features
 	launders      map[ledger.Endpoint]bool
 }
@@ -85,9 +85,9 @@ func (o Options) generateMonths(ctx context.Context, i int) ([]*month, error) {
 	})
 }
 
-// monthFolders returns the sorted names of the folders in --data that hold the banks of a month.
+// monthFolders returns the sorted names of the month folders in --data that contain bank data.
 func (o Options) monthFolders() (names []string) {
-	// The pattern is valid, and a folder that cannot be read has no months.
+	// Glob cannot fail: the pattern is valid, and unreadable folders yield no matches.
 	files, _ := fs.Glob(os.DirFS(string(o.Data)), "[0-9][0-9][0-9][0-9]-[0-9]*/*/"+config.AccountsFile)
 	for _, file := range files {
 		names = append(names, path.Dir(path.Dir(file)))
@@ -134,7 +134,7 @@ func (o Options) readMonths(ctx context.Context, u *ui.UI) (months []*month, err
 	return months, readLaunderers(u, launderers, months)
 }
 
-// readLaunderers marks the accounts that a [folders.LaunderersFile] lists.
+// readLaunderers reads a [folders.LaunderersFile] and records its launderers in months.
 func readLaunderers(u *ui.UI, file *os.File, months []*month) error {
 	columns := []string{"month", "bank", "id"}
 	r, err := tabular.NewReader(file.Name(), file, tabular.Options{IsHeader: tabular.HasColumns(columns...)})
@@ -167,7 +167,8 @@ func readLaunderers(u *ui.UI, file *os.File, months []*month) error {
 	return nil
 }
 
-// addLaunderer marks an account in a month, for which any ISO date in it may stand.
+// addLaunderer marks an account as a launderer in the month of date, which is YYYY-MM or a full ISO
+// date.
 func addLaunderer(months []*month, date, bank, id string) error {
 	k := slices.IndexFunc(months, func(m *month) bool { return strings.HasPrefix(date+"-", m.Name+"-") })
 	if k < 0 {

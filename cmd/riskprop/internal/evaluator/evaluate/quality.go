@@ -14,29 +14,28 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Quality says how well launderers are found, by each of the measures. All values are from 0 to 1,
-// and means over the banks.
+// Quality holds detection metrics from 0 to 1, for one bank or averaged over banks.
 type Quality [measures]float64
 
-// The measures.
+// Indexes into [Quality].
 const (
-	Precision = iota // of the shortest list that has a fifth of the launderers
-	Average          // average precision: the mean of the precision at each launderer
-	First            // share of the launderers among the first hundred accounts
-	Layers           // the same for those where no bank has seen cash, so that nobody knows them beforehand
-	Withheld         // share of the accounts whose score min_sources withholds
+	Precision = iota // precision at 20 % recall
+	Average          // average precision: the mean precision at each launderer's rank
+	First            // recall in the top 100 accounts
+	Layers           // top-100 recall of layering accounts, which have no cash deposits to raise suspicion
+	Withheld         // fraction of accounts whose scores are withheld by min_sources
 	measures
 )
 
-// labels are the roles of the launderers of a bank, by account.
+// labels maps the account IDs of a bank's launderers to their roles.
 type labels map[string]string
 
-// sought returns the number of launderers that are not reported already.
+// unreported returns the number of launderers that have not been reported.
 func (l labels) sought() int {
 	return len(ledger.Unreported(slices.Collect(maps.Keys(l)), l))
 }
 
-// layers counts the accounts of which no bank has seen cash.
+// layers counts the layering accounts in ids: launderers for which no bank has seen cash.
 func (l labels) layers(ids iter.Seq[string]) int {
 	n := 0
 	for id := range ids {
@@ -47,7 +46,7 @@ func (l labels) layers(ids iter.Seq[string]) int {
 	return n
 }
 
-// qualityOf judges the scores of a bank, which must have a launderer that is not reported already.
+// qualityOf evaluates a bank's scores against l, which must contain an unreported launderer.
 func qualityOf(scores []ledger.Score, l labels) Quality {
 	q := analysis.Judge(scores, l)
 	return Quality{
@@ -57,7 +56,7 @@ func qualityOf(scores []ledger.Score, l labels) Quality {
 	}
 }
 
-// mean returns the mean of some qualities.
+// mean averages each metric over the given qualities.
 func mean(all []Quality) Quality {
 	var sum Quality
 	for _, q := range all {
@@ -66,14 +65,14 @@ func mean(all []Quality) Quality {
 	return sum
 }
 
-// Estimate is a mean with half the width of its 95 % interval, both in percent unless they
-// count accounts.
+// Estimate is a mean and the half-width of its 95 % confidence interval. Both are percentages,
+// except for counts of accounts.
 type Estimate struct {
 	Mean float64 `json:"mean"`
 	Plus float64 `json:"plus_minus,omitempty"` // 0 for a single sample
 }
 
-// samplesOf returns a figure of each network that has it.
+// samplesOf collects figure's value for each network, skipping those for which it returns false.
 func samplesOf[N any](networks []N, figure func(N) (float64, bool)) (samples []float64) {
 	for _, n := range networks {
 		if x, ok := figure(n); ok {
@@ -83,7 +82,8 @@ func samplesOf[N any](networks []N, figure func(N) (float64, bool)) (samples []f
 	return samples
 }
 
-// estimate returns the mean of some samples in percent, or nil if there are none.
+// estimate returns the mean and confidence interval of samples in percent, or nil if samples is
+// empty.
 func estimate(samples []float64) *Estimate { return estimateIn(100, samples) }
 
 func estimateIn(scale float64, samples []float64) *Estimate {

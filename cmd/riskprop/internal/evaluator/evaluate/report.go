@@ -12,8 +12,8 @@ import (
 
 // report is the result of an evaluation.
 type report struct {
-	Data     string   `json:"data,omitempty"`  // a user's folder; otherwise the data are generated
-	Seeds    int      `json:"seeds,omitempty"` // networks of each world
+	Data     string   `json:"data,omitempty"`  // the --data folder; empty for generated data
+	Seeds    int      `json:"seeds,omitempty"` // number of networks per scenario
 	Seed     uint64   `json:"seed,omitempty"`
 	HubLimit uint32   `json:"hub_limit,omitempty"`
 	Accounts int      `json:"accounts"`
@@ -23,16 +23,16 @@ type report struct {
 	BestList string   `json:"best_list"`
 	Rows     []line   `json:"rows"`
 
-	Matching map[string][]analysis.Match `json:"matching,omitempty"` // of a user's data
+	Matching map[string][]analysis.Match `json:"matching,omitempty"` // interbank payment matching; set only with --data
 
 	options  Options
-	noModel  error       // why the rows of the model are missing
-	periods  int         // of a user's data
-	layers   bool        // the labels tell for which launderers no bank has seen cash
-	networks []qualities // of the grid
+	noModel  error       // why the local model's rows were skipped, or nil
+	periods  int         // number of periods in user-supplied data
+	layers   bool        // whether the labels identify layering accounts
+	networks []qualities // --grid results, one entry per network
 }
 
-// figure has the quality of one variant, in percent.
+// figure holds the detection metrics of one variant, in percent.
 type figure struct {
 	variant
 	Precision Estimate `json:"precision_at_20_percent_recall"`
@@ -42,7 +42,7 @@ type figure struct {
 	Withheld  Estimate `json:"accounts_withheld"`
 }
 
-// values returns one measure of a variant, on all networks that have it.
+// values returns the given metric of v for each network on which v was measured.
 func (r *report) values(v variant, measure int) []float64 {
 	return samplesOf(r.networks, func(n qualities) (float64, bool) {
 		q, measured := n[v]
@@ -50,7 +50,7 @@ func (r *report) values(v variant, measure int) []float64 {
 	})
 }
 
-// summarizeGrid sets the figures of the variants that were measured.
+// summarizeGrid fills in r.Grid with the estimates for each measured variant.
 func (r *report) summarizeGrid() {
 	for _, w := range exampledata.Worlds() {
 		for _, v := range variants(w.Name) {
@@ -70,13 +70,13 @@ func (r *report) summarizeGrid() {
 	}
 }
 
-// joint returns one measure of a joint propagation for each seed.
+// joint returns the given metric for each seed when the banks propagate jointly.
 func (r *report) joint(world string, s Setting, measure int) []float64 {
 	return r.values(variant{world, Joint, s}, measure)
 }
 
-// alone returns one measure for each seed, where every bank is alone. Of the two ways to treat
-// income from other banks, it takes the one that is better for this measure.
+// alone returns the given metric for each seed when every bank works alone. It uses whichever of
+// AloneIgnore and AloneIncome has the higher mean.
 func (r *report) alone(world string, s Setting, measure int) []float64 {
 	ignore := r.values(variant{world, AloneIgnore, s}, measure)
 	income := r.values(variant{world, AloneIncome, s}, measure)
@@ -86,10 +86,10 @@ func (r *report) alone(world string, s Setting, measure int) []float64 {
 	return ignore
 }
 
-// minus returns the differences, seed by seed.
+// minus returns the element-wise difference a - b.
 func minus(a, b []float64) []float64 { return floats.SubTo(make([]float64, len(a)), a, b) }
 
-// showGrid shows the tables of the variants.
+// showGrid prints the tables for --grid.
 func (r display) showGrid() {
 	r.Say("The flow method on the initial scores, without limits. Each figure is the unweighted mean over the banks:")
 	t := &human.Table{Left: []int{0, 1}}
@@ -109,10 +109,10 @@ func (r display) showGrid() {
 	}
 }
 
-// cell shows samples with their interval.
+// cell formats the mean and confidence interval of samples.
 func cell(samples []float64) string { return interval(estimate(samples)) }
 
-// columns returns the names of the measures that are shown, which are the first ones.
+// columns returns the headings of the displayed metrics, indexed like [Quality].
 func (r *report) columns() []string {
 	if r.layers {
 		return []string{"precision", "average", "recall", "layers"}
@@ -120,7 +120,7 @@ func (r *report) columns() []string {
 	return []string{"precision", "average", "recall"}
 }
 
-// showRules compares what counts as income.
+// showRules prints a table comparing the rules for which payments count as income.
 func (r display) showRules() {
 	r.Say("Rules:")
 	t := &human.Table{Left: []int{0, 3}}
@@ -142,7 +142,7 @@ func (r display) showRules() {
 	r.Table(t)
 }
 
-// showSettings compares delta, iterations and periods.
+// showSettings prints a table comparing values of delta, iterations and periods.
 func (r display) showSettings() {
 	r.Say("Settings, joint: precision / average, by the number of iterations in each period:")
 	t := &human.Table{Left: []int{0}}
@@ -170,7 +170,8 @@ func (r display) showSettings() {
 	r.Table(t)
 }
 
-// showMinSources shows what it costs to withhold scores that could reveal another bank's.
+// showMinSources prints how detection suffers when min_sources withholds scores that could reveal
+// another bank's scores.
 func (r display) showMinSources() {
 	r.Say("min_sources, with own funds, delta %v, %d iterations. "+
 		"Accounts with withheld scores are ranked by their score alone.",
@@ -189,7 +190,7 @@ func (r display) showMinSources() {
 	r.Table(t)
 }
 
-// showWorlds shows where a propagation helps, and where it does not.
+// showWorlds prints the precision with and without propagation for each scenario.
 func (r display) showWorlds() {
 	r.Say("Scenarios: precision. Reference: delta %v, %d iteration. The others: delta %v, %d iterations.",
 		classic.Delta, classic.Iterations, suggested.Delta, suggested.Iterations)

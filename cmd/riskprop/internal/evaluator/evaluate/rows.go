@@ -7,26 +7,26 @@ import (
 	"riskprop/schema"
 )
 
-// Row is one way to rank accounts, with what a curious bank does to learn more from it.
+// Row describes one way to rank accounts, and the tactics that a curious (semi-honest) bank uses to
+// infer other banks' scores from the results.
 type Row struct {
 	Method string `json:"method"`           // flow, neighbourhood, localModel, or the name of a simple list
-	Scores string `json:"scores,omitempty"` // what a method starts with: initialScores or modelScores
+	Scores string `json:"scores,omitempty"` // input to the propagation: initialScores or modelScores
 	Limits
-	Chains bool `json:"chains,omitempty"`         // the curious bank adds chains of accounts
-	Runs   int  `json:"runs,omitempty"`           // it takes the mean of this many runs over the same data; 0: one
-	Hidden bool `json:"reports_hidden,omitempty"` // all banks send what learn --hide-reports does
+	Chains bool `json:"chains,omitempty"`         // the curious bank adds chains of fake accounts
+	Runs   int  `json:"runs,omitempty"`           // runs on the same data that the curious bank averages; 0 means 1
+	Hidden bool `json:"reports_hidden,omitempty"` // all banks hide their reports, as with learn --hide-reports
 }
 
-// Limits are the settings of a session that limit what its results disclose. The zero value has
-// none.
+// Limits are the session settings that restrict disclosure. The zero value imposes no limits.
 type Limits struct {
 	Noise      float64      `json:"noise,omitempty"`
-	OpenShare  float64      `json:"open_share,omitempty"` // 0: all
+	OpenShare  float64      `json:"open_share,omitempty"` // 0 releases all scores
 	MinAmount  fixed.Amount `json:"min_amount,omitzero"`
 	AlertShare float64      `json:"alert_share,omitempty"`
 }
 
-// The methods, and their scores.
+// Values of Row.Method and Row.Scores.
 const (
 	flow          = schema.Flow
 	neighbourhood = schema.Neighbourhood
@@ -39,7 +39,7 @@ const monthlyRuns = 12
 
 func amount(whole uint64) fixed.Amount { return fixed.Units(whole * 10_000) }
 
-// limits returns those of the flags that a method has.
+// limits returns the limits for method's "noise" row, taken from the flags.
 func (o Options) limits(method string) Limits {
 	l := Limits{Noise: o.Noise, MinAmount: o.MinAmount}
 	if method == neighbourhood && o.OpenShare < 1 {
@@ -48,7 +48,7 @@ func (o Options) limits(method string) Limits {
 	return l
 }
 
-// rows returns all that is measured, each once.
+// rows returns the rows to measure, without duplicates.
 func (o Options) rows(model bool) []Row {
 	var rows []Row
 	for _, name := range simpleLists() {
@@ -66,7 +66,8 @@ func (o Options) rows(model bool) []Row {
 	return rows
 }
 
-// usual returns each method with the scores that it is meant for.
+// defaultRows returns one row per propagation method, with the input scores that the method is
+// designed for.
 func usual(model bool) []Row {
 	rows := []Row{{Method: flow, Scores: initialScores}, {Method: neighbourhood, Scores: initialScores}}
 	if model {
@@ -75,7 +76,7 @@ func usual(model bool) []Row {
 	return rows
 }
 
-// summary returns the rows of the first table, between the best simple list and the alerts.
+// summary returns the summary table's rows, except for the best simple list and the alert rows.
 func (o Options) summary(model bool) (rows []Row) {
 	scores := []string{initialScores}
 	if model {
@@ -92,7 +93,7 @@ func (o Options) summary(model bool) (rows []Row) {
 	return rows
 }
 
-// alerts returns the rows with alert_share. Only a model can hide reports.
+// alerts returns the rows that use alert_share. Rows with hidden reports require a model.
 func (o Options) alerts(model bool) (rows []Row) {
 	if o.AlertShare == 0 {
 		return nil
@@ -112,7 +113,7 @@ func (o Options) alerts(model bool) (rows []Row) {
 	return rows
 }
 
-// sweep returns the rows that vary each limit by itself.
+// sweep returns the rows for --sweep, which vary one limit at a time.
 func sweep(model bool) (rows []Row) {
 	for _, r := range usual(model) {
 		add := func(l Limits, chains bool, runs int) {

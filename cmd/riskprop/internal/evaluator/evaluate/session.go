@@ -13,7 +13,8 @@ import (
 	"riskprop/party/plain"
 )
 
-// session is a joint propagation, in which the largest bank is curious.
+// session is a simulated joint propagation. The largest bank is "curious": it tries to infer the
+// other banks' scores and reports.
 type session struct {
 	ledgers []*ledger.Ledger
 	options plain.Options
@@ -22,7 +23,8 @@ type session struct {
 	curious int
 }
 
-// newSession runs a session. It may change the list of ledgers.
+// newSession simulates a session. If chains is set, it replaces the curious bank's entry in
+// ledgers.
 func newSession(ledgers []*ledger.Ledger, options plain.Options, chains bool) *session {
 	s := &session{ledgers: ledgers, options: options}
 	for bank, l := range ledgers {
@@ -42,7 +44,7 @@ func view(l *ledger.Ledger, m ledger.Matching) *infer.View {
 	return infer.NewView(l, m, suggested.Delta, suggested.Iterations)
 }
 
-// first returns the place of a bank's first account among those of all banks.
+// offset returns the index of bank's first account in the concatenation of all banks' accounts.
 func (s *session) first(bank int) (place int) {
 	for _, l := range s.ledgers[:bank] {
 		place += len(l.Accounts)
@@ -50,7 +52,8 @@ func (s *session) first(bank int) (place int) {
 	return place
 }
 
-// opened returns all that the curious bank gets from some runs with different noise.
+// opened returns the results visible to the curious bank, with values averaged over the given
+// number of independently noised runs.
 func (s *session) opened(runs int) infer.Opened {
 	sigma := s.options.Noise / math.Sqrt(float64(runs))
 	o := infer.Opened{Noise: infer.Noise{Common: sigma, Fresh: sigma}}
@@ -73,7 +76,8 @@ func (s *session) opened(runs int) infer.Opened {
 	return o
 }
 
-// bounds returns what the flags of alert_share tell the curious bank about its joint values.
+// bounds returns the interval that alert selection (alert_share) reveals to the curious bank for
+// each of its joint values.
 func (s *session) bounds() (bounds []infer.Bound) {
 	l, r := s.ledgers[s.curious], s.results[s.curious]
 	matched := l.Without(r.Dropped)
@@ -85,7 +89,9 @@ func (s *session) bounds() (bounds []infer.Bound) {
 			base += slope * private[i]
 		}
 		value := func(z uint64) float64 { return (math.Ldexp(float64(z), -ladder.Fraction) - base) / slope }
-		b := infer.Bound{High: math.Inf(1)} // the bank's own reports take no part
+		// Accounts that the bank has reported are excluded from alert selection, so they have no
+		// upper bound.
+		b := infer.Bound{High: math.Inf(1)}
 		if slope > 0 {
 			b = infer.Bound{Low: value(known.Low), High: value(known.High)}
 		}
@@ -94,11 +100,11 @@ func (s *session) bounds() (bounds []infer.Bound) {
 	return bounds
 }
 
-// disclose lets the curious bank infer what it can, and compares that with the truth.
+// measureDisclosure runs the curious bank's inference and records its accuracy in o.
 func (s *session) disclose(o *outcome, runs int, known []labels) {
 	l, m := s.ledgers[s.curious], s.results[s.curious].Matching
 	v, opened := view(l, m), s.opened(runs)
-	const fewest = 20 // a share of fewer would be chance
+	const fewest = 20 // with fewer samples, the recovery rate is mostly noise
 	o[dominant] = float64(len(v.Dominant))
 	if len(v.Dominant) >= fewest {
 		s.judgeScores(o, v, opened)
@@ -123,7 +129,7 @@ func (s *session) disclose(o *outcome, runs int, known []labels) {
 	}
 	o[reportsSuspected] = ledger.NewCurve(ranked(ids, suspected), reported).Average()
 	o[reportsFound], o[reportsAUC] = 0, 0
-	// The best with hindsight, so as not to understate.
+	// Keep whichever guess turns out best, to avoid understating disclosure.
 	for _, guess := range append(v.Reported(opened, suspected), suspected) {
 		o[reportsFound] = max(o[reportsFound], ledger.NewCurve(ranked(ids, guess), reported).Average())
 		wins := 0
@@ -142,7 +148,8 @@ func (s *session) bank(account ledger.Endpoint) int {
 	return slices.IndexFunc(s.ledgers, func(l *ledger.Ledger) bool { return l.Bank == account.Bank })
 }
 
-// judgeScores compares the estimates of the dominant sources with the truth.
+// judgeScores records in o how accurately the curious bank estimates the scores of the accounts in
+// v.Dominant.
 func (s *session) judgeScores(o *outcome, v *infer.View, opened infer.Opened) {
 	sent, initial, factors := s.truth(v)
 	ofDominant := func(estimates []float64) (list []float64) {
@@ -157,19 +164,21 @@ func (s *session) judgeScores(o *outcome, v *infer.View, opened infer.Opened) {
 	_, o[guessed] = infer.BestGuess(sent)
 	_, o[initialGuessed] = infer.BestGuess(initial)
 	o[correlation] = stat.Correlation(ofDominant(foundSent.Expected), sent, nil)
-	if opened.Bounds != nil { // the better one with hindsight
+	// Also estimate using the alert bounds, and keep the better result.
+	if opened.Bounds != nil {
 		bounded := v.Bounded(opened, foundSent)
 		o[recovered] = max(o[recovered], infer.Within(minus(ofDominant(bounded.Likeliest), sent)))
 		o[correlation] = max(o[correlation], stat.Correlation(ofDominant(bounded.Expected), sent, nil))
 	}
 }
 
-// truth returns the scores of the dominant sources in a run without noise. The neighbourhood method
-// divides by the root of a degree that the curious bank has to guess; the factors undo its error,
-// so as not to understate what it learns.
+// truth returns the noise-free sent and initial scores of the accounts in v.Dominant. The
+// neighbourhood method divides each score by the square root of the account's degree, which the
+// curious bank must guess. factors corrects the error in that guess, to avoid understating
+// disclosure.
 func (s *session) truth(v *infer.View) (sent, initial, factors []float64) {
 	var roots []float64
-	before := make([][]float64, 1) // by iteration and account
+	before := make([][]float64, 1) // values before each iteration, indexed by iteration and account
 	for bank, l := range s.ledgers {
 		if l.Rules.Neighbourhood {
 			roots = append(roots, view(l, s.results[bank].Matching).Roots...)

@@ -20,17 +20,17 @@ import (
 	"riskprop/party/ledger"
 )
 
-// bankData is the data of all banks, checked, with the files that put them into the banks' folders.
+// bankData holds the validated data of all banks, and the data files to write to their folders.
 type bankData struct {
 	*folders.Input
-	month string // that the data cover; empty if that is not known
+	month string // month that the data cover; empty if unknown
 	files []disk.File
 }
 
 // dataPath returns the path of one of a bank's data files in a trial.
 func dataPath(bank, file string) string { return filepath.Join(bank, "data", bank, file) }
 
-// readData reads the banks' folders in dir, or generates last month if dir is empty.
+// readData reads the banks' folders in dir. If dir is "", it generates data for last month.
 func readData(dir string, rules ledger.Rules) (*bankData, error) {
 	if dir == "" {
 		return generate(dates.LastMonth(time.Now()), rules)
@@ -67,7 +67,7 @@ func copyOf(path string) func(io.Writer) error {
 		if err != nil {
 			return err
 		}
-		defer file.Close() // it is only read
+		defer file.Close() // read-only, so a close error loses no data
 		_, err = io.Copy(w, file)
 		return err
 	}

@@ -12,12 +12,13 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 )
 
-// maxDiscovered bounds the advertised addresses that are tried. A configuration takes 16 servers.
+// maxDiscovered limits how many advertised addresses are tried. A configuration allows at most 16
+// servers, and already has one.
 const maxDiscovered = 15
 
-// addDiscovered adds the cluster's other servers to a configuration that has one address, so that a
-// party can also start while that server is down. It adds those that admit the operator under the
-// same TLS rules, and warns if there is none.
+// addDiscovered adds the cluster's other servers to a single-address configuration, so that a party
+// can start even while that server is down. A server is added if the operator can connect to it
+// with the same TLS settings. If none is added, addDiscovered prints a warning.
 func (o *operator) addDiscovered(ctx context.Context, u *ui.UI) {
 	if len(o.party.Servers) > 1 || !jet.InCluster(o.connection) {
 		return
@@ -79,9 +80,9 @@ func (o *operator) advertised() (addresses []string) {
 	return addresses[:min(len(addresses), maxDiscovered)]
 }
 
-// isOwnAddress reports whether an interface of this machine has ip.
+// isOwnAddress reports whether ip belongs to a local network interface.
 func isOwnAddress(ip net.IP) bool {
-	own, _ := net.InterfaceAddrs() // without them, the address is tried as advertised
+	own, _ := net.InterfaceAddrs() // on error, the address is tried as advertised
 	return slices.ContainsFunc(own, func(address net.Addr) bool {
 		network, ok := address.(*net.IPNet)
 		return ok && network.IP.Equal(ip)

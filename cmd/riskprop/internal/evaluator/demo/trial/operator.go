@@ -17,7 +17,8 @@ import (
 	"riskprop/party/config"
 )
 
-// patience is how long to wait for a server that is starting.
+// serverTimeout limits the wait for a server that is starting, and the cleanup after a failed
+// setup.
 const patience = 5 * time.Second
 
 // standardInbox is the inbox prefix that NATS clients use by default.
@@ -28,10 +29,10 @@ type operator struct {
 	party       *config.Party
 	credentials jet.Credentials
 	connection  *jet.Conn
-	replicated  bool // createLog has obtained three replicas
+	replicated  bool // whether the log was created with three replicas
 }
 
-// connect connects with the operator's configuration.
+// connect dials the servers using the operator's configuration and identity.
 func connect(ctx context.Context, p config.Party, id *config.Identity) (*operator, error) {
 	credentials, err := client.Credentials(&p, id)
 	if err != nil {
@@ -42,7 +43,8 @@ func connect(ctx context.Context, p config.Party, id *config.Identity) (*operato
 	case errors.Is(err, jet.ErrUnreachable):
 		return nil, fmt.Errorf("%w; to start a server on this machine, run %s", err, serverCommands(p.Servers[0]))
 	case errors.Is(err, jet.ErrCertificate) && explained:
-		problem.Remedy = "specify the server's CA with --ca or NATS_CA" // a trial has no invitation
+		// Replace the default remedy, since a trial has no invitation.
+		problem.Remedy = "specify the server's CA with --ca or NATS_CA"
 		return nil, problem
 	case errors.Is(err, jet.ErrCertificate) && p.CA == "":
 		return nil, fmt.Errorf("%w; no CA is configured: specify a private CA with --ca or NATS_CA", err)
@@ -63,14 +65,15 @@ func serverCommands(address string) string {
 	return "nats-server -js" + port + " or riskprop server" + port
 }
 
-// connectWithoutFolder connects with a temporary identity. Unless p has an inbox prefix, it tries
-// the standard one, and then the prefix for each party, which older permissions were written for.
+// connectWithoutFolder connects with a temporary identity. If p has no inbox prefix, it tries the
+// standard prefix and then the per-party prefix, which older server permissions expect.
 func connectWithoutFolder(ctx context.Context, p config.Party) (*operator, error) {
 	id, err := config.NewIdentity(operatorName, config.Operator, rand.Reader)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := p.ClientCertificate(); err != nil { // even if this server does not ask for it
+	// Validate the client certificate even if this server does not request it.
+	if _, err := p.ClientCertificate(); err != nil {
 		return nil, err
 	}
 	prefixes := []string{cmp.Or(p.InboxPrefix, standardInbox)}

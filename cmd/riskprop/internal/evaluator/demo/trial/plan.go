@@ -30,14 +30,14 @@ var templates string
 type plan struct {
 	parties []string
 	files   []disk.File
-	data    string // describes the banks' data
+	data    string // description of the banks' data, for display
 	quota   int64
 
 	consortium *config.Consortium
 }
 
-// plan checks the flags and the data, and makes all files but the configurations. ca is the file of
-// the servers' CA, or empty. The caller calls wipe.
+// plan validates the flags and data, and builds every file except config.yaml in memory. ca is the
+// path of the servers' CA file, if any. The caller must wipe the result.
 func (t Trial) plan(ca string) (*plan, error) {
 	data, err := readData(t.Data, t.Parameters.Rules())
 	if err != nil {
@@ -83,15 +83,15 @@ func (t Trial) configs(p *plan, operator *config.Party) (files []disk.File) {
 	return files
 }
 
-// partyFile is what differs between the configurations of trials.
+// partyFile holds the template values for config.yaml.
 type partyFile struct {
-	*config.Party // for the log and the connection
+	*config.Party // log name and connection settings
 	Name          string
 	Member        bool
 	HubLimit      uint32
 }
 
-// sessionFile is what differs between their sessions.
+// sessionFile holds the template values for session.yaml.
 type sessionFile struct {
 	config.Parameters
 	Name, Covers string
@@ -101,7 +101,8 @@ type sessionFile struct {
 // session returns the session file, as text and parsed.
 func (t Trial) session(data *bankData) ([]byte, *config.Session, error) {
 	periods := max(1, data.Periods())
-	if _, err := t.Parameters.Propagate(periods); err != nil { // its errors name the flags
+	// Validate before rendering, so that errors refer to the command-line flags.
+	if _, err := t.Parameters.Propagate(periods); err != nil {
 		return nil, nil, err
 	}
 	text := render("session.yaml", sessionFile{t.Parameters, sessionName, data.month, periods})
@@ -114,12 +115,12 @@ func render[T partyFile | sessionFile](name string, values T) []byte {
 	parsed := template.Must(template.New("").Funcs(functions).Parse(templates))
 	var text bytes.Buffer
 	if err := parsed.ExecuteTemplate(&text, name, values); err != nil {
-		panic(err) // the template is embedded
+		panic(err) // the template is embedded, so this is a bug
 	}
 	return text.Bytes()
 }
 
-// add puts files into a party's folder.
+// add adds files to the plan, under party's folder.
 func (p *plan) add(party string, files ...disk.File) {
 	for _, f := range files {
 		f.Path = filepath.Join(party, f.Path)
@@ -154,14 +155,14 @@ func (p *plan) addIdentities() (*config.Consortium, error) {
 	return config.NewConsortium(publics, 0)
 }
 
-// wipe overwrites the files, among which are the identities.
+// wipe zeroes the in-memory file contents, which include the secret identities.
 func (p *plan) wipe() {
 	for _, f := range p.files {
 		clear(f.Data)
 	}
 }
 
-// removeFolders removes the parties' folders, and the trial's own if Setup has made it.
+// removeFolders removes the parties' folders, and also dir itself if createdDir is set.
 func (p *plan) removeFolders(dir string, made bool) error {
 	var errs []error
 	for _, name := range p.parties {

@@ -8,7 +8,7 @@ import (
 	"riskprop/party/config"
 )
 
-// Servers has the flags that say where a trial's log is.
+// Servers holds the flags for connecting to a trial's NATS servers.
 type Servers struct {
 	Server      []string `placeholder:"URL" help:"With --setup: the NATS servers (default: NATS_URL, NATS_CONTEXT, or else nats://127.0.0.1:4222). Credentials come from the nats CLI's variables, such as NATS_CREDS."`
 	CA          string   `name:"ca" placeholder:"FILE" help:"With --setup: the servers' CA, which turns on TLS (default: NATS_CA, or else the system's)."`
@@ -21,8 +21,8 @@ func (s Servers) Given() bool {
 	return s.Server != nil || s.CA != "" || s.AllowNonTLS || s.InboxPrefix != ""
 }
 
-// operatorConfig returns the configuration of the operator of a log, from the flags and the
-// settings of the nats CLI. Its InboxPrefix is empty unless one of those has chosen it.
+// operatorConfig builds the operator's configuration for log from the flags and the nats CLI's
+// settings. InboxPrefix stays empty if neither sets it.
 func (s Servers) operatorConfig(u *ui.UI, log string) (*config.Party, error) {
 	env, err := config.ReadEnvironment()
 	if err != nil {

@@ -25,14 +25,14 @@ func isTrial(p *config.Party) bool {
 	return p.SharedAccount && p.Invitation == nil && strings.HasPrefix(p.Log, logPrefix)
 }
 
-// IsName reports whether the argument of --teardown is the name of a log, and not a trial's folder.
+// IsName reports whether trial, the argument of --teardown, is a log name rather than a folder.
 func IsName(trial string) bool {
 	_, err := os.Stat(operatorFile(trial))
 	return err != nil && jet.IsTrialName(trial)
 }
 
-// Teardown deletes the log of a trial, given by its folder or by the log's name. For a name, servers
-// says where the log is. A folder stays, with its reports.
+// Teardown deletes a trial's log, but keeps its folder and reports. trial is either the folder or
+// the log's name; servers is used only with a name.
 func Teardown(ctx context.Context, u *ui.UI, trial string, servers Servers) error {
 	if !IsName(trial) {
 		return teardownFolder(ctx, u, trial)
@@ -72,7 +72,7 @@ func teardownFolder(ctx context.Context, u *ui.UI, dir string) error {
 	return o.deleteLog(ctx, u, client.Owner(c.Consortium), " The folder "+dir+" and its reports were kept.")
 }
 
-// deleteLog deletes the log and reports that, followed by remark. owner is nil if it is unknown.
+// deleteLog deletes the log and prints a confirmation followed by remark. owner is nil if unknown.
 func (o *operator) deleteLog(ctx context.Context, u *ui.UI, owner *jet.Owner, remark string) error {
 	log := o.party.Log
 	size, err := jet.DeleteTrial(ctx, o.connection, jet.LogConfig{Name: log, Owner: owner}, sessionName)

@@ -1,5 +1,5 @@
-// Package trial sets up a consortium for a first trial on any NATS server, and removes its log
-// again. The parties get the files that real ones have, and run with the ordinary commands.
+// Package trial sets up a trial consortium on any NATS server, and deletes its log afterwards.
+// Trial parties use the same files and commands as real ones.
 package trial
 
 import (
@@ -26,31 +26,31 @@ import (
 const (
 	operatorName = "operator"
 	auditorName  = "auditor"
-	// logPrefix begins the name of every trial's log. Teardown deletes no other.
+	// logPrefix is the prefix of trial log names. Teardown refuses to delete logs without it.
 	logPrefix = "TRIAL-"
 )
 
 // Trial describes the trial to set up.
 type Trial struct {
-	Dir        string // new or empty
-	Data       string // has a folder for each bank; empty: a generated month
+	Dir        string // output folder; must be new or empty
+	Data       string // folder with one subfolder per bank; "" generates a month of data
 	Parameters config.Parameters
-	HubLimit   uint32 // for the banks' configurations, with either method
+	HubLimit   uint32 // written to each bank's configuration, regardless of the method
 	Servers    Servers
 }
 
-// report is the JSON object of Setup.
+// report is the JSON output of Setup.
 type report struct {
 	Log     string            `json:"log"`
 	Servers []string          `json:"servers"`
 	Session string            `json:"session"`
 	Members []string          `json:"members"`
-	Folders map[string]string `json:"folders"` // of all parties
+	Folders map[string]string `json:"folders"` // folder path by party name
 	Quota   int64             `json:"quota_bytes"`
 }
 
-// Setup writes a folder for each party, creates the log, and says what to run next. After an error
-// it leaves neither folders nor streams.
+// Setup writes a folder for each party, creates the log, and prints the commands to run next. If
+// creation fails, it tries to remove the folders and streams.
 func (t Trial) Setup(ctx context.Context, u *ui.UI) error {
 	if err := t.checkUnused(); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (t Trial) Setup(ctx context.Context, u *ui.UI) error {
 	return u.Report(r)
 }
 
-// checkUnused returns an error if the folder is not empty.
+// checkUnused returns an error unless t.Dir is empty or does not exist.
 func (t Trial) checkUnused() error {
 	if p, err := config.Load(operatorFile(t.Dir), config.ParseParty); err == nil && isTrial(p) {
 		return fmt.Errorf("%s already contains the trial %s: choose a new folder, "+
@@ -90,8 +90,8 @@ func (t Trial) checkUnused() error {
 	return folders.Unused(t.Dir)
 }
 
-// create creates the folders and the log, or neither. The folders come first, so that a setup that
-// is killed can be torn down.
+// create creates the folders and the log, and rolls both back on error. The folders are written
+// first, so that Teardown can find the log if the process is killed.
 func (t Trial) create(ctx context.Context, u *ui.UI, p *plan, o *operator) error {
 	log := logspec.Describe(o.party, p.consortium)
 	log.Quota = p.quota
@@ -106,7 +106,8 @@ func (t Trial) create(ctx context.Context, u *ui.UI, p *plan, o *operator) error
 	}
 	err := o.createLog(ctx, u, log)
 	if err == nil {
-		o.addDiscovered(ctx, u) // only now, since a new cluster has formed
+		// Discovery follows createLog, because by then a newly started cluster has formed.
+		o.addDiscovered(ctx, u)
 		err = cmp.Or(context.Cause(ctx), disk.Output{Dir: t.Dir, Private: true}.Write(t.configs(p, o.party)...))
 	}
 	if err == nil {
@@ -170,7 +171,8 @@ func (t Trial) sayNext(u *ui.UI, p *plan, r report, o *operator) {
 	if login := o.credentials.Source; login != "" {
 		u.Say("The folders contain no NATS credentials, so each terminal needs %s too.", login)
 	}
-	if certificate, _ := o.party.ClientCertificate(); certificate != nil { // connecting has checked it
+	// The error was already checked when connecting.
+	if certificate, _ := o.party.ClientCertificate(); certificate != nil {
 		u.Say("The folders contain no client certificate, so each terminal needs NATS_CERT and NATS_KEY, " +
 			"or the context.")
 	}
