@@ -9,13 +9,15 @@ import (
 	"riskprop/party/ledger"
 )
 
-// duplicates remembers the rows and days of all files, to find those that were exported twice.
+// duplicates holds hashes of the rows and days of all files, to detect data that was exported
+// twice.
 type duplicates struct {
 	versions versions           // rows with a transaction id
-	repeats  repeats            // rows without one
-	origins  map[uint64]*origin // by the checksum of a day
+	repeats  repeats            // rows without a transaction id
+	origins  map[uint64]*origin // first file in which each daily checksum was seen
 
-	identical, overlaps, withoutID, inTwoSources, partlyFiltered tally // see notes.warnOfRows
+	// Suspicious rows and files, which notes.warnOfRows reports.
+	identical, overlaps, withoutID, inTwoSources, partlyFiltered tally
 }
 
 func newDuplicates() *duplicates {
@@ -32,38 +34,38 @@ func (d *duplicates) finish() {
 	d.identical = d.repeats.finish()
 }
 
-// version is what is kept of a row with a transaction id.
+// version is a compact record of a row that has a transaction id.
 type version struct {
-	key     uint64 // a hash of the id and the source, with the leg in its lowest bits
+	key     uint64 // hash of the id and the source system, with the leg in the lowest bits
 	content uint32 // a hash of the payment
-	line    uint32 // counted through all files; 0: the slot is free
+	line    uint32 // line number across all files, or 0 if the slot is free
 }
 
-// A leg tells apart the rows that rightly share an id: the debit and the credit of a transfer,
-// their reversals, and a row that is filtered.
+// A leg distinguishes rows that may legitimately share a transaction id: the debit and credit of a
+// transfer, their reversals, and a filtered row.
 const (
 	bookedLegs  = debited | reverses
 	filteredLeg = bookedLegs + 1
 	legBits     = uint64(bookedLegs | filteredLeg)
 )
 
-// versions finds earlier rows by id. A randomly seeded 69-bit hash stands for an id: among 100
-// million ids, the chance of a false conflict is 1e-5.
+// versions indexes rows by transaction id. Each id is represented by a randomly seeded 69-bit hash,
+// so the chance of a collision among 100 million ids is 1e-5.
 type versions struct {
 	seeds  [2]maphash.Seed
 	shards shards
 	lines  lineCount
 }
 
-// place returns the file and line of a version.
+// place returns the location of v as "file:line".
 func (x *versions) place(v version) string { return x.lines.place(int(v.line)) }
 
-// identity is the hash by which a row is recognised if it comes again.
+// identity is the hash used to detect duplicates of a row.
 type identity struct {
 	hash  uint64
 	shard uint8
-	named bool // the hash is of a transaction id, and not of the whole row
-	lost  bool // see cell.IsLostID
+	named bool // hash covers the transaction id rather than the whole row
+	lost  bool // the id was rounded or replaced by a spreadsheet error
 }
 
 // rowHasher computes the identities of rows.
@@ -90,7 +92,8 @@ func (h *rowHasher) identify(row *cursor) identity {
 	}
 	h.joined = joined
 	hash := maphash.Bytes(h.rowSeed, joined)
-	return identity{hash: hash, shard: uint8(hash >> 24)} // neither the slot nor the sample uses these bits
+	// Choose the shard from bits that repeats uses for neither slot selection nor sampling.
+	return identity{hash: hash, shard: uint8(hash >> 24)}
 }
 
 // duplicateChecker compares the rows and days of one file with all earlier ones.
@@ -101,9 +104,9 @@ type duplicateChecker struct {
 	sums    daySums
 }
 
-// addVersion records the current row, and returns it with the first row of the same id and leg. It
-// also notes two suspicious cases: another source has the same payment with this id, or the id has
-// both a filtered row and one that counts.
+// addVersion records the current row. It returns the row's version and the first version with the
+// same id and leg. It also counts two suspicious cases: another source has the same payment under
+// this id, or the id occurs in both filtered and unfiltered rows.
 func (c *duplicateChecker) addVersion(r *parsedRow, leg entryFlags, p payment) (v, first version) {
 	x := &c.seen.versions
 	line := uint64(x.lines.of(c.row))
@@ -143,7 +146,8 @@ func (c *duplicateChecker) addVersion(r *parsedRow, leg entryFlags, p payment) (
 	return v, first
 }
 
-// isRepeat reports whether an earlier row has the same id and leg. It is a problem if they differ.
+// isRepeat records r and reports whether an earlier row has the same transaction id and leg. It
+// adds a problem if their contents differ.
 func (c *duplicateChecker) isRepeat(r *parsedRow) bool {
 	if !r.identity.named {
 		if c.row.has(columns.ID) {
@@ -168,7 +172,7 @@ func (c *duplicateChecker) isRepeat(r *parsedRow) bool {
 	return v != first
 }
 
-// noteFiltered records the id of a filtered row, since the row may cancel a booked one with that
+// recordFiltered records the id of a filtered row, since the row may cancel a booked one with that
 // id. Pending rows are ignored: they precede the booking and cancel nothing.
 func (c *duplicateChecker) noteFiltered(r *parsedRow) {
 	if r.identity.named && !c.row.isPending() {

@@ -6,10 +6,11 @@ import (
 	"riskprop/party/config"
 )
 
-// entry returns the amount of the current row and how it is booked. The flags of a reversal give
-// the side of the original payment. marked says that the row meets a condition under reversals.
+// entry returns the current row's amount and flags. For a reversal, the debited flag describes the
+// original payment. marked indicates that the row matches one of the mapping's reversal conditions.
 func (p *paymentParser) entry(k *kind, marked bool) (m money, f entryFlags) {
 	meaning := p.layout.Negative
+	hasDeposits := p.layout.AllCash || len(p.layout.CashIn) > 0
 	var negative, reversed bool
 	switch {
 	case p.row.has(columns.Debit):
@@ -23,14 +24,14 @@ func (p *paymentParser) entry(k *kind, marked bool) (m money, f entryFlags) {
 		}
 	case p.row.hasParties() && (meaning == "" || meaning == config.NegativeReversal):
 		return p.entryByParties(marked)
-	case p.layout.oneSided() && !p.layout.AllCash && k.cashIn != k.cashOut: // the kind gives the side
+	case p.layout.oneSided() && !p.layout.AllCash && k.cashIn != k.cashOut: // the kind implies the direction
 		m, negative = p.amounts.read(columns.Amount)
 		if k.cashOut {
 			f = debited
 		}
 		reversed = marked || (k.cashIn && negative && meaning != config.NegativeCredit)
-	case marked && meaning == "" && p.layout.oneSided() && (p.layout.AllCash || len(p.layout.CashIn) > 0):
-		// With either sign, it takes back a deposit or a withdrawal.
+	case marked && meaning == "" && p.layout.oneSided() && hasDeposits:
+		// Whatever its sign, the row may reverse either a deposit or a withdrawal.
 		m, _ = p.amounts.read(columns.Amount)
 		return m, reverses | eitherWay
 	case p.row.has(columns.Account), meaning == config.NegativeDebit, meaning == config.NegativeCredit:
@@ -46,17 +47,17 @@ func (p *paymentParser) entry(k *kind, marked bool) (m money, f entryFlags) {
 		f |= reverses | orSwapped
 	case reversed:
 		f |= reverses
-	case marked && p.row.has(columns.Account): // a credit takes back a debit, and the other way round
+	case marked && p.row.has(columns.Account): // a credit reverses a debit, and vice versa
 		f = f ^ debited | reverses
-	case marked: // some systems repeat payer and payee, others swap them
+	case marked: // some systems swap payer and payee in a reversal
 		f |= reverses | eitherWay
 	}
 	return m, f
 }
 
-// entryByParties is like entry, for a statement whose mapping gives no direction. The direction
-// follows from a kind of cash, or else from which party is the statement's account, or else from
-// the sign.
+// entryByParties is like entry, for a statement without a direction column. It infers the direction
+// from, in order of preference, the kind (cash deposit or withdrawal), whether the account holder
+// is payer or payee, and the sign.
 func (p *paymentParser) entryByParties(marked bool) (m money, f entryFlags) {
 	m, negative := p.amounts.read(columns.Amount)
 	minusIsDebit := negative && p.layout.Negative != config.NegativeReversal
@@ -74,7 +75,7 @@ func (p *paymentParser) entryByParties(marked bool) (m money, f entryFlags) {
 	}
 	switch {
 	case m == 0:
-	case marked: // some systems repeat payer and payee, others swap them
+	case marked: // some systems swap payer and payee in a reversal
 		f |= reverses | eitherWay
 	case p.againstSign(f, negative):
 		f |= reverses
@@ -84,7 +85,7 @@ func (p *paymentParser) entryByParties(marked bool) (m money, f entryFlags) {
 	return m, f
 }
 
-// debitOrCredit reads a row that has its amount in one of two columns.
+// debitOrCredit reads the amount from a row with separate debit and credit columns.
 func (p *paymentParser) debitOrCredit() (m money, f entryFlags, negative bool) {
 	if !p.row.blank(columns.Debit) || p.row.blank(columns.Credit) {
 		m, negative = p.amounts.read(columns.Debit)
@@ -101,8 +102,9 @@ func (p *paymentParser) debitOrCredit() (m money, f entryFlags, negative bool) {
 	return m, debited, negative
 }
 
-// againstSign reports whether the sign of a debit or credit makes it a reversal. Some banks write
-// all debits as negative, so a file with both signs on one side is ambiguous.
+// isReversedBySign reports whether the sign of a debit or credit marks it as a reversal. Some banks
+// write all debits as negative, so unless the mapping defines the minus sign, negative credits and
+// mixed-sign debits are rejected as ambiguous.
 func (p *paymentParser) againstSign(f entryFlags, negative bool) bool {
 	side := f & debited
 	if meaning := p.layout.Negative; meaning != "" {

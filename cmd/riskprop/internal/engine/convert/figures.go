@@ -8,14 +8,15 @@ import (
 	"riskprop/schema"
 )
 
-// Figure is a mean over the rows that a bank keeps, or over its accounts.
+// Figure is a statistic for month-to-month comparison, averaged over a bank's rows, days or
+// accounts.
 type Figure struct {
 	Value float64 `json:"value"`
-	// Weight is the effective sample size: chance moves the value by about 1/√Weight of itself.
+	// Weight is the effective sample size. The relative standard error of Value is about 1/√Weight.
 	Weight float64 `json:"weight"`
 }
 
-// The names of figures.
+// Keys of Record.Figures.
 const (
 	rowsPerDay = "rows"
 	moneyIn    = "money_in"
@@ -23,10 +24,10 @@ const (
 	cashShare  = "cash"
 	bankShare  = "bank:"              // a prefix, followed by the member's name
 	recurring  = "recurring_accounts" // accounts with several rows, which should reappear next month
-	knownShare = "known_accounts"     // accounts that last month's folder has too
+	knownShare = "known_accounts"     // accounts that also appear in last month's folder
 )
 
-// flow is the money that moves in one direction.
+// flow accumulates a bank's incoming or outgoing payments.
 type flow struct{ rows, money, squares float64 }
 
 func (f *flow) add(p payment) {
@@ -36,11 +37,11 @@ func (f *flow) add(p payment) {
 	f.squares += m * m
 }
 
-// weight is Kish's effective sample size. A few huge payments make that so small that no change
-// would raise an alarm, not even cents in place of euros, so it has a floor.
+// weight returns Kish's effective sample size, with a lower bound. Without the bound, a few huge
+// payments could suppress every alarm, even for amounts exported in cents instead of euros.
 func (f flow) weight() float64 { return min(f.rows, max(11, f.money*f.money/max(1, f.squares))) }
 
-// measure returns the record of a bank. The index known has last month's accounts. It must be
+// measure computes the totals and figures of bank. known holds last month's accounts. It must be
 // called before sumByPeriod, which empties the journal.
 func (n *network) measure(bank uint32, known *index) *Record {
 	r, period := n.journal.totals.record(), n.journal.period()
@@ -94,7 +95,8 @@ func (n *network) measure(bank uint32, known *index) *Record {
 		}
 	}
 	set := func(name string, sum, of, weight float64) {
-		r.Figures[name] = Figure{sum / max(1, of), min(weight, accounts)} // an account's rows are not independent
+		// Cap the weight at the number of accounts, since an account's rows are not independent.
+		r.Figures[name] = Figure{sum / max(1, of), min(weight, accounts)}
 	}
 	rows := floats.Sum(r.Daily)
 	set(rowsPerDay, rows, float64(len(r.Daily)), rows)

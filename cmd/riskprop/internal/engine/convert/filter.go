@@ -10,8 +10,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// classify applies the mapping's conditions to the current row. It reports whether the row passes
-// only and skip, and whether it meets a condition under reversals.
+// classify reports whether the current row passes the mapping's "only" and "skip" filters, and
+// whether it matches a "reversals" condition.
 func (p *paymentParser) classify() (counts, reversal bool) {
 	column := columns.FirstCondition
 	met := func(list []config.Condition) (count int) {
@@ -36,7 +36,7 @@ func (p *paymentParser) classify() (counts, reversal bool) {
 	return true, reversal
 }
 
-// checkStatus notes a row that counts although a status or a flag says that it was not booked.
+// checkStatus records a finding if a status or flag column marks the current row as not booked.
 func (p *paymentParser) checkStatus() {
 	for _, field := range p.row.status {
 		if cell.IsUnbooked(p.row.Row[field]) {
@@ -54,14 +54,14 @@ func (p *paymentParser) checkStatus() {
 	}
 }
 
-// isPending reports whether a status or a flag says that the current row is yet to be booked.
+// isPending reports whether a status or flag column marks the current row as pending.
 func (c *cursor) isPending() bool {
 	return slices.ContainsFunc(c.status, func(field int) bool { return cell.IsPending(c.Row[field]) }) ||
 		slices.ContainsFunc(c.flags, func(f cell.StatusFlag) bool { return f.Pending && f.Marks(c.Row[f.Field]) })
 }
 
-// matches reports whether a text fits a pattern in which * stands for any text. Only the empty
-// pattern matches the empty text.
+// matches reports whether text matches pattern, in which * is a wildcard. Empty text matches only
+// the empty pattern.
 func matches(pattern, text string) bool {
 	part, pattern, wild := strings.Cut(pattern, "*")
 	if !wild {
@@ -78,7 +78,7 @@ func matches(pattern, text string) bool {
 	return false
 }
 
-// lists reports whether a set of values from the mapping contains the text of a cell.
+// containsValue reports whether text, once normalized, is in a set of values from the mapping.
 func lists(set map[string]bool, text string) bool {
 	if len(set) == 0 {
 		return false

@@ -6,20 +6,20 @@ import (
 	"riskprop/party/ledger"
 )
 
-// findings counts the rows and accounts that were read in a way that the bank may not have meant.
-// [notes.warnOfRows] says what they mean.
+// findings counts rows and accounts that may have been misinterpreted. See [notes.warnOfRows] for
+// the resulting warnings.
 type findings struct {
 	placeholderIDs, floatIDs, paddedIDs, bankConflicts tally
 	withoutHolder, returns, undirected, unlistedD      tally
 	cashWithoutAccount, cashWithoutIBAN                tally
-	droppedPayers, droppedPayees                       tally // by cash.in and cash.out
+	droppedPayers, droppedPayees                       tally // counterparties ignored in cash rows
 	unbooked, unmarkedReversals, unconverted           tally
 	movedToUTC, unreadZone, groupedIDs                 tally
 
-	subaccounts bool // an id such as 41.1 has shown that 41.0 may be a subaccount, not a float
+	subaccounts bool // an id such as 41.1 was seen, so 41.0 may be a subaccount rather than a float
 }
 
-// tally counts rows and remembers the place of the first.
+// tally counts occurrences and records the location of the first.
 type tally struct {
 	count int
 	first string
@@ -27,7 +27,7 @@ type tally struct {
 
 // add counts the current row, and reports whether it is the first.
 func (c *tally) add(row *cursor) bool {
-	first := c.first == "" && !row.abortFork() // a fork must not read the count
+	first := c.first == "" && !row.abortFork() // a forked parser must not read the shared count
 	if first {
 		c.first = row.place()
 	}
@@ -35,7 +35,7 @@ func (c *tally) add(row *cursor) bool {
 	return first
 }
 
-// addValue is like add, and also remembers the offending value of the first row.
+// addValue is like add, but also records the offending value of the first row.
 func (c *tally) addValue(row *cursor, value string) {
 	if c.add(row) {
 		c.first += " (" + ledger.Quote(value) + ")"

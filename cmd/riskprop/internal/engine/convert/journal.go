@@ -9,22 +9,22 @@ import (
 	"riskprop/party/parallel"
 )
 
-// journal holds the payments by day, and accounts for every row and all money that were read.
+// journal holds the payments, summed by day, and the totals of all rows and amounts read.
 type journal struct {
 	window      window
 	payments    []payment
-	withdrawals []payment // of cash; they count in no score, but the investigators' report shows them
+	withdrawals []payment // cash withdrawals; shown in the investigators' report but not scored
 	netter      netter
 
-	exported   cell.Span // the days of all rows that pass the filters
-	counted    cell.Span // the days of the rows that count
-	latest     string    // the file and line of a row on the last counted day
-	onlyMargin bool      // all payments are in the margin
+	exported   cell.Span // date range of the rows that pass the filters
+	counted    cell.Span // date range of the rows included in scoring
+	latest     string    // file and line of a row dated counted.Last
+	onlyMargin bool      // all payments fall in the margin, just outside the window
 
 	totals       totals
 	leftOut      LeftOut
-	reversals    int // rows
-	beyondMargin int // rows from before or after the margin
+	reversals    int // number of reversal rows
+	beyondMargin int // number of rows dated outside the window and its margin
 }
 
 func newJournal(t config.Time) *journal {
@@ -33,7 +33,7 @@ func newJournal(t config.Time) *journal {
 	return j
 }
 
-// countRow records why the current row is left out or netted, or else reports that it counts.
+// countRow updates the row statistics and reports whether the current row is included in scoring.
 func (j *journal) countRow(row *cursor, p payment, paidOut bool) (counts bool) {
 	j.exported.Add(p.day)
 	if j.window.covers(p.day) {
@@ -76,12 +76,14 @@ func (j *journal) add(row *cursor, p payment) {
 	capacity := cap(j.payments)
 	j.payments = collect(j.payments, p)
 	if cap(j.payments) > capacity && capacity > 1<<18 {
-		// The last collection saw both the old and the new list, and set its heap goal too high.
+		// The last garbage collection saw both the old and the new slice, and set its heap goal too
+		// high.
 		runtime.GC()
 	}
 }
 
-// renumber gives the payments the indices that their accounts have after [accountTable.place].
+// renumber updates the payments after [accountTable.place]. moved maps old account indices to new
+// ones.
 func (j *journal) renumber(moved []uint32) {
 	for i := range j.payments {
 		p := &j.payments[i]
@@ -93,8 +95,8 @@ func (j *journal) renumber(moved []uint32) {
 	}
 }
 
-// net counts a payment once if the statements of both payer and payee have it, and takes reversals
-// off their originals. It then drops the payments that can change no score.
+// net deduplicates payments that appear in both the payer's and the payee's statement, and
+// subtracts reversals from their originals. It then drops payments that cannot affect a score.
 func (j *journal) net(kinds []kind, keepWithdrawals bool) {
 	j.payments = addUp(j.payments, byPair)
 	for rest := j.payments; len(rest) > 0; {
@@ -121,7 +123,7 @@ func (j *journal) net(kinds []kind, keepWithdrawals bool) {
 	j.drop(fateUnused, func(p payment) bool { return p.destination == 0 })
 }
 
-// drop removes the payments that meet a condition, and accounts for them.
+// drop removes the payments that satisfy condition, and moves their totals from "kept" to outcome.
 func (j *journal) drop(fate int, condition func(payment) bool) {
 	dropped := make([]total, len(j.payments)/rangeSize+1)
 	parts := parallel.Map(len(j.payments), rangeSize, func(from, to int) []payment {
@@ -143,8 +145,8 @@ func (j *journal) drop(fate int, condition func(payment) bool) {
 	}
 }
 
-// period returns the range of days for the daily figures. That is a single day if the tables have
-// no days, or span more than a year.
+// period returns the date range of the daily figures. It collapses to a single day if the input has
+// only period numbers or spans more than a year.
 func (j *journal) period() cell.Span {
 	s := j.counted
 	if !j.window.Start.IsZero() {
@@ -161,7 +163,7 @@ func (j *journal) period() cell.Span {
 
 const daysPerYear = 366
 
-// longestGap returns the longest range of days between two payments, if it exceeds a year.
+// longestGap returns the longest gap between payments, or the zero Span if none exceeds a year.
 func (j *journal) longestGap() (gap cell.Span) {
 	all := j.counted
 	if j.window.Layout == "" || all.Last-all.First <= daysPerYear {
@@ -173,7 +175,7 @@ func (j *journal) longestGap() (gap cell.Span) {
 			used[p.day-all.First] = true
 		}
 	}
-	start := all.First // of the current gap
+	start := all.First // first day of the current gap
 	for day := all.First; day <= all.Last; day++ {
 		if !used[day-all.First] {
 			continue
@@ -186,8 +188,8 @@ func (j *journal) longestGap() (gap cell.Span) {
 	return gap
 }
 
-// withinMargin reports whether there are payments, and none is beyond the margin. That
-// distinguishes a bank that had no payments in the period from an export of the wrong month.
+// withinMargin reports whether there are payments and all lie within the window or its margin. This
+// distinguishes a bank with no payments in the period from an export of the wrong month.
 func (j *journal) withinMargin(c calendar) bool {
 	return !c.Start.IsZero() && len(j.payments) > 0 && !slices.ContainsFunc(j.payments, func(p payment) bool {
 		first, last := c.near(p.day)

@@ -1,20 +1,22 @@
 package convert
 
-// maxKinds is the largest number of kinds of transactions.
+// maxKinds is the maximum number of distinct transaction kinds.
 const maxKinds = 10_000
 
-// kind is a kind of transaction.
+// kind is a transaction type, such as a transfer or cash deposit.
 type kind struct {
-	name                      string
-	suspect                   bool // its name suggests a reversal, and the mapping marks none
-	cashIn, cashOut           bool
-	withoutPayer, takenAsCash int // rows without a payer that count as income, and as cash for want of cash.in
+	name            string
+	suspect         bool // name suggests a reversal, but the mapping has no reversal conditions
+	cashIn, cashOut bool
+	// Rows without a payer are counted in withoutPayer if treated as income, or in takenAsCash if
+	// assumed to be cash because cash.in is unset.
+	withoutPayer, takenAsCash int
 }
 
-// kindTable numbers the kinds of transactions. Kind 0 has no name.
+// kindTable assigns indices to transaction kinds. Kind 0 is unnamed.
 type kindTable struct {
 	list    []kind
-	indices map[kind]uint16 // by the kind without its counts
+	indices map[kind]uint16 // index into list; the keys' row counters are zero
 }
 
 func newKindTable() *kindTable {

@@ -5,18 +5,19 @@ import (
 	"sort"
 )
 
-// lineCount numbers lines through all files, so that one number gives the place of a row.
+// lineCount numbers lines consecutively across files, so that one global number identifies both
+// file and line.
 type lineCount struct {
 	files []countedFile
-	last  int // the latest line
+	last  int // most recent global line number
 }
 
 type countedFile struct {
 	name   string
-	before int // the lines of earlier files
+	before int // offset added to this file's line numbers
 }
 
-// of returns the number of the current row.
+// of returns the global line number of the current row.
 func (c *lineCount) of(row *cursor) int {
 	if c.files == nil || c.files[len(c.files)-1].name != row.Name {
 		c.files = append(c.files, countedFile{row.Name, c.last})
@@ -25,7 +26,7 @@ func (c *lineCount) of(row *cursor) int {
 	return c.last
 }
 
-// place returns the file and line with a number.
+// place converts a global line number to "file:line".
 func (c *lineCount) place(line int) string {
 	file := c.files[sort.Search(len(c.files), func(i int) bool { return c.files[i].before >= line })-1]
 	return fmt.Sprintf("%s:%d", file.name, line-file.before)

@@ -10,16 +10,16 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// money is an amount in ten-thousandths of the currency of the result.
+// money is an amount in ten-thousandths of the output currency.
 type money uint64
 
-// unit is one in the currency of the result.
+// unit is one whole unit of the output currency.
 const unit money = 10_000
 
-// toMoney multiplies the absolute value of a number by a rate, and rounds it to ten-thousandths.
-// The result may be 0.
+// toMoney returns the absolute value of n times rate, rounded to four decimals. The result may be
+// 0.
 func toMoney(n tabular.Number, rate config.Rate) (money, error) {
-	const maxDigits = 19 // that fit into 64 bits; those that are cut off are far below what is kept
+	const maxDigits = 19 // decimal digits that fit in a uint64; further decimals are negligible
 	whole, fraction := n.Whole, n.Fraction[:max(0, min(len(n.Fraction), 12, maxDigits-len(n.Whole)))]
 	digits, err := strconv.ParseUint(whole, 10, 64)
 	if err != nil {
@@ -28,7 +28,7 @@ func toMoney(n tabular.Number, rate config.Rate) (money, error) {
 	for _, c := range []byte(fraction) {
 		digits = 10*digits + uint64(c-'0')
 	}
-	divisor := uint64(math.Pow10(len(fraction) + 4)) // 8 digits of the rate, and 4 that stay
+	divisor := uint64(math.Pow10(len(fraction) + 4)) // rate has 8 decimals, of which the result keeps 4
 	high, low := bits.Mul64(digits, uint64(rate))
 	low, carry := bits.Add64(low, divisor/2, 0)
 	high += carry
@@ -44,7 +44,7 @@ func toMoney(n tabular.Number, rate config.Rate) (money, error) {
 
 var errTooLarge = errors.New("the amount must be at most 900 trillion")
 
-// append adds the amount as a decimal number without superfluous zeros.
+// append appends m to text in decimal, omitting trailing fractional zeros.
 func (m money) append(text []byte) []byte {
 	text = strconv.AppendUint(text, uint64(m/unit), 10)
 	if m%unit > 0 {
@@ -58,8 +58,8 @@ func (m money) append(text []byte) []byte {
 
 func (m money) float() float64 { return float64(m) / float64(unit) }
 
-// inCents rounds a converted amount to cents, as the other bank will have booked it. An amount
-// below half a cent stays as it is, so that the payment does not vanish.
+// inCents rounds a converted amount to cents, to match the other bank's booking. An amount below
+// half a cent is returned unchanged, so that the payment does not vanish.
 func (m money) inCents() money {
 	const cent = 100
 	if rounded := (m + cent/2) / cent * cent; rounded > 0 {

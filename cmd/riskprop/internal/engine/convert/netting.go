@@ -9,8 +9,8 @@ import (
 	"riskprop/party/parallel"
 )
 
-// booking is the key by which rows are added up. Account 0 means that the row has no payer, or no
-// payee.
+// booking is the key by which rows are aggregated. A zero source or destination means no payer or
+// no payee, respectively.
 type booking struct {
 	source, destination uint32
 	day                 cell.Day
@@ -21,27 +21,27 @@ type booking struct {
 type entryFlags uint8
 
 const (
-	debited   entryFlags = 1 << iota // from the payer's statement; the payee's may have it too
-	reverses                         // takes back a payment from source to destination
-	eitherWay                        // or one from destination to source
-	orSwapped                        // the same, but only if there is none from source to destination
-	notCash                          // has no payer, and is no cash either
+	debited   entryFlags = 1 << iota // entry from the payer's statement; the payee's may duplicate it
+	reverses                         // reversal of a payment from source to destination
+	eitherWay                        // the reversed payment may be in either direction
+	orSwapped                        // like eitherWay, but source to destination is tried first
+	notCash                          // income that has no payer but is not a cash deposit
 )
 
-// payment is the sum of the rows of a booking.
+// payment is the sum of the rows that share a booking key.
 type payment struct {
 	booking
 	amount money
-	count  uint32 // of payments, less those that were netted
-	rows   uint32 // of the tables, less those that were netted; at least 1
+	count  uint32 // number of individual payments left after netting
+	rows   uint32 // number of input rows left after netting; at least 1
 }
 
-// pair identifies the two accounts, in either direction.
+// pair returns a key for b's two accounts that is independent of direction.
 func (b *booking) pair() uint64 {
 	return uint64(min(b.source, b.destination))<<32 | uint64(max(b.source, b.destination))
 }
 
-// rangeSize is the number of payments that one processor takes at a time.
+// rangeSize is the number of payments per parallel task.
 const rangeSize = 1 << 12
 
 // closeGaps concatenates parts at the front of payments. The parts must be subslices of payments,
@@ -54,7 +54,7 @@ func closeGaps(payments []payment, parts [][]payment) []payment {
 	return payments
 }
 
-// addUp sorts payments and adds up those of the same booking, in place.
+// addUp sorts payments by o and merges those with the same booking key, in place.
 func addUp(payments []payment, o order) []payment {
 	o.resort(payments)
 	var parts [][]payment
@@ -85,8 +85,8 @@ func addUpSorted(payments []payment) []payment {
 	return sums
 }
 
-// collect appends a payment. A full list is added up before it may grow, so its size follows the
-// distinct bookings and not the rows.
+// collect appends p to payments. It aggregates a full slice before growing it, so memory use
+// depends on the number of distinct bookings rather than rows.
 func collect(payments []payment, p payment) []payment {
 	if len(payments) == cap(payments) {
 		payments = addUp(payments, byPair)
@@ -97,9 +97,9 @@ func collect(payments []payment, p payment) []payment {
 	return append(payments, p)
 }
 
-// nextCapacity returns the capacity to which append would grow a list of payments. The capacity
-// decides when collect sorts the list, and so the order in which learnCodes finds the bank codes
-// that a warning names.
+// nextCapacity returns the capacity to which append would grow a slice of payments. The exact value
+// matters: it determines when collect sorts the slice, and hence the order in which learnCodes
+// finds the bank codes for a warning.
 func nextCapacity(size, needed int) int {
 	if needed > 2*size {
 		size = needed
@@ -111,33 +111,33 @@ func nextCapacity(size, needed int) int {
 }
 
 const (
-	// settlementDays is how far apart two statements of one bank may date the same payment.
+	// settlementDays is the maximum number of days between a payment's dates in the payer's and
+	// payee's statements.
 	settlementDays = 5
-	// maxLookBack is how many bookings between two accounts are searched for the counterpart
-	// of one.
+	// maxLookBack limits how many bookings between two accounts are searched for a match.
 	maxLookBack = 1000
 )
 
-// netter cancels out payments between the same two accounts: the second statement's copy of a
-// payment, and a reversal with its original.
+// netter nets the payments between two accounts. It removes duplicates that appear in both
+// accounts' statements, and offsets reversals against their originals.
 type netter struct {
 	window     *window
 	totals     *totals
 	reversalAt map[booking]string // the file and line of each reversal
 
-	mirrored       float64 // money that is in the statements of both payer and payee
+	mirrored       float64 // total amount found in both the payer's and the payee's statement
 	unmatched      tally   // reversals that exceed the earlier payments
-	unmatchedMoney float64 // their excess
-	bothWays       tally   // reversals that fit a payment in either direction
+	unmatchedMoney float64 // total reversed amount with no matching payment
+	bothWays       tally   // reversals that match payments in both directions equally well
 }
 
-// upTo returns the latest bookings of a pair that are not after a day.
+// upTo returns the most recent bookings in pair dated on or before last, up to maxLookBack of them.
 func upTo(pair []payment, last cell.Day) []payment {
 	end := sort.Search(len(pair), func(i int) bool { return pair[i].day > last })
 	return pair[max(0, end-maxLookBack):end]
 }
 
-// dropMirrored removes the debits of a pair that the payee's statement has as credits.
+// dropMirrored cancels the debits in pair that also appear as credits in the payee's statement.
 func (n *netter) dropMirrored(pair []payment) {
 	isDebit := func(p payment) bool { return p.flags&debited != 0 }
 	if len(pair) == 1 || !slices.ContainsFunc(pair, isDebit) {
@@ -150,8 +150,8 @@ func (n *netter) dropMirrored(pair []payment) {
 			near := upTo(credits, d.day+days)
 			for j := 0; j < len(near) && isDebit(*d) && d.amount > 0; j++ {
 				c := &near[j]
-				if c.source == d.source && c.flags == d.flags&^debited && c.day >= d.day-days &&
-					(!exact || c.amount == d.amount) {
+				isMirror := c.source == d.source && c.flags == d.flags&^debited && c.day >= d.day-days
+				if isMirror && (!exact || c.amount == d.amount) {
 					m, count := min(d.amount, c.amount), min(d.count, c.count)
 					n.mirrored += m.float()
 					n.takeOff(d, m, count)
@@ -169,8 +169,8 @@ func (n *netter) dropMirrored(pair []payment) {
 	match(days, false)
 }
 
-// takeOff subtracts money and a number of payments from p, and accounts for them as netted. It
-// leaves p at least one row, to which the remaining money belongs.
+// deduct reduces p's amount by m and its count by count, and updates the netted totals. p keeps at
+// least one row to account for any remaining amount.
 func (n *netter) takeOff(p *payment, m money, count uint32) {
 	rows := min(count, p.rows-1)
 	p.amount -= m
@@ -179,8 +179,8 @@ func (n *netter) takeOff(p *payment, m money, count uint32) {
 	n.totals.move(fateNetted, rows, m)
 }
 
-// fit rates a payment as the original of a reversal; 0 rules it out. Being large enough weighs
-// most, then the same kind, then the same amount.
+// matchScore rates p as a candidate for the payment that r reverses, returning 0 if it cannot be.
+// The criteria, most important first, are a sufficient amount, the same kind and an equal amount.
 func fit(r, p *payment) int {
 	if p.amount == 0 || p.flags&reverses != 0 || (p.source != r.source && r.flags&eitherWay == 0) {
 		return 0
@@ -195,7 +195,8 @@ func fit(r, p *payment) int {
 	return rating
 }
 
-// reverse takes a reversal off the earlier payments that fit best, the latest first.
+// reverse subtracts the reversal r from its best matches in earlier. Ties go to the most recent
+// payment.
 func (n *netter) reverse(r *payment, earlier []payment) {
 	where, relevant := n.reversalAt[r.booking], n.window.covers(r.day)
 	for r.amount > 0 {

@@ -10,10 +10,10 @@ import (
 	"riskprop/schema"
 )
 
-// network is what the tables say, in as little memory as possible. Its methods are the steps of a
-// conversion that span several of its parts.
+// network is a compact in-memory representation of the input tables. Its methods implement the
+// conversion steps that involve several components.
 type network struct {
-	mapping    *config.Map // for what all tables share; the rest is in their layouts
+	mapping    *config.Map // settings shared by all tables; layouts holds the rest
 	layouts    layouts
 	banks      *bankTable
 	accounts   *accountTable
@@ -24,7 +24,7 @@ type network struct {
 	journal    *journal
 	findings   *findings
 	caveats    []Caveat
-	month      string // YYYY-MM if the window comes with an invitation, not from the mapping
+	month      string // YYYY-MM if an invitation sets the date range, otherwise empty
 }
 
 func newNetwork(job Job) *network {
@@ -49,7 +49,7 @@ func newNetwork(job Job) *network {
 	return n
 }
 
-// describeWindow names the range of days for a message, in the terms in which the user chose it.
+// describeWindow describes the date range for messages, in the form the user specified it.
 func (n *network) describeWindow() string {
 	switch t := n.mapping.Time; {
 	case n.month != "":
@@ -62,14 +62,15 @@ func (n *network) describeWindow() string {
 	return "between time.start and time.end"
 }
 
-// addCaveat keeps the first caveat of each kind.
+// addCaveat records a caveat unless one of that kind already exists.
 func (n *network) addCaveat(kind, message string) {
 	if !slices.ContainsFunc(n.caveats, func(c Caveat) bool { return c.Kind == kind }) {
 		n.caveats = append(n.caveats, Caveat{kind, message})
 	}
 }
 
-// settle turns the rows that were read into net payments between accounts at known banks.
+// settle resolves each account's bank, nets the payments, and totals each account's cash and
+// income.
 func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 	if n.findings.floatIDs.count > 0 && !n.findings.subaccounts {
 		problems.Addf("%s: account ids were written as floating-point numbers, which lose zeros and digits: "+
@@ -107,24 +108,24 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 	}
 }
 
-// calendar returns the division into periods. Without time.start, it depends on the rows that were
-// read.
+// calendar returns the calendar that assigns days to periods. Without time.start, it depends on the
+// rows read.
 func (n *network) calendar() calendar {
 	c := calendar{&n.journal.window, n.journal.counted.First, n.journal.counted.Last}
 	switch {
 	case !c.Start.IsZero():
 		c.first = cell.DayOf(c.Start)
 	case n.banks.own != "" && c.Unit > 0:
-		c.first = 0 // the same at all banks, whatever their first days are
+		c.first = 0 // align periods across banks whose data starts on different days
 	}
 	return c
 }
 
-// choose returns the banks that get a folder, and drops the payments of the others. It adds to p
-// whatever prevents writing the folders.
+// chooseBanks returns the banks to write folders for, and drops payments that involve none of them.
+// Problems that prevent writing are added to p.
 func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	if p.Count > 0 {
-		return nil // the tables are not complete
+		return nil // earlier problems left the data incomplete
 	}
 	j := n.journal
 	if !j.counted.Set && j.leftOut.Early+j.leftOut.Late > 0 {
@@ -180,7 +181,7 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 
 // checkSpan adds a problem if the payments span too many periods, or implausibly many days.
 func (n *network) checkSpan(p *ledger.Problems) {
-	const maxYears = 800 // about as long as the most monthly periods
+	const maxYears = 800 // roughly ledger.MaxPeriod months
 	j := n.journal
 	if periods := n.calendar().period(j.counted.Last); periods > ledger.MaxPeriod {
 		p.Addf("the payments span %d periods, from %s to %s, but the limit is %d: "+
@@ -195,8 +196,8 @@ func (n *network) checkSpan(p *ledger.Problems) {
 	}
 }
 
-// dropOthers removes the payments in which no chosen bank takes part, and accounts for those from
-// outside the window.
+// dropOthers removes payments that involve no chosen bank, and moves those dated outside the window
+// to the "outside" total.
 func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 	j := n.journal
 	before := len(j.payments)
@@ -212,13 +213,14 @@ func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 		}
 	}
 	for _, p := range j.payments {
-		if !j.window.covers(p.day) { // they stay in the list, for the margin
+		if !j.window.covers(p.day) { // these payments are retained to compute the margin
 			j.totals.move(fateOutside, p.rows, p.amount)
 		}
 	}
 }
 
-// sumByPeriod takes the payments out of the journal, and adds them up in the same memory.
+// sumByPeriod aggregates the journal's payments by period, or by day if daily is set. It empties
+// the journal and reuses its memory.
 func (n *network) sumByPeriod(daily bool) *periodSums {
 	s := &periodSums{calendar: n.calendar(), daily: daily, payments: n.journal.payments}
 	s.gap = n.journal.longestGap()

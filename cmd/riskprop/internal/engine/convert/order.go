@@ -8,7 +8,7 @@ import (
 	"riskprop/party/parallel"
 )
 
-// order is an order of payments: by a key, and then as compareBookings has it.
+// order selects the primary sort key for payments. compareBookings breaks ties.
 type order bool
 
 const (
@@ -40,7 +40,8 @@ func compareBookings(a, b payment) int {
 	return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.kind, b.kind), cmp.Compare(a.flags, b.flags))
 }
 
-// resort sorts payments. If most are in order already, it sorts only the rest and merges it in.
+// resort sorts payments. If at least the first half is already sorted, it sorts only the remainder
+// and merges the two.
 func (o order) resort(payments []payment) {
 	breaks := parallel.Map(len(payments), rangeSize, func(from, to int) int {
 		for i := max(1, from); i < to; i++ {
@@ -82,7 +83,7 @@ func (o order) sort(payments []payment) {
 	}
 	bounds := o.distribute(payments, low, max(0, bits.Len64(high-low)-8))
 	if len(payments) > 8*rangeSize {
-		shared := bounds // only this copy is on the heap
+		shared := bounds // copy, so that bounds itself does not escape to the heap
 		parallel.For(256, func(i int) { o.sort(payments[shared[i]:shared[i+1]]) })
 		return
 	}
@@ -102,8 +103,8 @@ func (o order) distribute(payments []payment, low uint64, shift int) (bounds [25
 	for i := range 256 {
 		bounds[i+1] += bounds[i]
 	}
-	// Each swap places one payment. The one that it displaces waits for the next sweep, so that
-	// cache misses overlap.
+	// Each swap moves one payment into its bucket. The displaced payment is left for the next pass,
+	// so that the CPU can overlap cache misses.
 	next := bounds
 	for placed := 0; placed < len(payments); {
 		for i := range 256 {

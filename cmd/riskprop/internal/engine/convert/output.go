@@ -21,7 +21,7 @@ import (
 	"riskprop/party/parallel"
 )
 
-// noPayer stands in for a payer that the tables do not name.
+// noPayer is the placeholder account id for an unknown payer.
 const noPayer = "(no payer)"
 
 // folderWriter writes the files that a party reads.
@@ -32,20 +32,19 @@ type folderWriter struct {
 	kinds    *kindTable
 	sums     *periodSums
 
-	withAdjacent bool // the tables have payments from outside the window
+	withAdjacent bool // the input has payments dated outside the window
 	withLabels   bool // the mapping has a column of labels
 
 	scored atomic.Bool // an initial score above 0 was written
 }
 
-// write writes the folders of all banks, or none after an error. The records are in the order of
-// the banks.
+// write writes a folder under dir for each bank, or none on error. records[i] belongs to banks[i].
 func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all progress) error {
 	var list []disk.File
 	for i, bank := range banks {
 		name := f.banks.names[bank]
 		step := all.part(all.activity, i, len(banks))
-		_ = disk.Sweep(filepath.Join(dir, name)) // what stays is reported below
+		_ = disk.Sweep(filepath.Join(dir, name)) // any leftover files are reported below
 		entries, err := os.ReadDir(filepath.Join(dir, name))
 		if len(entries) > 0 || (err != nil && !errors.Is(err, os.ErrNotExist)) {
 			return fmt.Errorf("%s already exists: move it away, or choose another folder with --out",
@@ -56,7 +55,7 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 		}
 		add(config.AccountsFile, func(w io.Writer) error { return f.writeAccounts(w, bank) })
 		add(config.TransactionsFile, func(w io.Writer) error {
-			counted := countingWriter{w, &records[i].Written.Bytes} // for the next file
+			counted := countingWriter{w, &records[i].Written.Bytes} // the totals file, written next, records the size
 			return f.writePayments(counted, bank, f.sums.payments, f.sums.daily, step.report)
 		})
 		add(config.TotalsFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(records[i]) })
@@ -65,7 +64,7 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 				return f.writePayments(w, bank, f.sums.margin, false, nil)
 			})
 		}
-		if f.withAdjacent { // even if it is empty, since riskprop request read looks for it
+		if f.withAdjacent { // written even if empty, since "riskprop request read" looks for this file
 			add(config.AdjacentFile, func(w io.Writer) error { return f.writeAdjacent(w, bank) })
 		}
 		if f.withLabels {
@@ -87,9 +86,8 @@ func (w countingWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// writeTable writes a header, and then the rows for a number of items. It calls format concurrently
-// for ranges of the items, and writes the results in order. Unless report is nil, it is told how
-// many items are done.
+// writeTable writes header followed by the rows. It calls format concurrently on subranges of [0,
+// items) and writes the results in order. If report is non-nil, it receives progress updates.
 func writeTable(to io.Writer, header []string, items int, report func(done, all int),
 	format func(w *tabular.Writer, from, to int)) error {
 	w := tabular.NewWriter(to)
@@ -104,7 +102,7 @@ func writeTable(to io.Writer, header []string, items int, report func(done, all 
 		buffer.Reset()
 		w := tabular.NewWriter(buffer)
 		format(w, i*rangeSize, min(items, (i+1)*rangeSize))
-		_ = w.Flush() // a buffer never fails
+		_ = w.Flush() // writing to a bytes.Buffer cannot fail
 		return buffer.Bytes()
 	}) {
 		if _, err := to.Write(text); err != nil {
@@ -132,12 +130,12 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 			l, known := f.accounts.listed[uint32(from+i)]
 			if f.mapping.Accounts.Score == "" {
 				score := 0.0
-				if m := usual[l.business]; m < 1 { // it is 1 if the constant is too small to matter
+				if m := usual[l.business]; m < 1 { // the median can be 1 if ScoreConstant is negligible
 					score = max(0, (f.cashRatio(a)-m)/(1-m))
 				}
 				l.score = strconv.FormatFloat(score, 'f', 6, 64)
 			} else if !known {
-				continue // it only pays, so it needs no score
+				continue // the account receives no money, so it needs no score
 			}
 			if !f.scored.Load() && isPositive(l.score) {
 				f.scored.Store(true)
@@ -153,7 +151,7 @@ func isPositive(score string) bool {
 	return x > 0
 }
 
-// cashRatio returns the part of an account's money that was paid in as cash.
+// cashRatio returns the fraction of a's incoming money that is cash, damped by ScoreConstant.
 func (f *folderWriter) cashRatio(a account) float64 {
 	return a.cash / (a.cash + a.income + f.mapping.ScoreConstant)
 }
@@ -178,8 +176,8 @@ func (f *folderWriter) medianRatios(bank uint32) map[int32]float64 {
 	return medians
 }
 
-// writePayments writes the payments with an account of a bank on at least one side. They are by
-// period, unless they are daily.
+// writePayments writes the payments that involve bank. They must be aggregated by day if daily is
+// set, and by period otherwise.
 func (f *folderWriter) writePayments(to io.Writer, bank uint32, payments []payment, daily bool,
 	report func(done, all int)) error {
 	c := f.sums.calendar
@@ -198,7 +196,7 @@ func (f *folderWriter) writePayments(to io.Writer, bank uint32, payments []payme
 	})
 }
 
-// formatPayments writes some rows for writePayments.
+// formatPayments formats one batch of rows for writePayments.
 func (f *folderWriter) formatPayments(w *tabular.Writer, bank uint32, payments []payment, daily bool) {
 	c := f.sums.calendar
 	row := make([]string, 7, 10)
@@ -250,8 +248,8 @@ func (f *folderWriter) formatPayments(w *tabular.Writer, bank uint32, payments [
 	}
 }
 
-// writeAdjacent writes a bank's payments from just outside the periods, which another bank's
-// request may list.
+// writeAdjacent writes bank's payments dated just outside the window, since a request from another
+// bank may refer to them.
 func (f *folderWriter) writeAdjacent(to io.Writer, bank uint32) error {
 	header := []string{"id_source", "bank_source", "id_destination", "bank_destination", "amount", "count", "date"}
 	return writeTable(to, header, len(f.sums.adjacent), nil, func(w *tabular.Writer, from, to int) {
@@ -266,7 +264,7 @@ func (f *folderWriter) writeAdjacent(to io.Writer, bank uint32) error {
 	})
 }
 
-// writeLabels writes the accounts of a bank that have a label.
+// writeLabels writes bank's accounts that are labelled as launderers.
 func (f *folderWriter) writeLabels(to io.Writer, bank uint32) error {
 	w := tabular.NewWriter(to)
 	w.Write("id", "label")

@@ -6,19 +6,19 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 )
 
-// daySums has a file's checksums of the cash deposits and of the other payments of each day, modulo
-// 512 days. They reveal overlapping files that no transaction id connects.
+// daySums holds two checksums for each day (modulo 512) in a file: one for cash deposits and one
+// for other payments. They detect overlapping files when transaction ids cannot.
 type daySums [2 * 512]uint64
 
-// origin is the file that first had a checksum.
+// origin describes the first file in which a daily checksum was seen.
 type origin struct {
 	file   string
 	layout *layout
 	hasIDs bool
 }
 
-// addToDay adds a payment to the checksum of its day. It leaves out the kind, for which each system
-// has its own words.
+// addToDay adds p to the checksum of its day. The kind is omitted because systems name kinds
+// differently.
 func (c *duplicateChecker) addToDay(p payment) {
 	slot := 2 * uint(p.day)
 	if p.source == 0 && p.flags&notCash == 0 {
@@ -28,7 +28,8 @@ func (c *duplicateChecker) addToDay(p payment) {
 		uint64(p.source)<<32 | uint64(p.destination), uint64(p.day)<<8 | uint64(p.flags), uint64(p.amount)})
 }
 
-// compareDays notes if the file has a day with the same payments as an earlier file.
+// compareDays records an overlap if the current file shares a daily checksum with an earlier file,
+// unless both have transaction ids from the same system.
 func (c *duplicateChecker) compareDays() {
 	own := &origin{c.row.Name, c.row.layout, c.row.has(columns.ID)}
 	twin := ""
@@ -48,6 +49,6 @@ func (c *duplicateChecker) compareDays() {
 
 // exportedTwice reports whether files overlap, and at least a quarter of the rows are repeats.
 func (d *duplicates) exportedTwice(rows int) bool {
-	repeated := d.identical.count * int(d.repeats.mask+1) // the count is that of a sample
+	repeated := d.identical.count * int(d.repeats.mask+1) // extrapolate from the sample to all rows
 	return d.overlaps.count > 0 && 4*repeated >= rows
 }

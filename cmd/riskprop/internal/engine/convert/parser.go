@@ -10,18 +10,18 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// parsedRow is what a single row of transactions says, before it is compared with other rows.
+// parsedRow is a transaction row after parsing, before it is compared with other rows.
 type parsedRow struct {
 	payment
-	written  total // see totals.control
+	written  total // the row's contribution to the control sum
 	identity identity
 	label    tabular.Label
-	filtered bool // by only and skip; the payment has only an amount
+	filtered bool // excluded by an "only" or "skip" filter; payment holds just the amount
 	paidOut  bool
 }
 
-// paymentParser turns the current row of a table of transactions into a parsedRow. Its readers
-// interpret the cells, and the parser decides the payment's kind, direction and sides.
+// paymentParser converts the current transaction row to a parsedRow. It delegates cell parsing to
+// its readers, and determines the payment's kind, direction, payer and payee.
 type paymentParser struct {
 	row      *cursor
 	layout   *layout
@@ -33,11 +33,12 @@ type paymentParser struct {
 	amounts amountReader
 	times   timeReader
 
-	signs  [2]struct{ positive, negative bool } // seen in this file on credits, and on debits
+	signs  [2]struct{ positive, negative bool } // signs seen in this file on credits [0] and debits [1]
 	parsed parsedRow
 }
 
-// parse interprets the current row, and sets p.parsed. Forks run it too: see [cursor.abortFork].
+// parse parses the current row into p.parsed. Forked parsers also run it concurrently, so it must
+// call [cursor.abortFork] before changing shared state.
 func (p *paymentParser) parse() {
 	p.amounts.written = total{}
 	p.parsed = parsedRow{identity: p.hasher.identify(p.row)}
@@ -83,8 +84,9 @@ func (p *paymentParser) namesTwoAccounts() bool {
 	return false
 }
 
-// statementSides sets the accounts of a row of a statement. Cash has one account, whatever the row
-// says of the other side, and the row's direction tells whether it is paid in or out.
+// statementSides sets pay's accounts from a statement row and reports whether it is a cash
+// withdrawal. For cash, any counterparty is ignored, and the row's direction distinguishes deposits
+// from withdrawals.
 func (p *paymentParser) statementSides(pay *payment) (paidOut bool) {
 	k := &p.kinds.list[pay.kind]
 	debit := pay.flags&debited != 0
@@ -105,10 +107,11 @@ func (p *paymentParser) statementSides(pay *payment) (paidOut bool) {
 	return debit && (k.cashIn || k.cashOut)
 }
 
-// paymentSides sets the accounts of a row that names payer and payee.
+// paymentSides sets pay's accounts from the payer and payee columns, and reports whether the row is
+// a cash withdrawal.
 func (p *paymentParser) paymentSides(pay *payment) (paidOut bool) {
 	k := &p.kinds.list[pay.kind]
-	paidOut = k.cashOut && !(k.cashIn && p.row.blank(columns.Source)) // a kind may be listed for both
+	paidOut = k.cashOut && !(k.cashIn && p.row.blank(columns.Source)) // a kind may be in both cash.in and cash.out
 	if !p.row.blank(columns.Source) || (k.cashIn && p.layout.CashFromSource && p.row.text(columns.SourceBank) != "") {
 		pay.source = p.parties.account(columns.Source, columns.SourceBank)
 	}

@@ -9,20 +9,19 @@ import (
 	"riskprop/party/parallel"
 )
 
-// periodSums are the payments in the form in which they are written.
+// periodSums holds the aggregated payments, ready for output.
 type periodSums struct {
 	calendar calendar
-	daily    bool      // payments keep their day; otherwise the field day holds their period
-	gap      cell.Span // see journal.longestGap
+	daily    bool      // aggregate by day; if false, payment.day holds a period number
+	gap      cell.Span // longest gap between payments, if over a year
 
 	payments []payment
-	margin   []payment // between banks, from the days around a period; the field day holds that period
-	adjacent []payment // see separateAdjacent
+	margin   []payment // interbank payments dated near a period; payment.day holds that period's number
+	adjacent []payment // interbank payments dated just outside the window
 }
 
-// assign drops the payments that are in no period, and adds up the others and the withdrawals by
-// period, or by day if daily is set. It copies the payments between banks into the margins of
-// nearby periods.
+// assign aggregates payments and withdrawals by period, or by day if s.daily is set, dropping any
+// outside the window. It also copies interbank payments into the margins of nearby periods.
 func (s *periodSums) assign(withdrawals []payment, bankAt []uint32) {
 	c := s.calendar
 	kept := s.payments[len(s.adjacent):][:0]
@@ -58,7 +57,7 @@ func (s *periodSums) assign(withdrawals []payment, bankAt []uint32) {
 	}
 }
 
-// trimMargin removes the entries of the margin whose period itself has a payment of the same
+// trimMargin removes each margin entry whose period already contains a payment with the same
 // accounts and kind.
 func (s *periodSums) trimMargin() {
 	repeated := make([]atomic.Bool, len(s.margin))
@@ -77,9 +76,9 @@ func (s *periodSums) trimMargin() {
 	s.margin = slices.DeleteFunc(s.margin, func(p payment) bool { return p.amount == 0 })
 }
 
-// separateAdjacent moves the payments between banks that are in a margin but in no period to the
-// front of the list, as s.adjacent. Another bank's request may list them. The margin cannot answer
-// it, since the margin has no dates and is trimmed.
+// separateAdjacent moves interbank payments dated outside the window but within its margin to the
+// front of s.payments, and sets s.adjacent to that prefix. They are needed to answer other banks'
+// requests, since s.margin has no dates and is trimmed.
 func (s *periodSums) separateAdjacent(bankAt []uint32, standIn map[uint32]bool) {
 	c := s.calendar
 	for i, p := range s.payments {
@@ -95,7 +94,7 @@ func (s *periodSums) separateAdjacent(bankAt []uint32, standIn map[uint32]bool) 
 	}
 }
 
-// periodOf returns the period of a payment, after assign.
+// periodOf returns the period of p. It is valid only after assign.
 func (s *periodSums) periodOf(p payment) int {
 	if s.daily {
 		return s.calendar.period(p.day)

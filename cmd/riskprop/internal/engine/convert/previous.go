@@ -21,7 +21,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Alarm is a large change from last month.
+// Alarm describes a suspicious result of comparing an export with last month's, usually a large
+// change.
 type Alarm struct {
 	Figure   string  `json:"figure"`
 	Previous float64 `json:"previous"`
@@ -29,9 +30,9 @@ type Alarm struct {
 	Message  string  `json:"message"`
 }
 
-// reconcile returns the record of a bank, compared with last month's if previous names a folder. If
-// the bank codes come from an invitation, a member without a code has left the consortium, and its
-// missing payments raise no alarm.
+// reconcile computes bank's Record and compares it with last month's in the folder previous, if
+// given. If invited is set, the bank codes come from an invitation, so a bank without a code has
+// left the consortium and its missing payments raise no alarm.
 func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record, error) {
 	if previous == "" {
 		return n.measure(bank, newIndex()), nil
@@ -83,13 +84,14 @@ func readPrevious(dir string) (*Record, *index, error) {
 	return r, known, nil
 }
 
-// The factors by which a figure may change.
+// Factors by which a figure may change between months without raising an alarm.
 const (
-	volumeFactor = 1.3 // rows a day, and known accounts
-	shareFactor  = 2   // all others
+	volumeFactor = 1.3 // for rows per day and the share of known accounts
+	shareFactor  = 2   // for all other figures
 )
 
-// differ reports whether two figures are further apart than a factor and three standard errors.
+// differ reports whether the larger of a and b, reduced by three standard errors, exceeds factor
+// times the smaller.
 func differ(a, b Figure, factor float64) bool {
 	if a.Value < b.Value {
 		a, b = b, a
@@ -102,7 +104,7 @@ func (r *Record) raise(name string, was, is float64, what, cause string) {
 	r.Alarms = append(r.Alarms, Alarm{name, was, is, text})
 }
 
-// compare sets the alarms of a record.
+// compare sets r.Alarms by comparing r with last month's record, before.
 func (r *Record) compare(before *Record) {
 	r.Alarms = []Alarm{}
 	check := func(name string, factor float64, what, cause string) {
@@ -116,13 +118,15 @@ func (r *Record) compare(before *Record) {
 	}
 	if !isTrend(before.Daily, r.Daily) {
 		check(rowsPerDay, volumeFactor, "rows kept a day", r.causeOfRows(before))
-		// Months differ by three days, holidays come in pairs, and few rows leave days empty by
-		// chance.
+		// Tolerate some empty days: month lengths differ by up to three days, holidays can last
+		// two, and small exports have empty days by chance.
 		days := float64(max(len(r.Daily), len(before.Daily)-3))
 		was, is := before.covered(), r.covered()
 		if days-is > 1.5*(float64(len(before.Daily))-was)+2+days*days/max(days, floats.Sum(before.Daily)) {
 			cause := "the export lacks a file, sheet or partition, or is of another month, or day and month are swapped"
-			if is >= was { // not always, since an acceptance holds only for the same words
+			// Extend the message only in this case, since rewording an alarm invalidates its
+			// earlier acceptance.
+			if is >= was {
 				cause += fmt.Sprintf(" (this month has %d days, and last month had %d)", len(r.Daily), len(before.Daily))
 			}
 			r.raise("days", was, is, "days covered", cause)
@@ -147,7 +151,7 @@ func (r *Record) compare(before *Record) {
 	}
 }
 
-// short writes a figure with three digits, or as a whole number.
+// formatFigure formats x with three significant digits, or as an integer if it is at least 100.
 func short(x float64) string {
 	if x >= 100 {
 		return fmt.Sprintf("%.0f", x)
@@ -161,8 +165,9 @@ func (r *Record) covered() float64 {
 	return float64(floats.Count(func(rows float64) bool { return rows > least }, r.Daily))
 }
 
-// isTrend reports whether the rows a day have changed gradually from one month to the next. A fault
-// makes a step: then two adjacent weeks differ by about as much as the months do.
+// isTrend reports whether the daily row counts changed gradually between two months. A faulty
+// export instead causes a sudden jump, where two adjacent weeks differ about as much as the months
+// do.
 func isTrend(before, now []float64) bool {
 	const week = 7
 	change := stat.Mean(now, nil) - stat.Mean(before, nil)
@@ -178,7 +183,8 @@ func isTrend(before, now []float64) bool {
 	return true
 }
 
-// causeOfRows tells where the rows have gone or come from, by the total that has changed most.
+// causeOfRows returns the likely cause of a change in the row count, based on which total changed
+// most.
 func (r *Record) causeOfRows(before *Record) (cause string) {
 	largest := -1.0
 	for fate, text := range []string{

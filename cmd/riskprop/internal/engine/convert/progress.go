@@ -1,9 +1,10 @@
 package convert
 
-// readingShare is the percentage of a typical run that goes into reading.
+// readingShare is the percentage of a typical conversion spent reading input.
 const readingShare = 70
 
-// progress shows a step that takes the run from one percentage to another.
+// progress reports the progress of one step, scaled to the range [from, to] of the overall
+// percentage.
 type progress struct {
 	show     func(activity string, percent int)
 	activity string
@@ -15,7 +16,7 @@ func (p progress) part(activity string, i, parts int) progress {
 	return progress{p.show, activity, p.percent(i, parts), p.percent(i+1, parts)}
 }
 
-// report shows how much of the step is done. all is 0 if that is unknown.
+// report displays the step's progress as the fraction done/all. all is 0 if the total is unknown.
 func (p progress) report(done, all int) { p.show(p.activity, p.percent(done, all)) }
 
 func (p progress) percent(done, all int) int {

@@ -14,8 +14,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// read adds the rows of a file to the network. What is wrong with the file goes to problems; the
-// error says that the run was stopped, or that the file could not be closed.
+// read adds the rows of the file at path to n, recording input errors in problems. It returns an
+// error only if ctx is cancelled or closing the file fails.
 func (n *network) read(ctx context.Context, job Job, path string, problems *ledger.Problems, step progress) error {
 	row, err := n.layouts.open(path, n.mapping.Sources != nil)
 	if err != nil {
@@ -42,10 +42,11 @@ func (n *network) read(ctx context.Context, job Job, path string, problems *ledg
 	return errors.Join(err, row.Close())
 }
 
-// checkTable refuses a table whose accounts have no bank, or that does not fit the preset.
+// checkTable returns an error if the bank of a table's accounts cannot be determined, or the table
+// does not match the preset.
 func checkTable(row *cursor, banks *bankTable, log Logger) error {
 	l := row.layout
-	bankless := !row.has(columns.SourceBank) && banks.dealt == 0 // ListBank is the same column
+	bankless := !row.has(columns.SourceBank) && banks.dealt == 0 // also covers ListBank, which equals SourceBank
 	if banks.own == "" && (bankless || l.Transactions.Account != "") {
 		remedy := "run prepare separately for each bank, with --bank"
 		if bankless && row.IsList && l.preset == "" {
@@ -127,8 +128,8 @@ func (n *network) newAmountReader(row *cursor) amountReader {
 		rates: make(map[denomination]config.Rate)}
 }
 
-// scanner passes over the rows of a table and shows the progress, until the table ends, the run is
-// stopped, or there are too many problems.
+// scanner iterates over a table's rows and reports progress. It stops early on cancellation or
+// after too many problems.
 type scanner struct {
 	row  *cursor
 	log  Logger
@@ -146,7 +147,8 @@ func (s *scanner) scanList(ctx context.Context, list *listReader) error {
 	return context.Cause(ctx)
 }
 
-// scanPayments books the drafts of the forks, and has the main parser read the lines between them.
+// scanPayments books the table's rows in order. Forked parsers parse ahead concurrently, and the
+// main parser p handles the rows that they cannot.
 func (s *scanner) scanPayments(ctx context.Context, p *paymentParser, b *booker, serial bool) error {
 	add := func() {
 		p.parse()
@@ -171,7 +173,8 @@ func (s *scanner) scanPayments(ctx context.Context, p *paymentParser, b *booker,
 	return context.Cause(ctx)
 }
 
-// maxProblems ends the reading, so that a wrong mapping of a large table is refused quickly.
+// maxProblems is the number of problems at which reading stops, so that a wrong mapping fails
+// quickly on a large table.
 const maxProblems = 10_000
 
 // proceed counts the next row, and reports whether to read it.
@@ -190,7 +193,7 @@ func (s *scanner) proceed(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// warnOfNotes passes on what the table's reader has noticed, such as a skipped line of totals.
+// warnOfNotes logs the table reader's warnings, such as for a skipped totals line.
 func (s *scanner) warnOfNotes() {
 	for _, note := range s.row.Notes() {
 		s.log.Warn("%s", note)

@@ -9,37 +9,37 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Bounds of the memory for finding repeated rows.
+// Limits on the memory used to detect repeated rows.
 const (
 	maxHashes  = 1 << 20
 	maxPending = 1 << 17
 )
 
-// repeats finds rows that have been there before. Beyond maxHashes distinct rows it checks a
-// sample, which still reveals a day or a file that was exported twice. Rows wait in shards that fit
-// into a CPU cache, and are checked concurrently.
+// repeats detects identical rows. Beyond maxHashes distinct rows it checks only a sample, which
+// still reveals a day or file exported twice. Rows are queued in shards that fit in a CPU cache and
+// are checked concurrently.
 type repeats struct {
 	seed    maphash.Seed
 	shards  [256]repeatShard
-	pending int    // rows in all shards
-	mask    uint64 // the bits that are 0 in the hashes of the sample
-	partial bool   // rows have only the mapped columns
+	pending int    // number of unchecked rows across all shards
+	mask    uint64 // a row is sampled if hash&mask == 0
+	partial bool   // some rows were hashed without their unused columns
 	lines   lineCount
 }
 
 type repeatShard struct {
 	seen    []uint64
 	pending []hashedRow
-	count   int // of repeated rows
-	first   int // the line of the first
+	count   int // number of repeated rows
+	first   int // line number of the first repeated row
 }
 
 type hashedRow struct {
 	hash uint64
-	line int // see lineCount
+	line int // line number across all files
 }
 
-// add adds the current row of a table.
+// add queues the current row for checking if it is in the sample.
 func (r *repeats) add(row *cursor, id identity) {
 	if id.hash&r.mask != 0 {
 		return
@@ -70,7 +70,7 @@ func (s *repeatShard) check(mask uint64) {
 		return
 	}
 	seen := slices.DeleteFunc(s.seen, func(hash uint64) bool { return hash&mask != 0 })
-	// An open-addressing table of positions in seen, from 1.
+	// slots is an open-addressing hash table of 1-based indices into seen.
 	slots := make([]uint32, 2<<bits.Len(uint(len(seen)+len(s.pending))))
 	find := func(hash uint64) *uint32 {
 		for i := hash >> 32; ; i++ {
@@ -97,7 +97,7 @@ func (s *repeatShard) check(mask uint64) {
 	s.pending = s.pending[:0]
 }
 
-// finish returns the repeated rows, and frees the memory.
+// finish returns the tally of repeated rows and frees the shards.
 func (r *repeats) finish() (twice tally) {
 	r.check()
 	first := math.MaxInt

@@ -2,52 +2,53 @@ package convert
 
 import "math/big"
 
-// Result says what a conversion read, left out and wrote.
+// Result summarizes a conversion's input and output.
 type Result struct {
-	Read, Kept        int    // rows of transactions
-	FirstDay, LastDay string // of the rows that count: a date, "day 3" or "period 3"
-	HasDays           bool   // the tables have days, not just periods
-	Periods           int    // from period 0 to that of the last payment
-	Accounts, Banks   int    // including those without a folder
-	Dealt             bool   // accounts were divided among made-up banks
+	Read, Kept        int    // number of transaction rows read and kept
+	FirstDay, LastDay string // range of the included rows, each formatted as a date, "day 3" or "period 3"
+	HasDays           bool   // the input specifies days, not just period numbers
+	Periods           int    // number of periods, from period 0 through the last payment
+	Accounts, Banks   int    // total counts, including banks with no output folder
+	Dealt             bool   // accounts were distributed among synthetic banks
 	Scored            bool   // some account in the folders has an initial score above 0
-	Currency          string // of the written amounts; empty: unknown
+	Currency          string // output currency, or empty if unknown
 
 	LeftOut       LeftOut
-	Reversals     int     // rows that take back a payment
-	Mirrored      float64 // money that is in the statements of both payer and payee
+	Reversals     int     // number of reversal rows
+	Mirrored      float64 // total amount found in both the payer's and the payee's statement
 	ExportedTwice bool    // files overlap, and at least a quarter of the rows are repeats
 	Notes         []Note
 
-	Totals         []Total  // all rows, and then by what became of them
-	ControlSum     *big.Rat // of the amounts as the tables have them: signed and not converted
-	Sources        []Source // nil if the mapping has none
+	Totals         []Total  // grand total, followed by one total per row outcome
+	ControlSum     *big.Rat // sum of the signed input amounts, before currency conversion
+	Sources        []Source // per-source totals; nil if the mapping defines no sources
 	SourceWarnings []string
 
-	Folders []Folder // at least one
+	Folders []Folder // output folders; never empty
 }
 
-// LeftOut counts the rows that change no score, by reason.
+// LeftOut counts the rows excluded from scoring, by reason. OtherBanks counts aggregated payments
+// rather than rows.
 type LeftOut struct {
-	Filtered    int // by only and skip
-	Repeated    int // with the id of an earlier row
-	Early, Late int // before time.start, and after time.end
+	Filtered    int // rows excluded by the "only" and "skip" filters
+	Repeated    int // rows that repeat an earlier transaction id
+	Early, Late int // rows before time.start and after time.end, respectively
 
 	ToItself, ZeroAmount, CashOut, NoDestination, OtherBanks int
 }
 
-// Total is a number of rows with their money.
+// Total is a row count and the sum of those rows' amounts.
 type Total struct {
 	Name  string
 	Rows  int
 	Money *big.Rat
 }
 
-// Source is what a source of the mapping delivered.
+// Source summarizes the input from one source system in the mapping.
 type Source struct {
 	Total
 	Files    int
-	InPeriod bool // a row passes the filters, and is from time.start to time.end
+	InPeriod bool // at least one row passes the filters and lies between time.start and time.end
 }
 
 // Folder describes the folder that was written for a bank.
@@ -57,7 +58,7 @@ type Folder struct {
 	Record                 *Record
 }
 
-// result summarises a conversion that wrote the folders of some banks.
+// result builds the Result after the folders have been written.
 func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *Result {
 	j := n.journal
 	fates := &j.totals.fates

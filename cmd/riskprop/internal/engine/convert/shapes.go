@@ -9,7 +9,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// watch makes a cursor read the unmapped fields that may show a shape or a status.
+// watch makes row also decode unmapped fields that may reveal a payment's status or a shape (a
+// table structure that mappings cannot describe).
 func (n *network) watch(row *cursor) {
 	if row.IsList {
 		row.Decode(row.watchCodes(columns.ListID)...)
@@ -30,7 +31,7 @@ func (n *network) watch(row *cursor) {
 	row.used = slices.Concat(row.used, fields)
 }
 
-// watchCodes finds and returns the fields with the branch codes of some columns of accounts.
+// watchCodes records and returns the fields that hold branch codes for the given account columns.
 func (c *cursor) watchCodes(accounts ...int) (fields []int) {
 	for _, column := range accounts {
 		c.codes[column] = sniff.CodeFields(c.Header, c.Binding, column)
@@ -41,8 +42,8 @@ func (c *cursor) watchCodes(accounts ...int) (fields []int) {
 	return fields
 }
 
-// examine shows the current row to the detector of shapes. That includes a row with a problem,
-// since a shape may be its cause.
+// examine passes the current row to the shape detector. Invalid rows are included, since an
+// unsupported table shape may have caused the error.
 func (b *booker) examine(r *parsedRow) {
 	row := sniff.Row{Cells: b.row.Row, File: b.row.Name, Line: b.row.Line, Filtered: r.filtered}
 	k := &b.kinds.list[r.kind]
@@ -58,7 +59,8 @@ func (b *booker) examine(r *parsedRow) {
 	b.row.shapes.Add(&row)
 }
 
-// reportShapes warns of the shapes that the tables seem to have, and keeps a caveat for each.
+// reportShapes logs a warning and adds a caveat for each detected table shape that the mapping does
+// not dismiss.
 func (n *network) reportShapes(log Logger) {
 	var found []sniff.Finding
 	if n.branches.found.Rows > 0 && !n.branches.misattributed {
@@ -66,7 +68,7 @@ func (n *network) reportShapes(log Logger) {
 	}
 	for _, l := range n.layouts {
 		found = append(found, l.shapes.Findings()...)
-		l.shapes = sniff.Detectors{} // frees its memory
+		l.shapes = sniff.Detectors{} // release the detectors' memory
 	}
 	for _, f := range found {
 		if slices.Contains(n.mapping.Dismiss, string(f.Shape)) {

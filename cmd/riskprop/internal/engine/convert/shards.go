@@ -2,8 +2,8 @@ package convert
 
 import "riskprop/party/parallel"
 
-// shards finds rows by a hash, in about 22 bytes a row. It has many open-addressing tables, so that
-// they can grow concurrently, and only a few are in memory twice.
+// shards indexes rows by hash, using about 22 bytes per row. It is split into open-addressing
+// tables so that they can grow concurrently, with only a few being copied at a time.
 type shards [256]shard
 
 type shard struct {
@@ -11,11 +11,11 @@ type shard struct {
 	used  int
 }
 
-// home returns where the search for a key begins. That is the same for all legs of an id, so
-// looking for another costs no cache miss.
+// home returns the first slot to probe for key. It is the same for all rows with one transaction
+// id, so finding related rows causes no extra cache miss.
 func (s *shard) home(key uint64) int { return int((key >> 32) * uint64(len(s.slots)) >> 32) }
 
-// touch loads the first slots of a search into the CPU cache.
+// touch prefetches the first slots to be probed for key into the CPU cache.
 func (s *shard) touch(key uint64) uint32 {
 	if len(s.slots) == 0 {
 		return 0
@@ -24,7 +24,7 @@ func (s *shard) touch(key uint64) uint32 {
 	return s.slots[at].line + s.slots[min(at+4, len(s.slots)-1)].line
 }
 
-// find returns the slot with a key, or the free one where it belongs.
+// find returns the slot holding key, or the free slot where key belongs.
 func (s *shard) find(key uint64) *version {
 	for i := s.home(key); ; i++ {
 		if i == len(s.slots) {
@@ -36,8 +36,8 @@ func (s *shard) find(key uint64) *version {
 	}
 }
 
-// add stores a version in a shard, unless there is one with its key. It returns the one that is
-// stored.
+// add returns the existing version with v's key in shard, if any. Otherwise it stores and returns
+// v.
 func (x *shards) add(shard uint8, v version) version {
 	s := &x[shard]
 	if s.used >= len(s.slots)/5*4 {

@@ -18,22 +18,22 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// layout is one form of table, with what has been read in that form.
+// layout describes one table format and holds the state accumulated while reading such tables.
 type layout struct {
 	config.Source
 	preset string // the name of the mapping, if it is built in
 	clock  cell.Clock
 	kindOf map[string]uint16
-	sides  [2]int // rows of statements: credits and debits
+	sides  [2]int // number of statement rows that are credits [0] and debits [1]
 	used   bool
-	system int             // the index of the first layout with the same name; these share transaction ids
-	shapes sniff.Detectors // of all layouts with its name, if it is the first
+	system int             // index of the first layout with this name; layouts with one name share transaction ids
+	shapes sniff.Detectors // shape detectors; layouts with one name all use the first layout's
 }
 
-// layouts are those of one mapping.
+// layouts lists the table formats that a mapping defines.
 type layouts []*layout
 
-// layoutsIn returns the layouts of a mapping. The one at its top also reads the tables of accounts.
+// layoutsIn returns the layouts defined by m. The top-level layout is also used for account tables.
 func layoutsIn(m *config.Map, presetName string) (all layouts) {
 	sources := slices.Clone(m.Sources)
 	if m.Transactions != (config.TransactionColumns{}) || m.Accounts.ID != "" {
@@ -52,12 +52,12 @@ func layoutsIn(m *config.Map, presetName string) (all layouts) {
 	return all
 }
 
-// oneSided reports whether the rows name no other party, like those of cash and cards.
+// oneSided reports whether l has no counterparty or payer column, as in cash and card exports.
 func (l *layout) oneSided() bool {
 	return l.Transactions.Counterparty == "" && l.Transactions.Source == ""
 }
 
-// hasColumn reports whether any layout names a column of transactions.
+// hasColumn reports whether any layout maps the given transaction column.
 func (all layouts) hasColumn(column int) bool {
 	return slices.ContainsFunc(all, func(l *layout) bool {
 		names, _ := columns.Names(&l.Map)
@@ -65,8 +65,8 @@ func (all layouts) hasColumn(column int) bool {
 	})
 }
 
-// open opens a file in this layout. If the file is readable but does not fit, it returns the closed
-// cursor with the error, so that the caller can show the header.
+// open opens file using l. If the file is readable but does not match l, it returns the closed
+// cursor along with the error, so that the caller can show the header.
 func (l *layout) open(file string) (*cursor, error) {
 	opened, err := tables.Open(file, columns.TableOptions(&l.Map))
 	if err != nil {
@@ -87,7 +87,7 @@ func (l *layout) open(file string) (*cursor, error) {
 	return c, nil
 }
 
-// open opens a file in the layout that fits it.
+// open opens file using the matching layout.
 func (all layouts) open(file string, hasSources bool) (c *cursor, err error) {
 	l := all[0]
 	if hasSources {
@@ -103,7 +103,7 @@ func (all layouts) open(file string, hasSources bool) (c *cursor, err error) {
 	return c, err
 }
 
-// best returns the one layout that fits the header and the path of a file most specifically.
+// best returns the layout that most specifically matches file's header and path. A tie is an error.
 func (all layouts) best(file string) (*layout, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s: a mapping with sources cannot read a pipe: save the table as a file", file)
@@ -155,8 +155,7 @@ func (all layouts) best(file string) (*layout, error) {
 	return best, nil
 }
 
-// explain adds the place, the header and a remedy to the error of a table that does not fit its
-// layout.
+// explain wraps a layout mismatch error with the location, the table's header and a suggested fix.
 func (c *cursor) explain(err error) error {
 	hint := "; draft a mapping with riskprop prepare --suggest FILE (additional layouts go under sources)"
 	bankless, _ := columns.Names(&c.layout.Map)
