@@ -9,14 +9,14 @@ import (
 	"riskprop/party/ledger"
 )
 
-// sourceTotal is what was read in all layouts of a source.
+// sourceTotal sums the rows read from one source, across all its layouts.
 type sourceTotal struct {
 	total
 	files    int
-	inPeriod flow // the rows that pass the filters, before netting
+	inPeriod flow // rows in the period that pass the filters, before netting
 }
 
-// SourceRecord is the part of a record about one source.
+// SourceRecord holds one source's totals in a [Record].
 type SourceRecord struct {
 	Files       int         `json:"files"`
 	Rows        int         `json:"rows"`
@@ -25,7 +25,7 @@ type SourceRecord struct {
 	MoneyPerRow Figure      `json:"money_per_row"`
 }
 
-// startFile assigns the following rows to a source.
+// startFile counts a new file and attributes subsequent rows to the named source.
 func (t *totals) startFile(name string) {
 	if t.sources == nil {
 		t.sources = make(map[string]*sourceTotal)
@@ -50,13 +50,13 @@ func (t *totals) bySource(days int) map[string]SourceRecord {
 	return records
 }
 
-// sourceFactor is the factor by which the rows a day of one source may change.
+// sourceFactor is the factor by which a source's rows per day may change without an alarm.
 const sourceFactor = 1.5
 
-// compareSources raises an alarm for each source that has vanished or changed sharply. A new name
-// with about the same rows and money is the same source.
+// compareSources raises an alarm for each source that has vanished or changed sharply. A vanished
+// source is treated as renamed if a new one has similar row counts and amounts.
 func (r *Record) compareSources(before *Record) {
-	if len(before.Sources) == 1 && len(r.Sources) <= 1 { // the figures of the whole cover it
+	if len(before.Sources) == 1 && len(r.Sources) <= 1 { // the overall comparison covers a single source
 		return
 	}
 	added := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Sources)),
@@ -85,7 +85,8 @@ func (r *Record) compareSources(before *Record) {
 	}
 }
 
-// delivered returns the totals of the sources by name, including declared sources without a file.
+// sourceList returns each source's totals, sorted by name, including declared sources without
+// files.
 func (t *totals) delivered(declared []config.Source) (list []Source) {
 	all := make(map[string]*sourceTotal)
 	for _, s := range declared {

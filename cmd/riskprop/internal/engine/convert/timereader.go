@@ -13,9 +13,9 @@ import (
 type timeReader struct {
 	row       *cursor
 	findings  *findings
-	clock     *cell.Clock // that of the layout; a fork has its own
-	fileDay   cell.Day    // of all rows, if the table has no column of times
-	dateForms *[2]tally   // the file's dates in the mapping's layout, and those in ISO form
+	clock     *cell.Clock // the layout's clock; a forked reader has its own
+	fileDay   cell.Day    // day used for all rows if the table has no time column
+	dateForms *[2]tally   // counts the file's dates: [0] in the mapping's layout, [1] in ISO form
 }
 
 func (r *timeReader) day() cell.Day {
@@ -44,7 +44,7 @@ func (r *timeReader) day() cell.Day {
 	return d
 }
 
-// read returns the day of the current row, or an error with its column.
+// read returns the day of the current row. On error, column identifies the invalid column.
 func (r *timeReader) read() (d cell.Day, column int, err error) {
 	r.clock.SetTyped(r.row.Kind(r.row.Fields[columns.Time]) >= tabular.Date)
 	d, err = r.clock.Read(r.row.text(columns.Time))

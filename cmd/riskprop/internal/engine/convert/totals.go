@@ -11,10 +11,10 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// total is a number of rows with their money, which may exceed 64 bits.
+// total is a row count and a sum of amounts, which may exceed 64 bits.
 type total struct {
 	rows int
-	high int64 // the money has 128 bits, in two's complement
+	high int64 // upper half of the 128-bit two's-complement sum
 	low  uint64
 }
 
@@ -30,40 +30,40 @@ func (t *total) subtract(other total) {
 	*t = total{t.rows - other.rows, t.high - other.high - int64(borrow), low}
 }
 
-// amount returns the money in the currency of the result.
+// amount returns the sum in the output currency.
 func (t *total) amount() *big.Rat {
 	sum := new(big.Int).Lsh(big.NewInt(t.high), 64)
 	sum.Add(sum, new(big.Int).SetUint64(t.low))
 	return new(big.Rat).SetFrac(sum, big.NewInt(int64(unit)))
 }
 
-// What becomes of a row of transactions. The total of fateRead is the sum of the others.
+// Possible outcomes of a transaction row. The total for outcomeRead is the sum of the others.
 const (
 	fateRead     = iota
-	fateKept     // counts in the scores
-	fateNetted   // a reversal, what it takes back, or the second statement's copy of a payment
-	fateFiltered // by only and skip
-	fateOutside  // of the period
-	fateUnused   // can change no score, like cash that is paid out
+	fateKept     // contributes to the scores
+	fateNetted   // a reversal, a reversed payment, or a second statement's copy of a payment
+	fateFiltered // excluded by the "only" or "skip" filter
+	fateOutside  // dated outside the period
+	fateUnused   // cannot affect any score, such as a cash withdrawal
 	fateRepeated // an earlier row has the same id
 )
 
 var fateNames = [...]string{"read", "kept", "netted", "filtered", "outside", "unused", "repeated"}
 
-// totals account for the rows of transactions.
+// totals sums the transaction rows by outcome and by source.
 type totals struct {
 	fates [len(fateNames)]total
-	// control sums the amounts as they are written: signed and not converted. Its rows are the
-	// amounts that had to be rounded.
+	// control sums the amounts as exported: signed and without currency conversion. control.rows
+	// counts the amounts that had to be rounded.
 	control total
 
 	sources map[string]*sourceTotal
-	source  *sourceTotal // of the current file
+	source  *sourceTotal // totals for the current file's source
 }
 
 // addWritten adds an amount to a control sum.
 func (t *total) addWritten(number tabular.Number) {
-	m, _ := toMoney(number, config.OneRate) // 0 if it is too large, and then the sums differ
+	m, _ := toMoney(number, config.OneRate) // 0 on overflow, which shows up as a control sum mismatch
 	signed, rounded := int64(m), 0
 	if number.Negative {
 		signed = -signed
@@ -74,20 +74,20 @@ func (t *total) addWritten(number tabular.Number) {
 	t.add(rounded, signed)
 }
 
-// addRow accounts for a row that was read, under its fate.
+// addRow records one row with amount m under outcome.
 func (t *totals) addRow(fate int, m money) {
 	t.fates[fateRead].add(1, int64(m))
 	t.fates[fate].add(1, int64(m))
 	t.source.add(1, int64(m))
 }
 
-// move accounts for a part of the payments that is no longer kept.
+// move transfers a row count and an amount from outcomeKept to outcome.
 func (t *totals) move(fate int, rows uint32, m money) {
 	t.fates[fateKept].add(-int(rows), -int64(m))
 	t.fates[fate].add(int(rows), int64(m))
 }
 
-// check compares what was read with the control totals, either of which may be nil.
+// check compares the totals with the expected row count and sum. A nil argument is not checked.
 func (t *totals) check(rows, sum *big.Rat) error {
 	if read := t.fates[fateRead].rows; rows != nil && rows.RatString() != strconv.Itoa(read) {
 		return fmt.Errorf("--control-rows is %s, but the tables have %d: look for a missing, "+
@@ -98,7 +98,7 @@ func (t *totals) check(rows, sum *big.Rat) error {
 	}
 	read := t.control.amount()
 	difference := new(big.Rat).Sub(sum, read)
-	tolerance := big.NewRat(100+int64(t.control.rows), 2*int64(unit)) // half a cent, and the rounding
+	tolerance := big.NewRat(100+int64(t.control.rows), 2*int64(unit)) // half a cent plus rounding error
 	if difference.Abs(difference).Cmp(tolerance) > 0 {
 		return fmt.Errorf("--control-sum is %s, but the amounts add up to %s: look for missing rows, "+
 			"and check the amount column, its signs and its decimal mark; nothing was written",
@@ -107,8 +107,8 @@ func (t *totals) check(rows, sum *big.Rat) error {
 	return nil
 }
 
-// names returns the names of the fates to show. It omits "repeated" if there are no such rows:
-// release 0.3.0 lacked that fate, and its totals must still compare as equal.
+// names returns the outcome names to report. It omits "repeated" if there are no such rows, so that
+// totals still compare equal to those of release 0.3.0, which lacks that outcome.
 func (t *totals) names() []string {
 	if t.fates[fateRepeated].rows == 0 {
 		return fateNames[:fateRepeated]
@@ -116,33 +116,34 @@ func (t *totals) names() []string {
 	return fateNames[:]
 }
 
-// Record is the file of totals in a bank's folder. Next month's export is compared with it.
+// Record is the content of the totals file in a bank's folder. Next month's export is compared with
+// it.
 type Record struct {
 	Version    int                    `json:"version"`
-	Rows       map[string]int         `json:"rows"`  // by fate
-	Money      map[string]json.Number `json:"money"` // by fate
+	Rows       map[string]int         `json:"rows"`  // row count by outcome
+	Money      map[string]json.Number `json:"money"` // total amount by outcome
 	Currency   string                 `json:"currency,omitempty"`
 	ControlSum json.Number            `json:"control_sum"`
-	Daily      []float64              `json:"daily"` // rows kept; one entry if the days are unknown
+	Daily      []float64              `json:"daily"` // rows kept per day; one entry if days are unknown
 	Figures    map[string]Figure      `json:"figures"`
 	Alarms     []Alarm                `json:"alarms"` // nil without --previous
 
-	Sources map[string]SourceRecord `json:"sources,omitempty"` // if the mapping has any
+	Sources map[string]SourceRecord `json:"sources,omitempty"` // set if the mapping declares sources
 	Caveats []Caveat                `json:"caveats,omitempty"`
 	Written Written                 `json:"written"`
 }
 
-// Written describes a bank's transactions file, so that its readers notice a truncation.
+// Written summarizes a bank's transactions file so that readers can detect truncation.
 type Written struct {
 	Bytes int64       `json:"bytes"`
-	Money json.Number `json:"money"` // without withdrawals
+	Money json.Number `json:"money"` // total amount, excluding withdrawals
 }
 
 // Caveat is a suspected problem of the export that would affect the result. The investigators'
 // report shows it at the top.
 type Caveat struct {
 	Kind    string `json:"kind"`
-	Message string `json:"message"` // names no account
+	Message string `json:"message"` // contains no account ids
 }
 
 func (t *totals) record() *Record {

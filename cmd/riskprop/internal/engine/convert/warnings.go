@@ -28,7 +28,8 @@ func (out *notes) warn(format string, args ...any) {
 	*out = append(*out, Note{Text: fmt.Sprintf(format, args...), Warning: true})
 }
 
-// review returns the notes about a conversion that wrote the folders of some banks.
+// review returns the notes and warnings for a finished conversion. banks lists the banks whose
+// folders were written.
 func (n *network) review(banks []uint32, sums *periodSums) []Note {
 	out := new(notes)
 	out.reportPayerless(n.kinds)
@@ -63,7 +64,7 @@ func (n *network) review(banks []uint32, sums *periodSums) []Note {
 	return *out
 }
 
-// reportPayerless says what became of money without a payer.
+// reportPayerless reports whether rows without a payer were treated as income or as cash.
 func (out *notes) reportPayerless(kinds *kindTable) {
 	var income, cash, unlisted []string
 	rows := 0
@@ -94,7 +95,7 @@ func (out *notes) reportPayerless(kinds *kindTable) {
 	}
 }
 
-// warnOfDropped counts the rows from which a cash rule removed one of two accounts.
+// warnOfDropped warns about rows whose payer or payee was dropped by a cash rule.
 func (out *notes) warnOfDropped(f *findings, preset string) {
 	for _, w := range []struct {
 		tally
@@ -114,8 +115,9 @@ func (out *notes) warnOfDropped(f *findings, preset string) {
 	}
 }
 
-// reportMargin says if a bank's export does not cover the margin. A weekend without bookings may
-// shorten it, so only a side that is missing altogether deserves a warning.
+// reportMargin adds a note if the export does not cover the margin (the days around the period). A
+// weekend without bookings can shorten the margin, so it warns only if one side is missing
+// entirely.
 func (out *notes) reportMargin(j *journal, c calendar) {
 	if c.Margin == 0 || c.Layout == "" {
 		return
@@ -152,7 +154,7 @@ func (out *notes) warnOfPeriods(n *network, sums *periodSums) {
 	}
 	if gap := sums.gap; gap.Set {
 		from, to := gap.First, gap.Last
-		if !c.OnePeriod { // only whole periods
+		if !c.OnePeriod { // shrink the gap to whole periods
 			from, to = c.lastDay(c.period(from-1))+1, c.lastDay(c.period(to+1)-1)
 		}
 		if to-from >= daysPerYear {
@@ -227,8 +229,8 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 	}
 }
 
-// warnOfLayout warns if all rows of a layout have the same direction, or the same suspicious time
-// of day.
+// warnOfLayout warns if all rows of l have the same direction or the same suspicious time of day.
+// Unless isSource is set, it also warns if rows name only one account.
 func (out *notes) warnOfLayout(l *layout, isSource bool) {
 	of := ""
 	if isSource {
@@ -249,7 +251,8 @@ func (out *notes) warnOfLayout(l *layout, isSource bool) {
 	}
 }
 
-// warnOfCodes names the bank codes that neither the mapping nor the rows assign to a bank.
+// warnOfCodes warns about guessed or unknown IBAN bank codes, and about accounts with neither a
+// bank nor an IBAN.
 func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable, invited bool) {
 	if banks.inferred != nil {
 		out.warn("IBANs with the bank codes %s count as accounts of %s, "+
@@ -266,7 +269,8 @@ func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable, invited 
 			count++
 			first = cmp.Or(first, a.id)
 		} else if cell.IsDigit(c.Code[0]) || len(banks.directory.offices) == 0 {
-			// A code of letters needs no warning if BICs are listed: it would have matched one.
+			// If BICs are listed, alphabetic codes need no warning: a member's code would have
+			// matched its BIC.
 			unknown[banks.names[a.bank]] = true
 		}
 	}
@@ -285,9 +289,9 @@ func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable, invited 
 	}
 }
 
-// warnOfOddIDs warns of accounts without an IBAN if the own bank otherwise uses IBANs. At the own
-// bank, they may be foreign accounts whose bank was left empty. At another member, they will
-// probably not match that member's ids.
+// warnOfOddIDs warns about accounts without an IBAN if this bank otherwise uses IBANs. If
+// attributed to this bank, they may be foreign accounts whose bank was left empty. If attributed to
+// another member, they will probably not match that member's ids.
 func (out *notes) warnOfOddIDs(banks *bankTable, accounts *accountTable) {
 	ibans := 0
 	odd := tally{}
@@ -315,8 +319,8 @@ func (out *notes) warnOfOddIDs(banks *bankTable, accounts *accountTable) {
 	}
 }
 
-// warnOfBanks names the banks that differ from one in the mapping only in leading zeros or in the
-// branch: the last three of the eleven characters of a BIC.
+// warnOfBanks warns about bank codes that differ from a mapped code only in leading zeros or in the
+// branch (the last three characters of an 11-character BIC).
 func (out *notes) warnOfBanks(banks *bankTable) {
 	office := func(code string) string {
 		if len(code) == 11 && !cell.IsDigit(code[0]) {
@@ -337,7 +341,8 @@ func (out *notes) warnOfBanks(banks *bankTable) {
 	}
 }
 
-// sourceWarnings names the rows of cash whose source writes accounts differently from the others.
+// sourceWarnings returns a warning if some cash rows have no IBAN although this bank's other
+// accounts do.
 func (n *network) sourceWarnings() []string {
 	ownIBAN := func(a account) bool { return cell.IsIBAN(a.id) && n.banks.names[a.bank] == n.banks.own }
 	rows := n.findings.cashWithoutIBAN

@@ -25,7 +25,7 @@ var bankCodeLength = func() map[string]int {
 	return lengths
 }()
 
-// BankCode is what an IBAN says about its bank. It is zero for other ids.
+// BankCode is the country and national bank code of an IBAN. It is zero for other ids.
 type BankCode struct{ Country, Code string }
 
 // String joins country and code with a space, so that the result is never the name of a member.
@@ -50,18 +50,18 @@ func BankCodeOf(id string) BankCode {
 	return BankCode{country, id[start : start+length]}
 }
 
-// HasIBANStart is a quick test of whether an id has the length and the beginning of an IBAN.
+// HasIBANStart cheaply checks whether id has the length and prefix of an IBAN.
 func HasIBANStart(id string) bool {
 	return len(id) >= 15 && len(id) <= 34 && !IsDigit(id[0]) && IsDigit(id[2]) && IsDigit(id[3])
 }
 
-// IsDigit reports whether a byte is an ASCII digit.
+// IsDigit reports whether c is an ASCII digit.
 func IsDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 var bicForm = regexp.MustCompile(`^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}(?:[A-Z0-9]{3})?$`)
 
-// FoldBankCode returns the canonical spelling of a bank's code: upper case, without spaces, and a
-// BIC without the XXX of the head office.
+// FoldBankCode returns code in canonical form: upper case, without spaces, and without a BIC's
+// head-office suffix XXX.
 func FoldBankCode(code string) string {
 	code = strings.ToUpper(strings.Join(strings.Fields(code), ""))
 	if len(code) == 11 && bicForm.MatchString(code) {
@@ -70,20 +70,20 @@ func FoldBankCode(code string) string {
 	return code
 }
 
-// IsIBAN reports whether a text has the form of an IBAN, in any case and spacing.
+// IsIBAN reports whether text has the form of an IBAN, ignoring case and spacing.
 func IsIBAN(text string) bool { return BankCodeOf(ledger.NormalizeID(text)) != BankCode{} }
 
-// IsBIC reports whether a text has the form of a BIC from a country with IBANs.
+// IsBIC reports whether text has the form of a BIC from a country that uses IBANs.
 func IsBIC(text string) bool {
 	code := strings.ToUpper(text)
 	return bicForm.MatchString(code) && bankCodeLength[code[4:6]] > 0
 }
 
-// HasBICForm is like IsBIC for a code in upper case, but accepts any two letters as its country.
+// HasBICForm is like IsBIC, but requires upper case and accepts any two letters as the country.
 func HasBICForm(code string) bool { return bicForm.MatchString(code) }
 
-// IsIBANPrefix reports whether a code begins with a country that has IBANs and a digit, as
-// DE10010010 does.
+// IsIBANPrefix reports whether code starts with an IBAN country code followed by a digit, as in
+// DE10010010.
 func IsIBANPrefix(code string) bool {
 	return len(code) > 2 && bankCodeLength[code[:2]] > 0 && IsDigit(code[2])
 }
@@ -91,12 +91,12 @@ func IsIBANPrefix(code string) bool {
 // CodeForm is the form of a bank code. An account can have one code of each form.
 type CodeForm uint8
 
-// The forms, the most specific first.
+// Bank code forms, from most to least specific.
 const (
 	NationalCode CodeForm = iota // such as a sort code
 	BranchBIC
 	HeadOfficeBIC
-	NoCode // a name
+	NoCode // a bank name or US routing number
 )
 
 // NormalBranchCode is like [FoldBankCode], but also drops hyphens, leading zeros and the country

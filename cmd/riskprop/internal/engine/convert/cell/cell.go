@@ -1,6 +1,6 @@
-// Package cell interprets single values of a bank's export: ids, bank codes, times, and the words
-// for statuses, directions and kinds. The conversion and the drafting of mappings share it, so that
-// a draft reads a value as the conversion will.
+// Package cell parses individual values in a bank's export: ids, bank codes, times, statuses,
+// directions and transaction kinds. The converter and the code that drafts mappings share it, so
+// that both interpret values the same way.
 package cell
 
 import (
@@ -12,14 +12,14 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Matcher returns a test for a pattern; an empty pattern matches nothing. It compiles the pattern
-// on first use, since the start of every command would otherwise pay for it.
+// Matcher returns a function that matches text against the regular expression pattern. An empty
+// pattern matches nothing. Compilation is deferred until first use to keep program start-up fast.
 func Matcher(pattern string) func(string) bool {
 	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
 	return func(text string) bool { return pattern != "" && compiled().MatchString(text) }
 }
 
-// IsCurrency reports whether a text is the code or the symbol of a currency.
+// IsCurrency reports whether text is a currency code or symbol.
 func IsCurrency(text string) bool {
 	n, err := tabular.ParseNumber("1 "+text, 0)
 	return err == nil && n.Currency == text
@@ -39,7 +39,8 @@ func IsStatusHeader(name string) bool {
 	return namesStatus(name) && !namesOtherSubject(tabular.Fold(name))
 }
 
-// appendLower appends a text in lower case. A buffer on the stack saves an allocation for each row.
+// appendLower appends text to buffer in lower case. Callers pass a stack buffer to avoid allocating
+// per row.
 func appendLower(buffer []byte, text string) []byte {
 	for _, r := range text {
 		buffer = utf8.AppendRune(buffer, unicode.ToLower(r))
@@ -47,7 +48,7 @@ func appendLower(buffer []byte, text string) []byte {
 	return buffer
 }
 
-// IsUnbooked reports whether a status says that no money has moved.
+// IsUnbooked reports whether status indicates that no money has moved.
 func IsUnbooked(status string) bool {
 	switch string(appendLower(make([]byte, 0, 32), status)) {
 	case "rejected", "rjct", "failed", "declined", "cancelled", "canceled", "canc", "reverted", "deleted",
@@ -57,7 +58,7 @@ func IsUnbooked(status string) bool {
 	return IsPending(status)
 }
 
-// IsPending reports whether a status says that a payment is yet to be booked.
+// IsPending reports whether status indicates a payment that is not yet booked.
 func IsPending(status string) bool {
 	switch string(appendLower(make([]byte, 0, 32), status)) {
 	case "pending", "pdng", "vorgemerkt", "umsatz vorgemerkt", "en attente":
@@ -66,7 +67,7 @@ func IsPending(status string) bool {
 	return false
 }
 
-// IsReversal reports whether the name of a kind suggests that it takes back a payment.
+// IsReversal reports whether the name of a transaction kind suggests a reversal.
 var IsReversal = Matcher(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|` +
 	`terugboek|extourne|annulation`)
 
@@ -76,13 +77,13 @@ var (
 	deniesCash = Matcher(`(?i)(non|\bnot?|niet|hors).?(cash|contant|esp)|cashier.{0,3}che|cash.?(app|back|pool)`)
 )
 
-// IsCash reports whether the name of a kind suggests cash.
+// IsCash reports whether the name of a transaction kind suggests cash.
 func IsCash(kind string) bool { return hasCashWord(kind) && !deniesCash(kind) }
 
 // Direction is the side of an account on which a row is booked.
 type Direction uint8
 
-// The directions.
+// Booking directions.
 const (
 	Credit Direction = iota
 	Debit
@@ -90,7 +91,7 @@ const (
 	ReversedDebit
 )
 
-// directions are the usual debit and credit indicators. RD and RC are the reversals of MT940.
+// directions holds the common debit and credit indicators. RD and RC mark reversals in MT940.
 var directions = map[string]Direction{
 	"D": Debit, "DR": Debit, "DB": Debit, "DBIT": Debit, "DEBIT": Debit, "DÉBIT": Debit, "DEBET": Debit,
 	"S": Debit, "SOLL": Debit, "AF": Debit, "OUT": Debit, "OUTGOING": Debit, "AUSGANG": Debit, "-": Debit,
@@ -99,7 +100,7 @@ var directions = map[string]Direction{
 	"RD": ReversedDebit, "RC": ReversedCredit,
 }
 
-// ParseDirection returns the meaning of a usual debit or credit indicator in upper case.
+// ParseDirection parses a common debit or credit indicator, which must be in upper case.
 func ParseDirection(text string) (d Direction, known bool) {
 	d, known = directions[text]
 	return d, known

@@ -2,7 +2,7 @@ package cell
 
 import "riskprop/party/ledger/tabular"
 
-// ParseFlag returns the value of a Boolean column, and false if the text is none.
+// ParseFlag parses text as a Boolean. known is false if the spelling is not recognized.
 func ParseFlag(text string) (set, known bool) {
 	switch string(appendLower(make([]byte, 0, 32), text)) {
 	case "1", "1.0", "-1", "t", "true", "y", "yes", "x", "j", "ja", "wahr", "waar", "o", "oui", "vrai":
@@ -16,11 +16,11 @@ func ParseFlag(text string) (set, known bool) {
 // StatusFlag is a Boolean column that says whether a payment was booked.
 type StatusFlag struct {
 	Field    int
-	Unbooked bool // the value of the rows that were not booked
-	Pending  bool // such a row precedes the booking, and cancels nothing
+	Unbooked bool // flag value that marks a row as not booked
+	Pending  bool // an unbooked row awaits booking, rather than cancelling the payment
 }
 
-// Marks reports whether a value of the column says that its row was not booked.
+// Marks reports whether the cell value text marks its row as not booked.
 func (f StatusFlag) Marks(text string) bool {
 	set, known := ParseFlag(text)
 	return known && set == f.Unbooked
@@ -37,7 +37,7 @@ var (
 	namesBooked  = flagMatcher(`booked|posted|settled|executed|completed?|success(ful)?|gebucht|geboekt|comptabilise`)
 )
 
-// StatusFlags returns the columns whose names say so, such as pending or is_booked.
+// StatusFlags returns the columns whose names suggest a status flag, such as pending or is_booked.
 func StatusFlags(header []string) (flags []StatusFlag) {
 	for field, name := range header {
 		name = tabular.Fold(name)

@@ -6,17 +6,19 @@ import (
 	"riskprop/party/ledger"
 )
 
-// CutFraction splits a decimal number such as 41.0. Other text has no fraction.
+// CutFraction splits a number such as 41.0 at its decimal mark. For other input it returns text,
+// "".
 func CutFraction(text string) (whole, fraction string) {
 	rest := strings.TrimLeft(text, "0123456789")
-	if len(rest) < 2 || rest == text || (rest[0] != '.' && rest[0] != ',') || strings.Trim(rest[1:], "0123456789") != "" {
+	hasDecimalMark := len(rest) >= 2 && (rest[0] == '.' || rest[0] == ',')
+	if rest == text || !hasDecimalMark || strings.Trim(rest[1:], "0123456789") != "" {
 		return text, ""
 	}
 	return text[:len(text)-len(rest)], rest[1:]
 }
 
-// AsWhole returns 9 for 9.0, as data frames write the numbers of a column that has an empty cell.
-// Other text stays as it is.
+// AsWhole strips a zero fraction, turning 9.0 into 9. Data frames write integers that way if their
+// column has an empty cell. Other text is unchanged.
 func AsWhole(text string) string {
 	if !strings.HasSuffix(text, "0") {
 		return text
@@ -32,7 +34,8 @@ var hasDigitGroups = Matcher(`^[1-9]\d{0,2}(([,.'’\pZ]\d{3})+|(,\d\d)+,\d{3})(
 // IsGroupedNumber reports whether text is a whole number with thousands separators, such as
 // 4,410,023 or the Indian 44,10,023.
 func IsGroupedNumber(text string) bool {
-	// The first separator follows one to three digits. Checking that spares most ids the pattern.
+	// The first separator must follow one to three digits. This check avoids the regexp for most
+	// ids.
 	digits := 0
 	for digits < min(4, len(text)) && IsDigit(text[digits]) {
 		digits++
@@ -40,23 +43,24 @@ func IsGroupedNumber(text string) bool {
 	return digits > 0 && digits < 4 && hasDigitGroups(text)
 }
 
-// NormalAccountID returns the spelling in which the ids of accounts are compared.
+// NormalAccountID normalizes an account id for comparison.
 func NormalAccountID(id string) string {
-	if rest, marked := strings.CutPrefix(id, "'"); marked && IsIBAN(rest) { // a spreadsheet's mark for text
+	// Spreadsheets mark a cell as text with a leading apostrophe.
+	if rest, marked := strings.CutPrefix(id, "'"); marked && IsIBAN(rest) {
 		id = rest
 	}
 	return ledger.NormalizeID(id)
 }
 
-// NormalPaymentID returns the spelling in which transaction ids are compared: without leading zeros
-// and the ending .0.
+// NormalPaymentID normalizes a transaction id for comparison by removing leading zeros and
+// apostrophes, and a trailing ".0".
 func NormalPaymentID(text string) string { return strings.TrimLeft(AsWhole(text), "'0") }
 
 // IsLostID reports whether a spreadsheet or a data frame has rounded an id, or replaced it by an
 // error.
 func IsLostID(text string) bool { return ledger.IsRounded(text) || IsFailedLookup(text) }
 
-// IsFailedLookup reports whether a text is a spreadsheet's error value.
+// IsFailedLookup reports whether text is a spreadsheet error value such as #N/A.
 func IsFailedLookup(text string) bool {
 	return text == "#N/A" || text == "#NV" || text == "#REF!" || text == "#VALUE!"
 }

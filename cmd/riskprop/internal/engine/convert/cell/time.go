@@ -13,20 +13,21 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Day is a day since 1970, a day of a simulation, or a period if the tables have periods.
+// Day counts days since 1970 or since the start of a simulation. If the tables use periods, it is a
+// period number.
 type Day int32
 
 const secondsPerDay = 24 * 60 * 60
 
-// Clock turns the times of a table into days. It is not safe for concurrent use.
+// Clock converts a table's time values to days. It is not safe for concurrent use.
 type Clock struct {
 	config.Time
 
-	Unread bool // the last time ends in text that is no known zone
-	Moved  bool // it is on another day in UTC, and the mapping names no zone
+	Unread bool // the last value read ends in an unrecognized time zone
+	Moved  bool // the last value read falls on another day in UTC, and Zone is nil
 
-	Swappable bool // the layout has numbers for day and month before the year
-	minutes   Span // the times of day in UTC, if the mapping names no zone
+	Swappable bool // numeric day and month precede the year, so they could be swapped
+	minutes   Span // range of times seen, in minutes after midnight UTC; tracked if Zone is nil
 
 	dates *dates.Parser
 	cache map[string]Day
@@ -40,11 +41,11 @@ func NewClock(t config.Time) Clock {
 	}
 }
 
-// SetTyped says whether the following times are date cells of Parquet or xlsx, to which the layout
+// SetTyped sets whether subsequent values come from Parquet or xlsx date cells, to which the layout
 // does not apply.
 func (c *Clock) SetTyped(typed bool) { c.dates.Typed = typed }
 
-// Read returns the day of a time. It caches the results, since many rows have the same date.
+// Read parses text and returns its day. Results are cached, since many rows share a date.
 func (c *Clock) Read(text string) (Day, error) {
 	c.Unread, c.Moved = false, false
 	key := text
@@ -73,11 +74,12 @@ func (c *Clock) Read(text string) (Day, error) {
 }
 
 var (
-	isUnix   = Matcher(`^1\d{9}(\.\d+|(\d{3}){1,3}(\.0)?)?$`)  // 2001 to 2033
-	isSerial = Matcher(`^(3[3-9]|4\d|5[0-4])\d{3}([.,]\d+)?$`) // 1990 to 2050
+	isUnix   = Matcher(`^1\d{9}(\.\d+|(\d{3}){1,3}(\.0)?)?$`)  // Unix times from 2001 to 2033
+	isSerial = Matcher(`^(3[3-9]|4\d|5[0-4])\d{3}([.,]\d+)?$`) // spreadsheet serial dates from 1990 to 2050
 )
 
-// NumericLayout returns the layout in which a number is a plausible date: unix, serial, or "".
+// NumericLayout returns "unix" or "serial" if text is a plausible date in that layout, and ""
+// otherwise.
 func NumericLayout(text string) string {
 	switch {
 	case isUnix(text):
@@ -124,11 +126,11 @@ func (c *Clock) parseDate(text string) (Day, error) {
 	return c.inZone(s)
 }
 
-// IsTimeOfDay reports whether a text begins with a time of day. It rejects fewer than six bare
-// digits: 1500 may be 00:15:00 without its zeros.
+// IsTimeOfDay reports whether a string begins with a time of day. Without separators, six digits
+// are required, since 1500 could be 00:15:00 without its leading zeros.
 var IsTimeOfDay = Matcher(`^(\d\d?[:h]\d\d|\d\d\.?\d\d\.?\d\d)`)
 
-// ReadAt parses a date that Read accepts, with a time of day from another column.
+// ReadAt is like Read, but takes the time of day separately in at. date must be valid for Read.
 func (c *Clock) ReadAt(date, at string) (Day, error) {
 	if c.Layout == "" {
 		return c.Read(date)
@@ -160,14 +162,14 @@ func (c *Clock) inZone(s dates.Stamp) (Day, error) {
 	return DayOf(at), nil
 }
 
-// AtMidnight reports whether all times so far look like local midnight east of Greenwich, converted
-// to UTC. They may differ by the hour of summer time. Such dates are a day early.
+// AtMidnight reports whether all times so far look like local midnight east of Greenwich converted
+// to UTC, which would make the dates a day early. It allows a one-hour difference for summer time.
 func (c *Clock) AtMidnight() bool {
 	first, last := c.minutes.First, c.minutes.Last
 	return first >= 11*60 && first%15 == 0 && (last == first || last == first+60)
 }
 
-// MayBeMidnight reports whether further times can still change the result of AtMidnight.
+// MayBeMidnight reports whether further times might still affect AtMidnight.
 func (c *Clock) MayBeMidnight() bool {
 	m := c.minutes
 	return c.Zone == nil && c.Layout != "" && (!m.Set || (m.First >= 11*60 && m.Last <= m.First+60))

@@ -14,7 +14,7 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Columns of a table of transactions.
+// Columns of a transactions table.
 const (
 	Source = iota
 	SourceBank
@@ -25,7 +25,7 @@ const (
 	Time
 	Kind
 	Label
-	Account // the account whose statement this is
+	Account // the account that the statement belongs to
 	Counterparty
 	CounterpartyBank
 	Debit
@@ -35,10 +35,10 @@ const (
 	Count
 	ID
 	IDPart
-	FirstCondition // see conditions
+	FirstCondition // first filter column; see conditions
 )
 
-// Accounts are the columns of transactions that hold an account.
+// Accounts lists the transaction columns that hold an account id.
 var Accounts = []int{Account, Source, Destination, Counterparty}
 
 // Columns of a customer list.
@@ -51,8 +51,8 @@ const (
 	ListLabel
 )
 
-// Names returns the names that a mapping gives to the columns of transactions and of customer
-// lists, indexed by the constants above.
+// Names returns m's column names for transactions tables and customer lists, indexed by the
+// constants above.
 func Names(m *config.Map) (transactions, accounts []string) {
 	t, a := m.Transactions, m.Accounts
 	transactions = []string{
@@ -69,7 +69,7 @@ func Names(m *config.Map) (transactions, accounts []string) {
 	return transactions, accounts
 }
 
-// TableOptions returns how to open the tables of a mapping.
+// TableOptions returns the options for opening the tables that m describes.
 func TableOptions(m *config.Map) tables.Options {
 	transactions, accounts := Names(m)
 	isHeader := func(row []string) bool {
@@ -89,8 +89,8 @@ func TableOptions(m *config.Map) tables.Options {
 	}}
 }
 
-// isFirstRow reports whether the row with which a table begins is data instead of a header. A table
-// can lack its header only if the mapping gives all columns by position.
+// isHeaderless reports whether row, the first in a table, is data rather than a header. That
+// requires the mapping to specify all columns by position.
 func isFirstRow(m *config.Map, columns, row []string) bool {
 	fields, err := Locate(row, columns)
 	switch {
@@ -98,7 +98,7 @@ func isFirstRow(m *config.Map, columns, row []string) bool {
 		return false
 	case m.Header != nil:
 		return !*m.Header
-	case err != nil, len(row) > 2 && slices.Equal(row[:3], []string{"0", "1", "2"}): // a data frame's default names
+	case err != nil, len(row) > 2 && slices.Equal(row[:3], []string{"0", "1", "2"}): // pandas-style default column names
 		return false
 	}
 	return slices.ContainsFunc(fields, func(field int) bool {
@@ -106,7 +106,7 @@ func isFirstRow(m *config.Map, columns, row []string) bool {
 	})
 }
 
-// Position returns the field that a name such as "column 3" stands for, or -1.
+// Position returns the zero-based index for a name such as "column 3", or -1 for other names.
 func Position(column string) int {
 	text, ok := strings.CutPrefix(strings.ToLower(column), "column ")
 	if number, err := strconv.Atoi(text); ok && err == nil && number > 0 {
@@ -115,7 +115,7 @@ func Position(column string) int {
 	return -1
 }
 
-// namesIn returns the columns that are given by name.
+// namesIn returns the columns specified by name rather than by position.
 func namesIn(columns []string) []string {
 	return slices.DeleteFunc(slices.Clone(columns), func(column string) bool {
 		return column == "" || Position(column) >= 0
@@ -124,23 +124,23 @@ func namesIn(columns []string) []string {
 
 // Binding ties the columns of a mapping to the fields of one table.
 type Binding struct {
-	Names    []string // by column, as the mapping has them; empty: not mapped
-	Fields   []int    // by column, the position in a row; -1: not mapped
+	Names    []string // each column's name in the mapping, or "" if unmapped
+	Fields   []int    // each column's index in a row, or -1 if unmapped
 	IsList   bool     // the table is a customer list, not a table of transactions
-	Patterns []string // one of these must match the table's path; nil: any path
+	Patterns []string // the table's path must match one of these; nil allows any path
 }
 
-// Bind finds the columns of a source in a header: those of transactions, or else those of a
-// customer list.
+// Bind locates the columns of s in header. It tries the transaction columns first, then the
+// customer list columns.
 func Bind(s *config.Source, header []string) (Binding, error) {
 	transactions, accounts := Names(&s.Map)
 	fields, err := Locate(header, transactions)
 	listFields, listErr := Locate(header, accounts)
 	list := Binding{Names: accounts, Fields: listFields, IsList: true, Patterns: s.AccountFiles}
-	if s.Transactions == (config.TransactionColumns{}) { // the mapping describes them under sources
+	if s.Transactions == (config.TransactionColumns{}) { // transactions are mapped under "sources" instead
 		return list, listErr
 	}
-	// Positions fit any table, so a header with the names of the list's columns takes precedence.
+	// Positional columns fit any table, so a customer list that matches by name takes precedence.
 	listByName := listErr == nil && len(namesIn(accounts)) > 0 && len(namesIn(transactions)) == 0 &&
 		s.Header != nil && !*s.Header
 	if err == nil && !listByName {
@@ -157,12 +157,12 @@ func Bind(s *config.Source, header []string) (Binding, error) {
 	return list, nil
 }
 
-// ByName reports whether the mapping gives any column by its name instead of its position.
+// ByName reports whether any column is specified by name rather than by position.
 func (b Binding) ByName() bool { return len(namesIn(b.Names)) > 0 }
 
-// YieldsTo reports whether another binding of the same file is more specific. In order of
-// precedence, the winner has a pattern for the path, gives columns by name, reads transactions, or
-// maps a superset of the other's fields.
+// YieldsTo reports whether other is a more specific binding of the same file than b. The criteria,
+// in order, are: having a path pattern, specifying columns by name, reading transactions, and
+// mapping a strict superset of the fields.
 func (b Binding) YieldsTo(other Binding) bool {
 	exceeds := func(x, y Binding) bool {
 		return slices.ContainsFunc(x.Fields, func(field int) bool { return !slices.Contains(y.Fields, field) })
@@ -178,14 +178,13 @@ func (b Binding) YieldsTo(other Binding) bool {
 	return b.ByName() && exceeds(other, b) && !exceeds(b, other)
 }
 
-// conditions returns the filters of a mapping, in the order of their columns from FirstCondition
-// on.
+// conditions returns the filters of m. Filter i uses column FirstCondition+i.
 func conditions(m *config.Map) []config.Condition { return slices.Concat(m.Only, m.Skip, m.Reversals) }
 
-// MainSource is the name of the layout at the top of a mapping.
+// MainSource is the source name of a mapping's top-level layout.
 const MainSource = "main"
 
-// Locate returns the position of each column in a header, or -1 for a column without a name.
+// Locate returns the index of each column in header, or -1 where the column name is empty.
 func Locate(header, columns []string) ([]int, error) {
 	field := make([]int, len(columns))
 	var missing []string

@@ -1,4 +1,4 @@
-// Package preset has the built-in mappings of public data sets.
+// Package preset provides built-in mappings for public data sets.
 package preset
 
 import (
@@ -17,11 +17,11 @@ import (
 //go:embed presets
 var presets embed.FS
 
-// Names returns the names of the data sets that are known.
+// Names returns the names of the built-in presets.
 func Names() []string {
 	entries, err := presets.ReadDir("presets")
 	if err != nil {
-		panic("preset: " + err.Error()) // they are embedded
+		panic("preset: " + err.Error()) // unreachable: the directory is embedded
 	}
 	names := make([]string, len(entries))
 	for i, entry := range entries {
@@ -30,7 +30,7 @@ func Names() []string {
 	return names
 }
 
-// Load returns the mapping of a data set.
+// Load returns the mapping of the named preset.
 func Load(name string) (*config.Map, error) {
 	if !slices.Contains(Names(), name) {
 		return nil, fmt.Errorf("unknown preset %s: choose one of %s, or use --map with your own mapping",
@@ -43,13 +43,13 @@ func Load(name string) (*config.Map, error) {
 	return config.ParseMap(name+".yaml", text)
 }
 
-// dataSet has what distinguishes the files of a preset from those of other simulators, which use
-// its column names but count time, cash or labels differently.
+// dataSet describes how to tell a preset's files from those of other simulators, which use the same
+// column names but represent time, cash or labels differently.
 type dataSet struct {
 	unused     []string // published columns that the preset does not map
-	foreign    []string // columns of known look-alikes
-	positional string   // part of the names of the columns that it maps by position
-	kinds      []string // all kinds of transactions; nil: any
+	foreign    []string // columns that identify a similar but different data set
+	positional string   // substring required in the names of columns mapped by position
+	kinds      []string // valid transaction kinds; nil allows any
 }
 
 var dataSets = map[string]dataSet{
@@ -62,18 +62,18 @@ var dataSets = map[string]dataSet{
 	"amlworld":      {unused: []string{"Amount Paid", "Payment Currency"}, positional: "account"},
 	"amlsim":        {unused: []string{"tran_id", "alert_id"}},
 	"amlsim-sample": {unused: []string{"TX_ID", "ALERT_ID"}},
-	"reference":     {foreign: []string{"period"}}, // riskprop's own
+	"reference":     {foreign: []string{"period"}}, // "period" indicates riskprop's own file format
 	"saml-d": {unused: []string{
 		"Time", "Payment_currency", "Received_currency",
 		"Sender_bank_location", "Receiver_bank_location", "Laundering_type",
 	}},
 }
 
-// OtherDataSet is the remedy for a file of another data set.
+// OtherDataSet is the advice shown when a file does not match the chosen preset.
 const OtherDataSet = "for a different data set, draft a mapping with riskprop prepare --suggest FILE"
 
-// CheckHeader returns the columns of a table of transactions that a preset does not know, or an
-// error if they show that the table is of another data set.
+// CheckHeader returns the columns of a transactions header that preset does not know. It returns an
+// error if the header belongs to a different data set.
 func CheckHeader(preset string, header, names []string, fields []int) (unknown []string, err error) {
 	set := dataSets[preset]
 	for field, name := range header {
@@ -91,7 +91,7 @@ func CheckHeader(preset string, header, names []string, fields []int) (unknown [
 	return unknown, nil
 }
 
-// Fitting returns the preset that a header fits, or "".
+// Fitting returns the first preset that matches header, or "".
 func Fitting(header []string) string {
 	for _, name := range Names() {
 		described, err := Load(name)
@@ -108,7 +108,7 @@ func Fitting(header []string) string {
 	return ""
 }
 
-// AllowsKind reports whether the data set of a preset may have a kind of transaction.
+// AllowsKind reports whether kind is a valid transaction kind for preset.
 func AllowsKind(preset, kind string) bool {
 	all := dataSets[preset].kinds
 	return all == nil || slices.Contains(all, config.FoldValue(kind))

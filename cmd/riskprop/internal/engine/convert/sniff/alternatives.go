@@ -23,7 +23,8 @@ var (
 	namesCounterparty = cell.Matcher(`counterp|^cp|partner|gegen|beteiligt|tegen|contrepartie|` +
 		`^other(party|acc|iban|bban)`)
 	hasAccountWord = cell.Matcher(anyAccountWords)
-	// namesAccount matches names that end in the account or its side, unlike payer_account_key.
+	// namesAccount matches names that end in an account word, optionally followed by words like
+	// "number" or "payer". It rejects payer_account_key.
 	namesAccount = cell.Matcher(`(` + anyAccountWords + `)(` + numberWords + `|local|domestic|de[rs]?|du)*` +
 		`(` + payerWords + `|` + payeeWords + `|counterparty|tegenpartij|contrepartie|to)?$`)
 	namesBareAccount = cell.Matcher(`^(` + anyAccountWords + `|` + numberWords + `|local|domestic)+$`)
@@ -33,8 +34,8 @@ var (
 		`holder|(key|sk)$|system|channel`)
 )
 
-// sideOf returns the column of the account that a folded name is about. A name without a side is
-// about the account of a statement.
+// sideOf returns the account column (payer, payee or counterparty) that a folded header name refers
+// to. It defaults to the statement's own account.
 func sideOf(name string) int {
 	switch {
 	case namesPayer(name):
@@ -47,15 +48,17 @@ func sideOf(name string) int {
 	return columns.Account
 }
 
-// alternative is an unused field that may have the account where a mapped column is empty.
+// alternative is an unmapped field that may hold the account id when a mapped column is empty.
 type alternative struct {
 	column, field int
-	named         bool // as an account of that side; any other must be empty where the column is filled
-	found         Finding
+	// named is set if the field's name denotes an account of the same party as column. Otherwise, a
+	// row that fills both rules the field out.
+	named bool
+	found Finding
 }
 
-// alternativesIn pairs the mapped columns of accounts with the unused fields that are named as an
-// account or as the id of the same side, or lie next to one in a table without a header.
+// alternativesIn pairs each mapped account column with the unmapped fields whose names suggest an
+// account or the same party's id. In a headerless table, it uses the adjacent fields.
 func alternativesIn(header []string, fields []int) (list []*alternative) {
 	for field, name := range header {
 		unnamed := columns.Position(name) >= 0
@@ -89,16 +92,16 @@ var (
 	isCommonWord = cell.Matcher(`^(` + fillers + `|` + accountWords + `)$`)
 )
 
-// sharesWord reports whether two names have a word in common, as iban_ordenante and
-// cuenta_ordenante do. That finds the side in any language.
+// sharesWord reports whether a and b share a distinctive word, as iban_ordenante and
+// cuenta_ordenante do. This links one party's columns in any language.
 func sharesWord(a, b string) bool {
 	return slices.ContainsFunc(longWord.FindAllString(strings.ToLower(a), -1), func(word string) bool {
 		return !isCommonWord(word) && strings.Contains(strings.ToLower(b), word)
 	})
 }
 
-// isAccountNumber reports whether id can be an account, rather than a code, an amount, or a
-// placeholder such as -1 or 9999. A column that is not named as an account needs a longer number.
+// isAccountNumber reports whether id could be an account number rather than a code, an amount, or a
+// placeholder such as -1 or 9999. A longer number is required unless a.named is set.
 func (a *alternative) isAccountNumber(id string) bool {
 	if id[0] == '-' || strings.Trim(id, "9") == "" || !isIdentifier(id) {
 		return false
@@ -108,7 +111,7 @@ func (a *alternative) isAccountNumber(id string) bool {
 
 var isLongNumber = cell.Matcher(`^([^.,]*\d){5}[^.,]*$`)
 
-// add examines a row, and returns false if it rules the field out.
+// add examines row and reports whether the field is still a candidate.
 func (a *alternative) add(d *Detector, row *Row) bool {
 	id := row.Cells[a.field]
 	lacking := (row.NoPayer && a.column != columns.Destination) || (row.NoPayee && a.column != columns.Source)
@@ -118,7 +121,7 @@ func (a *alternative) add(d *Detector, row *Row) bool {
 	if d.text(row, a.column) != "" {
 		return a.named
 	}
-	isMapped := func(column int) bool { return strings.HasSuffix(d.text(row, column), id) } // also within an IBAN
+	isMapped := func(column int) bool { return strings.HasSuffix(d.text(row, column), id) } // an IBAN may end in id
 	isAccount := lacking && a.isAccountNumber(id)
 	if isAccount && !slices.ContainsFunc(columns.Accounts, isMapped) && a.found.Add(TwoColumns, row) {
 		a.found.Example = fmt.Sprintf("%.100q has no account, but %.100q has %s", // ISO 20022 has long names

@@ -10,8 +10,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// signs says how the direction of a row is read from its amount, in a table that has no column for
-// the direction.
+// suggestSigns drafts the "negative" key, which defines the meaning of negative amounts in a table
+// without a direction column.
 func (d *draft) signs(amount *profile, statement bool) {
 	negative := 0
 	for text, count := range amount.values {
@@ -34,7 +34,8 @@ func (d *draft) signs(amount *profile, statement bool) {
 	}
 }
 
-// units says that amounts without decimals are not taken for cents. A few rows prove nothing.
+// warnOfCents warns that the amounts may be in cents if none has decimals. Very small samples are
+// ignored.
 func (d *draft) units(amount *profile) {
 	const few = 10
 	hasMark := func(text string) bool { return strings.ContainsAny(text, ".,") }
@@ -45,7 +46,8 @@ func (d *draft) units(amount *profile) {
 
 const ifCents = "if these are cents, name their currency and give it a rate of 0.01"
 
-// bankless says whose the accounts are that have neither an IBAN nor a column for their bank.
+// warnOfMissingBank adds a warning that explains how accounts with neither an IBAN nor a bank
+// column are assigned to banks.
 func (d *draft) bankless(own string) {
 	if slices.ContainsFunc(d.columns, func(c *profile) bool { return strings.HasSuffix(c.key, "_bank") }) {
 		return
@@ -80,13 +82,13 @@ func isSet(text string) bool {
 	return set || tabular.ClassifyLabel(text) == tabular.Positive
 }
 
-// flagValues returns the spellings of a Boolean value: those in a column, and the usual ones, since
-// the sample may have no such row.
+// flagValues returns the spellings of value found in c, plus the common spellings, since the sample
+// may contain no row with that value.
 func flagValues(c *profile, value bool) []string {
 	values := []string{"0", "f", "false", "n", "no"}
 	if value {
 		values = []string{"1", "t", "true", "y", "yes"}
-	} else if c.filled < len(c.cells) && len(c.values) == 1 && c.mostly(isSet) { // such as X or nothing
+	} else if c.filled < len(c.cells) && len(c.values) == 1 && c.mostly(isSet) { // blank means false, as in "X" or ""
 		values = append(values, "")
 	}
 	for _, text := range c.some(anyText) {
@@ -98,7 +100,7 @@ func flagValues(c *profile, value bool) []string {
 	return slices.Compact(values)
 }
 
-// hasOperations reports whether a column has the operations of a change feed.
+// hasOperations reports whether c holds change feed operations, such as insert and delete.
 func (c *profile) hasOperations() bool {
 	name := markerNameOf(c.name)
 	var seen operation
@@ -112,8 +114,9 @@ func (c *profile) hasOperations() bool {
 	return (name == changeName && seen == deletes) || (name != otherName && seen&(inserts|updates|spelled) != 0)
 }
 
-// reserveFlags takes the columns with a status flag or the marks of a change feed, so that they get
-// no role: _change_type is no kind, and an op of c or d is no direction.
+// reserveFlags reserves and returns the status flag and change feed columns, so that they are not
+// assigned a role. Otherwise _change_type could be mistaken for a kind, or an op of c or d for a
+// direction.
 func (d *draft) reserveFlags() (reserved []*profile) {
 	for _, c := range d.columns {
 		isStatus := cell.StatusFlags([]string{c.name}) != nil && c.mostly(isFlag)
@@ -125,8 +128,8 @@ func (d *draft) reserveFlags() (reserved []*profile) {
 	return reserved
 }
 
-// ignored proposes a filter for each unused column that looks like a flag or a status, or in which
-// rows with the same id differ.
+// suggestSkips proposes a skip filter for each unused column that looks like a flag or status, or
+// that differs between rows with the same id.
 func (d *draft) ignored(id *profile) {
 	isStatus := func(text string) bool { return cell.IsUnbooked(text) || cell.IsReversal(text) }
 	for _, c := range d.columns {

@@ -14,14 +14,14 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// markerName is what the name of a field suggests about changes.
+// markerName classifies a field name by the type of change marker that it suggests.
 type markerName uint8
 
 const (
 	otherName     markerName = iota
 	actionName               // such as Operation, where D may be a debit or a deposit
 	changeName               // such as _change_type
-	sqlServerName            // __$operation, which has numbers
+	sqlServerName            // SQL Server's __$operation, which holds numeric codes
 	deletedName              // a flag or a time, such as is_deleted or deleted_at
 )
 
@@ -37,7 +37,7 @@ var (
 )
 
 func markerNameOf(name string) markerName {
-	name = name[strings.LastIndex(name, ".")+1:] // of a field in a struct
+	name = name[strings.LastIndex(name, ".")+1:] // drop the prefix of a nested field
 	switch folded := tabular.Fold(name); {
 	case strings.EqualFold(name, "__$operation"):
 		return sqlServerName
@@ -51,20 +51,21 @@ func markerNameOf(name string) markerName {
 	return otherName
 }
 
-// operation is a set of the operations in a change feed.
+// operation is a bit set of change feed operations.
 type operation uint8
 
 const (
 	inserts operation = 1 << iota
 	updates
 	deletes
-	spelled   // the deletion is not just the letter D
+	spelled   // a deletion is written more explicitly than "D"
 	unrelated // a value that suggests a type of payment, such as C for a credit or W for a withdrawal
-	dated     // the deletion is a time, not a flag
-	undeleted // a flag or time that marks no deletion
+	dated     // a deletion is marked by a timestamp, not a flag
+	undeleted // the flag or timestamp does not mark the row as deleted
 )
 
-// parseOperation returns what a value of a field means, and false if a change feed has none like it.
+// parseOperation interprets text as a change feed operation. valid is false if text shows that the
+// field is not a change marker.
 func parseOperation(name markerName, text string) (op operation, valid bool) {
 	switch name {
 	case deletedName:
@@ -81,7 +82,7 @@ func parseOperation(name markerName, text string) (op operation, valid bool) {
 		}
 		return 0, true
 	}
-	if text == "C" { // it may also stand for created
+	if text == "C" { // ambiguous: credit or created
 		return unrelated, true
 	}
 	switch strings.ToLower(text) {
@@ -96,12 +97,12 @@ func parseOperation(name markerName, text string) (op operation, valid bool) {
 	case "-d", "del", "delete", "deleted", "remove", "removed":
 		return deletes | spelled, true
 	}
-	return unrelated, name == changeName || (name == actionName && len(text) > 1) // TRUNCATE, but not W
+	return unrelated, name == changeName || (name == actionName && len(text) > 1) // accept TRUNCATE, but not W
 }
 
 var (
 	yearInText  = regexp.MustCompile(`^20\d\d|\b20\d\d\b`)
-	currentYear = time.Now().UTC().Add(24 * time.Hour).Format("2006") // in every time zone
+	currentYear = time.Now().UTC().Add(24 * time.Hour).Format("2006") // a day ahead, to cover every time zone
 )
 
 // isDeletionTime reports whether text is a time from 2000 to the current year. A later one is the
@@ -115,18 +116,18 @@ func isDeletionTime(text string) bool {
 	return year != "" && year <= currentYear
 }
 
-// changeMarker is a field that may say how a row of a change feed has changed.
+// changeMarker tracks a field that may mark rows as inserted, updated or deleted.
 type changeMarker struct {
 	field  int
 	name   markerName
 	seen   operation
-	rows   int  // with a value
-	counts bool // a deletion passes the filters
+	rows   int  // number of rows in which the field is not empty
+	counts bool // at least one deletion row passes the filters
 	found  Finding
 }
 
-// markersIn returns a marker for each field that is unused, or is the kind or in a filter. The first
-// row rules out most of them.
+// markersIn returns a candidate marker for each field that is unmapped, holds the transaction kind,
+// or is used only by filters. The first row rules out most candidates.
 func markersIn(header []string, fields []int) (list []*changeMarker) {
 	for field, name := range header {
 		column := slices.Index(fields[:columns.FirstCondition], field)
@@ -137,7 +138,7 @@ func markersIn(header []string, fields []int) (list []*changeMarker) {
 	return list
 }
 
-// add examines a row, and returns false if it rules the field out.
+// add examines row and reports whether the field is still a candidate.
 func (m *changeMarker) add(d *Detector, row *Row) bool {
 	text := row.Cells[m.field]
 	if text == "" {
@@ -145,7 +146,7 @@ func (m *changeMarker) add(d *Detector, row *Row) bool {
 		return m.name != otherName
 	}
 	if row.Cash && m.field == d.fields[columns.Kind] {
-		return false // the field has kinds of payments, in which D may be a deposit
+		return false // the field holds payment kinds, where D may mean deposit
 	}
 	op, valid := parseOperation(m.name, text)
 	m.seen |= op
@@ -162,18 +163,19 @@ func (m *changeMarker) add(d *Detector, row *Row) bool {
 	return valid
 }
 
-// isConclusive reports whether the deletions are those of a change feed. A filter does not help
-// there, since the row that inserted the payment stays. It does if a flag is set in that row itself.
+// isConclusive reports whether the deletions show that the table is a change feed. Filtering out a
+// feed's deletions is not enough, since the rows that inserted those payments remain. A filter does
+// suffice if the deletion flag is set in the payment's only row.
 func (m *changeMarker) isConclusive(partlyFiltered bool) bool {
 	switch {
 	case m.name == deletedName:
-		retention := m.seen&dated != 0 && m.seen&undeleted == 0 // every row has a date
+		retention := m.seen&dated != 0 && m.seen&undeleted == 0 // a date in every row suggests a retention deadline
 		return !retention && (m.counts || partlyFiltered)
-	case m.name == otherName: // D and I alone may be domestic and international
+	case m.name == otherName: // D and I alone may mean domestic and international
 		return m.seen&(spelled|updates) != 0 && m.seen&inserts != 0
-	case m.seen&unrelated != 0: // D and I may be a deposit and interest
+	case m.seen&unrelated != 0: // D and I may mean deposit and interest
 		return m.seen&(spelled|updates) != 0
-	case m.name == actionName: // a D in most rows is rather a type of payment
+	case m.name == actionName: // if most rows have D, it is probably a payment type
 		return m.seen&(spelled|updates) != 0 || (m.seen&inserts != 0 && 2*m.found.Rows <= m.rows)
 	}
 	return true

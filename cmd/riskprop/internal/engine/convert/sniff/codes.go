@@ -11,7 +11,7 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// branchWords name the code of the branch that holds an account.
+// branchWords matches column names for an account's branch code.
 const branchWords = `sortcode|bsb|ifsc|transit|clearing(no|nr|num)|guichet|(acc(oun)?t|home)branch`
 
 var (
@@ -23,15 +23,15 @@ var (
 	namesHolder  = cell.Matcher(`^(acc|own|our|home)`)
 )
 
-// CodeField is a field that may have the bank or branch code of an account.
+// CodeField is a field that may hold an account's bank or branch code.
 type CodeField struct {
 	Field     int
-	Certain   bool // by its name, and it is not mapped, so that the mapping need not list its codes
+	Certain   bool // unmapped and clearly named as a branch code, so the mapping need not list its codes
 	Ambiguous bool // the field may belong to a statement's counterparty instead of its account
 }
 
-// CodeFields returns the fields that may have a bank or branch code of the accounts in a column:
-// the mapped bank, and the unused fields that are named like a code of the same side.
+// CodeFields returns the fields that may hold a bank or branch code for the accounts in column: the
+// mapped bank field, and unmapped fields whose names suggest a code for the same party.
 func CodeFields(header []string, b columns.Binding, column int) (codes []CodeField) {
 	if b.Fields[column] < 0 {
 		return nil
@@ -42,9 +42,10 @@ func CodeFields(header []string, b columns.Binding, column int) (codes []CodeFie
 	}
 	for field, name := range header {
 		name = tabular.Fold(name)
-		isBank := column != columns.Account && field == b.Fields[column+1] // each bank follows its account
+		isBank := column != columns.Account && field == b.Fields[column+1] // column+1 is the account's bank column
 		isUnused := !slices.Contains(b.Fields, field)
-		isCode := isBank || (isUnused && namesCode(name) && !namesVenue(name) && sideOf(name) == side)
+		isUnusedCode := isUnused && namesCode(name) && !namesVenue(name) && sideOf(name) == side
+		isCode := isBank || isUnusedCode
 		if !isCode || namesRouting(name) {
 			continue
 		}
@@ -55,8 +56,8 @@ func CodeFields(header []string, b columns.Binding, column int) (codes []CodeFie
 	return codes
 }
 
-// nearestIsHolder reports whether no other party's column is nearer to field than that of the
-// statement's account.
+// nearestIsHolder reports whether field is at least as close to the statement's account column as
+// to any other party's column.
 func nearestIsHolder(fields []int, field int) bool {
 	distance := func(column int) int { return max(fields[column]-field, field-fields[column]) }
 	return !slices.ContainsFunc(columns.Accounts, func(column int) bool {
@@ -64,8 +65,8 @@ func nearestIsHolder(fields []int, field int) bool {
 	})
 }
 
-// twoCodes returns the first account number that the sample has under two similar codes. A draft
-// does not know whether they are those of one member.
+// twoCodes returns a finding for the first account number that appears under two similar bank codes
+// in the sample. A draft cannot tell whether both codes belong to one member.
 func (d *draft) twoCodes(fields []int) []Finding {
 	type number struct {
 		id, institution string
@@ -81,7 +82,7 @@ func (d *draft) twoCodes(fields []int) []Finding {
 					continue
 				}
 				n := number{id: id, form: form}
-				if !cell.IsDigit(normal[0]) { // BICs and the like begin with the institution
+				if !cell.IsDigit(normal[0]) { // BIC-like codes start with the institution code
 					n.institution = normal[:min(4, len(normal))]
 				}
 				first[n] = cmp.Or(first[n], code)

@@ -11,16 +11,14 @@ import (
 	"riskprop/party/ledger"
 )
 
-// describesAccount matches the names of the columns of dates and numbers that a customer list may
-// have.
+// describesAccount matches the names of date and number columns that are typical of customer lists.
 var describesAccount = cell.Matcher(
 	`open|clos|birth|dob|since|onboard|review|^last($|[^s])|expir|start|snapshot|asof|` +
 		`ffnung|geb(urt|oorte)|seit|sinds|ouverture|naissance|balance|saldo|solde|stand$|limit|overdraft|income|` +
 		`turnover|expected|zip|post(al)?code|plz|score|risk|rate$`)
 
-// bookings returns the columns of dates and amounts that make a table look like one of
-// transactions, or nil. The result sure says that the names of these columns or of the file confirm
-// it.
+// paymentColumns returns the date and amount columns that suggest a transactions table, or nils if
+// either is missing. sure reports whether the column names or file name confirm the guess.
 func (s *sample) bookings() (date, amount *profile, sure bool) {
 	var dateNamed, amountNamed bool
 	use := purposeOf(s.general[0])
@@ -28,7 +26,7 @@ func (s *sample) bookings() (date, amount *profile, sure bool) {
 		return !isScore(text) && (strings.ContainsAny(text, ".,") || strings.HasSuffix(text, "00") || use == forCash)
 	}
 	for _, c := range s.columns {
-		numbers := c.filled == 0 || c.mostly(isNumber) // unused columns of Parquet are empty
+		numbers := c.filled == 0 || c.mostly(isNumber) // unused Parquet columns are read as empty
 		switch {
 		case describesAccount(c.folded):
 		case c.mostly(isDate), timeRole.fits(c.folded) && (numbers || timeRole.whole(c.folded)):
@@ -43,7 +41,8 @@ func (s *sample) bookings() (date, amount *profile, sure bool) {
 	if date == nil || amount == nil {
 		return nil, nil, false
 	}
-	return date, amount, !s.namedAsList() && ((dateNamed && amountNamed) || (use == forCash && (dateNamed || amountNamed)))
+	confirmed := (dateNamed && amountNamed) || (use == forCash && (dateNamed || amountNamed))
+	return date, amount, !s.namedAsList() && confirmed
 }
 
 func (c *profile) namesAmount() bool {
@@ -51,18 +50,18 @@ func (c *profile) namesAmount() bool {
 		(creditRole.whole(c.folded) && creditRole.fits(c.folded))
 }
 
-// namedAsList reports whether the file's name suggests a customer list. A name that only ends like
-// one needs a header without amounts, which distinguishes deposit_accounts from
+// namedAsList reports whether the file name suggests a customer list. If only the end of the name
+// does, the table must also have no amount column. This distinguishes deposit_accounts from
 // deposits_by_account.
 func (s *sample) namedAsList() bool {
 	name := sourceName(s.general[0])
 	return namesList(name) || (endsAsList(name) && !slices.ContainsFunc(s.columns, (*profile).namesAmount))
 }
 
-// sortSamples separates the tables of transactions from the customer lists. If none clearly has
-// transactions, it takes the one with the most columns of money.
+// classifySamples separates transactions tables from customer lists. If no table clearly holds
+// transactions, it picks the one with the most amount columns.
 func sortSamples(samples []*sample) (payments, lists []*sample) {
-	const history = 400 // days; the opening dates in a customer list span more
+	const history = 400 // days; a customer list's account opening dates span longer
 	for _, s := range samples {
 		date, _, likely := s.bookings()
 		listLike := slices.ContainsFunc(s.columns, func(c *profile) bool { return describesAccount(c.folded) })
@@ -70,8 +69,10 @@ func sortSamples(samples []*sample) (payments, lists []*sample) {
 			_, days := layoutsOf(date)
 			likely = days.Last-days.First < history
 		}
-		if (likely && !s.namedAsList()) || (moneyRole.count(s.header) > 0 && s.namesTwoSides() &&
-			(!s.namedAsList() || slices.ContainsFunc(s.columns, (*profile).namesAmount))) {
+		namedAsList := s.namedAsList()
+		hasTransferColumns := moneyRole.count(s.header) > 0 && s.namesTwoSides()
+		mayHoldPayments := !namedAsList || slices.ContainsFunc(s.columns, (*profile).namesAmount)
+		if (likely && !namedAsList) || (hasTransferColumns && mayHoldPayments) {
 			payments = append(payments, s)
 		} else {
 			lists = append(lists, s)
@@ -86,8 +87,8 @@ func sortSamples(samples []*sample) (payments, lists []*sample) {
 	return lists[:1], lists[1:]
 }
 
-// accounts drafts the key accounts, and adds a warning for each table that may not be a customer
-// list.
+// accounts drafts the "accounts" section and adds a warning for each table that might not be a
+// customer list.
 func (d *draft) accounts(lists []*sample, own string) {
 	if len(lists) == 0 {
 		return
@@ -114,7 +115,8 @@ func (d *draft) accounts(lists []*sample, own string) {
 // listRows is how many rows of a customer list are searched for dates and amounts.
 const listRows = 100
 
-// List samples a table that a mapping takes for a customer list, to see whether it holds payments.
+// List samples a table that is mapped as a customer list, to check whether it actually holds
+// payments.
 type List struct{ sample *sample }
 
 // NewList returns an empty sample of a table.
@@ -131,16 +133,16 @@ func (l *List) Add(t *tables.Table) {
 	}
 }
 
-// PaymentSigns are the signs that a supposed customer list is a table of transactions.
+// PaymentSigns is the evidence that a supposed customer list is a transactions table.
 type PaymentSigns struct {
-	Date, Amount string // the columns that look like those of payments
-	Clear        bool   // the names of these columns or of the file say so too
+	Date, Amount string // names of the suspected payment date and amount columns
+	Clear        bool   // the column names or file name confirm the suspicion
 	NamedAsCash  bool   // the file's name suggests cash
-	NamedAsList  bool   // the file's name suggests a customer list after all
+	NamedAsList  bool   // the file's name suggests a customer list
 }
 
-// PaymentSigns looks for a date and an amount outside the mapped fields, and reports whether there
-// are both. No row may be added afterwards.
+// PaymentSigns looks for a date column and an amount column among the unmapped fields, and reports
+// whether it found both. Add must not be called afterwards.
 func (l *List) PaymentSigns(mapped []int) (signs PaymentSigns, found bool) {
 	s := l.sample
 	for _, field := range mapped {

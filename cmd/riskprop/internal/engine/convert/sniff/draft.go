@@ -12,20 +12,20 @@ import (
 	"riskprop/party/ledger"
 )
 
-// draft is a mapping that is being suggested.
+// draft builds the text of a suggested mapping.
 type draft struct {
 	*sample
 	text strings.Builder
-	own  *profile // the account of a statement that names payer and payee
+	own  *profile // account holder column, if a statement also names payer and payee
 
-	common     *draft // of a source: takes the lines that belong at the top of the mapping
+	common     *draft // when drafting a source, receives the mapping's top-level lines
 	currencies *profile
-	oneSided   bool // the rows name no other party
+	oneSided   bool // rows have no counterparty
 }
 
 func (d *draft) addf(format string, args ...any) { fmt.Fprintf(&d.text, format+"\n", args...) }
 
-// add adds a line, and marks it if there is a warning.
+// add appends line, followed by an UNSURE comment if warning is not empty.
 func (d *draft) add(line, warning string) {
 	if warning != "" {
 		line = fmt.Sprintf("%-38s # UNSURE: %s", line, warning)
@@ -33,7 +33,7 @@ func (d *draft) add(line, warning string) {
 	d.addf("%s", line)
 }
 
-// column adds the key for a column, if there is one.
+// column maps key to the chosen column, if any, and reserves and returns that column.
 func (d *draft) column(key string, c choice) *profile {
 	if c.take().profile != nil {
 		c.key = key
@@ -46,7 +46,7 @@ func (d *draft) required(key string, c choice) *profile {
 	return d.column(key, cmp.Or(c, choice{&profile{name: "FILL IN " + key}, "no column was recognised"}))
 }
 
-// isMappable reports whether a mapping can hold a text.
+// isMappable reports whether text can be used as a value in a mapping.
 func isMappable(text string) bool {
 	return text != "" && len(text) <= ledger.MaxID && utf8.ValidString(text) &&
 		!strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
@@ -54,7 +54,7 @@ func isMappable(text string) bool {
 
 var plainScalar = regexp.MustCompile(`^\pL([\pL\d_ ./-]*[\pL\d])?$`)
 
-// scalar returns a mappable text as YAML.
+// scalar formats text, which must satisfy isMappable, as a YAML scalar.
 func scalar(text string) string {
 	if plainScalar.MatchString(text) && !strings.EqualFold(text, "null") {
 		return text

@@ -12,7 +12,8 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 )
 
-// purpose is what the name of a file or folder says about rows that name one account.
+// purpose is the type of transaction that a file or folder name suggests for rows without a
+// counterparty.
 type purpose int
 
 const (
@@ -33,9 +34,9 @@ var (
 	namesIncome = cell.Matcher(`(?i)interest|zins|\brente|loan|cheque|checks?(\b|_)`)
 	namesList   = cell.Matcher("^" + listWords)
 	endsAsList  = cell.Matcher(listWords)
-	isGrouped   = cell.Matcher(`-(by|per|pro|je|nach|par)-`) // cash-by-account is no list of accounts
+	isGrouped   = cell.Matcher(`-(by|per|pro|je|nach|par)-`) // cash-by-account is not an account list
 
-	// word matches the words of a file's name, and varies those that change from month to month.
+	// word matches a word in a file name. varies matches words that may change from month to month.
 	word   = regexp.MustCompile(`[\pL\pM]+`)
 	varies = cell.Matcher(`(?i)^(.|(jan|febr?)(uar[iy]?)?|janvier|f[eé]vrier|mar(ch|s)?|m(ä|ae)rz|maart|a[pv]r(il)?|` +
 		`m[ae][iy]|ju[nl][eiy]?|juin|juillet|aug(ust(us)?)?|ao[uû]t|(sept?|nov|d[eé][cz])(emb(er|re))?|` +
@@ -59,8 +60,8 @@ func purposeOf(pattern string) purpose {
 	return unknownPurpose
 }
 
-// generalPatterns returns the generalPattern of each path. It ignores the folders that all paths
-// share, since they distinguish no file.
+// generalPatterns returns the generalPattern of each path. It ignores folders common to all paths,
+// since these cannot tell files apart.
 func generalPatterns(paths []string) (patterns []string) {
 	elements := func(path string) []string { return strings.Split(columns.LastElements(path, math.MaxInt), "/") }
 	shared := elements(paths[0])
@@ -76,9 +77,9 @@ func generalPatterns(paths []string) (patterns []string) {
 	return patterns
 }
 
-// generalPattern returns a pattern, such as *cash* or *cards*/*, from the words in one element of a
-// path that do not change from month to month. It takes the last element that says what the table
-// holds, or else the last one that is not generic.
+// generalPattern builds a glob, such as *cash* or *cards*/*, from one path element, omitting words
+// that change from month to month. It prefers the last element that describes the table's contents,
+// then the last that is not generic.
 func generalPattern(elements ...string) string {
 	var specific, generic string
 	for i, element := range slices.Backward(elements) {
@@ -96,8 +97,8 @@ func generalPattern(elements ...string) string {
 	return cmp.Or(specific, generic)
 }
 
-// listPattern is the generalPattern of a supposed customer list. A folder's name counts only if it
-// suggests a list, since the folder may lie outside the export.
+// listPattern returns the generalPattern of a supposed customer list. A folder name is used only if
+// it suggests a list, since the folder may lie outside the export.
 func listPattern(path string) string {
 	const depth = 4 // as in customers/year=2026/month=11/part-0
 	pattern := generalPattern(strings.Split(columns.LastElements(path, depth), "/")...)
@@ -107,7 +108,7 @@ func listPattern(path string) string {
 	return generalPattern(filepath.Base(path))
 }
 
-// sourceName names a source after its pattern, so that the layouts of one system get the same name.
+// sourceName derives a source name from pattern, so that layouts from the same system share a name.
 func sourceName(pattern string) string {
 	return cmp.Or(strings.ToLower(strings.Join(word.FindAllString(pattern, -1), "-")), columns.MainSource)
 }

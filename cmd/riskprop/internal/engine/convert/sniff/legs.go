@@ -29,42 +29,42 @@ func referencesIn(header []string, fields []int) (references []int) {
 	return references
 }
 
-// isSoleID reports whether the mapping says that a field alone identifies a payment.
+// isSoleID reports whether field is mapped as the complete transaction id.
 func isSoleID(fields []int, field int) bool {
 	return field == fields[columns.ID] && fields[columns.IDPart] < 0
 }
 
-// legGroup summarises the legs under one reference. A leg is a debit or credit that names no other
-// party. The fields are narrow, so that a group takes 16 bytes.
+// legGroup summarizes the legs that share a reference. A leg is a debit or credit without a
+// counterparty. Narrow fields keep the struct at 16 bytes.
 type legGroup struct {
 	key     uint64 // hash of the reference
 	balance uint16 // sum of the legs' hashed amounts and days, with debits negated
-	line    uint16 // low bits of the last leg's line
+	line    uint16 // low bits of the last leg's line number
 	account uint16 // hash of the last leg's account
-	debit   bool   // side of the last leg
+	debit   bool   // whether the last leg is a debit
 	state   groupState
 }
 
-// groupState says whether the legs under a reference look like a transfer.
+// groupState indicates whether the legs that share a reference look like a transfer.
 type groupState uint8
 
 const (
 	singleLeg  groupState = iota
 	balanced              // opposite legs in different accounts cancel out
-	unbalanced            // unrelated rows share the reference, as they may share a cash machine
+	unbalanced            // unrelated rows share the reference, such as a cash machine's id
 	groupStates
 )
 
 // referenceEvidence is the evidence that one column links the legs of transfers.
 type referenceEvidence struct {
-	groups [groupStates]int // number of references by state; that of singleLeg is unused
+	groups [groupStates]int // number of references by state; the singleLeg entry is unused
 	cash   bool             // the mapping lists the rows as cash
 	found  Finding
 }
 
-// legTable remembers groups in 4 MB. The recent ones show the pairs that are close together. A
-// sample by key shows pairs at any distance, and thins out as legs are added, so that few cost a
-// cache miss.
+// legTable is a 4 MB cache of leg groups. The recent table finds pairs of legs that are close
+// together. The sampled table finds pairs at any distance for a subset of keys, which shrinks as
+// legs are added to limit CPU cache misses.
 type legTable struct {
 	recent, sampled []legGroup
 	added           uint64
@@ -100,14 +100,15 @@ func (t *legTable) put(g legGroup) {
 	t.added++
 }
 
-// finding returns the evidence of the first column in which more than a fifth of the repeated
-// references are transfers. Chance can explain a few pairs among cash, where amounts are round, and
-// a few that a further leg such as a fee has unbalanced, so these need several.
+// finding returns the evidence for the first column in which more than a fifth of the repeated
+// references are transfers. Two kinds of pair can arise by chance and so require several
+// occurrences: cash pairs, whose amounts are round, and pairs later unbalanced by another leg, such
+// as a fee.
 func (t *legTable) finding() Finding {
 	const several = 3
 	for _, c := range t.columns {
 		repeated := c.groups[balanced] + c.groups[unbalanced]
-		transfers := min(c.found.Rows, repeated) // balanced at some time
+		transfers := min(c.found.Rows, repeated) // includes groups that later became unbalanced
 		if transfers < several {
 			transfers = c.groups[balanced]
 		}
@@ -119,9 +120,10 @@ func (t *legTable) finding() Finding {
 	return Finding{}
 }
 
-// addLeg adds a row to the group of each of its references. Under the mapped id, any opposite legs
-// are a transfer. Under another reference, all legs must cancel out in amount and day. If it is as
-// short as a line number on a statement, they must also be close together.
+// addLeg adds row to the group of each of its references. Opposite legs in different accounts form
+// a transfer if they share the mapped transaction id. For other references, the legs must cancel
+// out in amount and day. If such a reference is short enough to be a statement line number, the
+// rows must also be close together.
 func (d *Detector) addLeg(row *Row) {
 	const shortReference, nearby = 4, 10
 	for i, field := range d.references {
@@ -158,7 +160,7 @@ var isDateOrMachine = cell.Matcher(`(?i)^atm|` +
 	`^(20\d\d[-/.]?(0[1-9]|1[0-2]|q\d)([-/.]?[0-3]\d)?|` +
 	`((\d\d?[-/.]){1,2}|(jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec)-?)20\d\d)$`)
 
-// newGroup returns the group of a single leg.
+// newGroup returns a group with row as its only leg.
 func (d *Detector) newGroup(row *Row, key uint64) legGroup {
 	const goldenRatio = 0x9e3779b97f4a7c15 // for multiplicative hashing
 	g := legGroup{key: key, line: uint16(row.Line), account: d.hashAccount(row), debit: row.NoPayee}
@@ -169,7 +171,8 @@ func (d *Detector) newGroup(row *Row, key uint64) legGroup {
 	return g
 }
 
-// join adds the earlier legs of the same reference to g. exact says that this is the mapped id.
+// join merges the earlier legs with the same reference into g. exact is set if the reference is the
+// mapped transaction id.
 func (g *legGroup) join(earlier legGroup, exact bool) {
 	g.balance += earlier.balance
 	transfer := g.account != earlier.account && g.balance == 0
@@ -179,7 +182,7 @@ func (g *legGroup) join(earlier legGroup, exact bool) {
 	switch {
 	case transfer:
 		g.state = balanced
-	case !exact: // a repeated id is a duplicate, which is no evidence against other transfers
+	case !exact: // a repeated transaction id is just a duplicate, not evidence against transfers
 		g.state = unbalanced
 	}
 }
@@ -194,7 +197,7 @@ func (d *Detector) hashAccount(row *Row) uint16 {
 	return 0
 }
 
-// isIdentifier reports whether a text looks like an account number or a reference, not like a name.
+// isIdentifier reports whether text looks like an account number or reference rather than a name.
 func isIdentifier(text string) bool {
 	for word := range strings.SplitSeq(text, " ") {
 		if !hasDigit(word) {

@@ -22,34 +22,34 @@ const (
 	sampleCells = 200_000
 )
 
-// profile is what the name and the first values of a column show.
+// profile summarizes a column's name and sampled values.
 type profile struct {
-	name   string         // as a mapping refers to it
-	folded string         // the header's name
-	values map[string]int // without empty ones and placeholders
-	cells  []string       // by row; empty where values has none
+	name   string         // name to use in a mapping
+	folded string         // header name, normalized by tabular.Fold
+	values map[string]int // count of each value, excluding blanks, placeholders and overlong values
+	cells  []string       // value in each row; "" if excluded from values
 	filled int
 	typed  bool   // the cells are numbers or dates, not text
-	taken  bool   // it has a role
-	key    string // under which the draft maps it
+	taken  bool   // the column is reserved or already has a role
+	key    string // mapping key that the draft assigned to the column
 }
 
-// sample is the beginning of a table.
+// sample holds the first rows of the files that share a layout.
 type sample struct {
 	paths     []string
-	general   []string // the generalPattern of each
+	general   []string // generalPattern of each path
 	columns   []*profile
 	header    []string
 	delimiter rune
-	form      string // see formOf
+	form      string // delimiter and date separator; see formOf
 	rows      int
 	partial   bool  // the tables have more rows than the sample
 	places    []Row // the file and line of each row
-	fault     error // of the first row that cannot be read
+	fault     error // error from the first unreadable row
 }
 
-// readSamples returns a sample for each layout among the files, so that the parts of a table share
-// one. Files whose rows name only one account get separate samples if their names suggest different
+// readSamples returns one sample per layout, so a table split across files yields a single sample.
+// Files whose rows name only one account are sampled separately if the file names suggest different
 // contents, such as cash and cards.
 func readSamples(paths []string) ([]*sample, error) {
 	var samples []*sample
@@ -57,9 +57,14 @@ func readSamples(paths []string) ([]*sample, error) {
 	for i, path := range paths {
 		t, err := tables.Open(path, tables.Options{Options: tabular.Options{
 			IsHeader: func(row []string) bool {
-				return !tabular.LooksLikeData(row) && ((moneyRole.count(row) > 0 && partyRole.count(row) > 1) ||
-					(len(paths) > 1 && min(moneyRole.count(row), timeRole.count(row), holderRole.count(row)) > 0) ||
-					(samples != nil && scoreRole.count(row) > 0 && holderRole.count(row) > 0))
+				if tabular.LooksLikeData(row) {
+					return false
+				}
+				hasMoney, hasHolder := moneyRole.count(row) > 0, holderRole.count(row) > 0
+				isTransfers := hasMoney && partyRole.count(row) > 1
+				isOneSided := len(paths) > 1 && hasMoney && hasHolder && timeRole.count(row) > 0
+				isList := samples != nil && hasHolder && scoreRole.count(row) > 0
+				return isTransfers || isOneSided || isList
 			},
 			Headerless: func(row []string) bool {
 				return tabular.LooksLikeData(row) && !slices.ContainsFunc(row, func(name string) bool {
@@ -78,8 +83,8 @@ func readSamples(paths []string) ([]*sample, error) {
 			form = formOf(t)
 		}
 		at := slices.IndexFunc(samples, func(s *sample) bool {
-			return slices.Equal(s.header, t.Header) && (form == s.form || form == "" || s.form == "") &&
-				(s.isNamedLike(general[i]) || s.hasTwoSides())
+			formMatches := form == s.form || form == "" || s.form == ""
+			return slices.Equal(s.header, t.Header) && formMatches && (s.isNamedLike(general[i]) || s.hasTwoSides())
 		})
 		if at < 0 {
 			at = len(samples)
@@ -98,7 +103,8 @@ func readSamples(paths []string) ([]*sample, error) {
 			return nil, s.fault
 		}
 	}
-	slices.SortStableFunc(samples, func(a, b *sample) int { return min(b.rows, 1) - min(a.rows, 1) }) // empty ones last
+	// Sort empty samples last.
+	slices.SortStableFunc(samples, func(a, b *sample) int { return min(b.rows, 1) - min(a.rows, 1) })
 	return samples, nil
 }
 
@@ -136,8 +142,8 @@ func newSample(t *tables.Table) *sample {
 	return s
 }
 
-// read adds rows until the sample is full. The caller has read the first row, and err is the result
-// of that.
+// read adds rows from t until the sample is full. err is the result of the caller's first call to
+// t.Next.
 func (s *sample) read(t *tables.Table, err error) {
 	for ; err != io.EOF && s.rows < min(sampleRows, sampleCells/len(s.columns)); err = t.Next() {
 		s.fault = cmp.Or(s.fault, err)
@@ -164,7 +170,7 @@ func (s *sample) add(r *tables.Table) {
 	s.rows++
 }
 
-// mostly reports whether at least four in five values pass a test.
+// mostly reports whether c has values and at least 80% of them satisfy test.
 func (c *profile) mostly(test func(string) bool) bool {
 	failed := 0
 	for text, count := range c.values {
@@ -178,7 +184,7 @@ func (c *profile) mostly(test func(string) bool) bool {
 	return c.filled > 0
 }
 
-// some returns the most frequent values that pass a test and that a mapping can hold.
+// topValues returns up to 20 values that satisfy test and isMappable, most frequent first.
 func (c *profile) some(test func(string) bool) []string {
 	if c == nil {
 		return nil
@@ -193,13 +199,13 @@ func mostFrequent(counts map[string]int, test func(string) bool) []string {
 	return list[:min(len(list), 20)]
 }
 
-// role describes the column for a key of the mapping. Patterns match folded names, in English,
-// German, Dutch and French.
+// role describes how to recognize the column for a mapping key. Its patterns match folded header
+// names in English, German, Dutch and French.
 type role struct {
 	name, best, not func(string) bool
-	whole           func(string) bool // names with nothing but the words of name and best, and fillers
-	values          func(string) bool // typical ones
-	strict          bool              // a column with other values is ruled out
+	whole           func(string) bool // matches names made up entirely of words from name, best and fillers
+	values          func(string) bool // matches values typical of the role
+	strict          bool              // reject a column unless its values are mostly typical
 }
 
 func newRole(name, best, not string, values func(string) bool, strict bool) role {
@@ -210,7 +216,7 @@ func newRole(name, best, not string, values func(string) bool, strict bool) role
 // fits reports whether a folded name suggests the role.
 func (r role) fits(name string) bool { return r.name(name) && !r.not(name) }
 
-// count returns how many names of a header suggest the role.
+// count returns the number of names in header that suggest the role.
 func (r role) count(header []string) (n int) {
 	for _, name := range header {
 		if r.fits(tabular.Fold(name)) {
@@ -221,7 +227,7 @@ func (r role) count(header []string) (n int) {
 }
 
 const (
-	// fillers do not change what a name means.
+	// fillers matches words that do not change a column name's meaning.
 	fillers = `id|no|nr|num(ber|mer|ero)?|code|of|de?|s|acc|bban|party|partij|customer(acc|id)\w*|` +
 		`trans(action|actie|aktion)?|txn?|trx|payment|operation|mutatie|entry|execution|book(ed|ing)|eur|usd|gbp|chf`
 
@@ -287,7 +293,7 @@ var (
 // NamesSeveralParties reports whether a header seems to have columns for more than one party.
 func NamesSeveralParties(header []string) bool { return partyRole.count(header) > 1 }
 
-// bankRole is the role of the bank of one side.
+// bankRole returns the role for the bank column of the party that the pattern side matches.
 func bankRole(side string) role {
 	return newRole(fmt.Sprintf(`(%s).*(%s)|(bic|swift|blz|^bank|banque).*(%[1]s)`, side, bankWords), `bic`,
 		notAnID+"|"+accountWords, cell.IsBIC, false)
@@ -316,13 +322,13 @@ var isDate = cell.Matcher(`^(\d{1,4}[-./]\d\d?[-./]\d{1,4}\b|\d{4}-\d\d-\d\dT|(1
 func isUnix(text string) bool   { return cell.NumericLayout(text) == "unix" }
 func isSerial(text string) bool { return cell.NumericLayout(text) == "serial" }
 
-// choice is the column for a role, or none.
+// choice is the column chosen for a role. Its profile is nil if none fits.
 type choice struct {
 	*profile
 	warning string
 }
 
-// byName returns the free column whose name and values fit a role best.
+// byName returns the unreserved column whose name and values best fit r.
 func (s *sample) byName(r role) (best choice) {
 	rating := 0
 	for _, c := range s.columns {
@@ -350,7 +356,7 @@ func (s *sample) byName(r role) (best choice) {
 	return best
 }
 
-// byValues returns the first free column with typical values.
+// byValues returns the first unreserved column whose values mostly satisfy test.
 func (s *sample) byValues(test func(string) bool) choice {
 	for _, c := range s.columns {
 		if !c.taken && c.mostly(test) {
@@ -360,7 +366,7 @@ func (s *sample) byValues(test func(string) bool) choice {
 	return choice{}
 }
 
-// find returns the column for a role by its name, or else by its values.
+// find chooses a column for r by name, falling back to its values.
 func (s *sample) find(r role) choice { return cmp.Or(s.byName(r), s.byValues(r.values)) }
 
 // take reserves the column, so that it gets no other role.
