@@ -10,9 +10,9 @@ import (
 	"riskprop/schema"
 )
 
-// withForgotten replaces the advice for awaited banks that no longer run a month. The reader knows
-// its own forgotten and finished months. Of the other banks, it knows only who has released
-// the log.
+// withForgotten returns v with new advice for awaited banks that no longer run the month. The local
+// party knows which months it has forgotten or finished; for other banks, it can see only whether
+// they have consented to deleting the log.
 func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (month.View, error) {
 	if v.Phase != month.PhaseWaiting {
 		return v, nil
@@ -36,7 +36,8 @@ func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (mon
 	return v, err
 }
 
-// asLost replaces the advice for a month whose session the reader has finished, and the log lacks.
+// withLostSession returns v with advice for a session that the local party has finished but that is
+// missing from the log.
 func (r *run) asLost(v month.View) month.View {
 	v.Banks = slices.Clone(v.Banks)
 	for i := range v.Banks {
@@ -48,8 +49,8 @@ func (r *run) asLost(v month.View) month.View {
 	return v
 }
 
-// released returns the banks that have consented to the deletion of a month's log, and have
-// announced nothing about the month since.
+// released returns the banks that have consented to deleting the named month's log and have
+// announced nothing about that month since.
 func (r *run) released(ctx context.Context, log bus.Log, name string) (map[string]bool, error) {
 	var rosters []*schema.Roster
 	for _, c := range r.known.All() {
@@ -58,7 +59,7 @@ func (r *run) released(ctx context.Context, log bus.Log, name string) (map[strin
 	consent := schema.Note{Topic: schema.NoteRetire, Name: r.party.LogOf(name)}
 	released := make(map[string]bool)
 	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(head bus.Record) error {
-		slot, _ := schema.ParseSubject(head.Subject) // OpenAny checks both
+		slot, _ := schema.ParseSubject(head.Subject) // OpenAny validates the subject and head below
 		claimed, _ := schema.DecodeHead(head.Data)
 		consents := claimed.Note != nil && *claimed.Note == consent
 		resumes := released[slot.From] && claimed.Month != nil && claimed.Month.Month == name

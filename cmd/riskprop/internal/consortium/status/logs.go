@@ -16,7 +16,7 @@ import (
 
 func (r *run) several() bool { return logspec.Several(r.party, r.screen.Now()) }
 
-// use makes the run read another log.
+// useLog directs subsequent reads to log.
 func (r *run) use(log *jet.Log) {
 	r.live.Store(log)
 	r.log = client.Reader(log)
@@ -24,7 +24,7 @@ func (r *run) use(log *jet.Log) {
 
 func (r *run) outage() (jet.Outage, bool) { return r.live.Load().Outage() }
 
-// useMonth makes the run read the log of a month, or of the current one for any other text.
+// useMonth switches to the log for month, or to the current log if month is empty or invalid.
 func (r *run) useMonth(ctx context.Context, month string) error {
 	if !r.several() {
 		return nil
@@ -38,7 +38,7 @@ func (r *run) useMonth(ctx context.Context, month string) error {
 	return nil
 }
 
-// logOf returns the log of a month, with the members of that month.
+// logOf returns the log name and members for month.
 func (r *run) logOf(month string) config.Log {
 	log := config.Log{Name: r.party.LogOf(month), Members: r.known.Roster().Names()}
 	if terms, err := r.party.Invitation.Terms(month); err == nil && terms.Consortium != nil {
@@ -47,8 +47,8 @@ func (r *run) logOf(month string) config.Log {
 	return log
 }
 
-// useSession makes the run read the log that has a session, or the log of the session's month if no
-// member has begun it. file may be nil.
+// useSession switches to the log that contains session id. If no member has started the session, it
+// uses the log for the session's month. file may be nil.
 func (r *run) useSession(ctx context.Context, id string, file *config.Session) error {
 	if !r.several() {
 		return nil
@@ -61,7 +61,8 @@ func (r *run) useSession(ctx context.Context, id string, file *config.Session) e
 	expected := r.logOf(month)
 	p, now := r.party.OnLog(expected.Name), r.screen.Now()
 	logs := slices.DeleteFunc(p.Logs(now), func(log config.Log) bool { return !logspec.MayRead(p, log, now) })
-	if !slices.ContainsFunc(logs, func(log config.Log) bool { return log.Name == p.Log }) { // of a future month
+	// The log of a future month may not be listed yet.
+	if !slices.ContainsFunc(logs, func(log config.Log) bool { return log.Name == p.Log }) {
 		logs = append(logs, expected)
 	}
 	wanted := func(session string) bool { return session == id }
@@ -77,7 +78,7 @@ func (r *run) useSession(ctx context.Context, id string, file *config.Session) e
 	return nil
 }
 
-// checkLogs fails if a log of an overview is missing, or lacks heads.
+// checkLogs returns an error if a log in the overview does not exist or is missing heads.
 func (r *run) checkLogs(ctx context.Context, boards *monitor.Boards, all monitor.Overview) error {
 	if !r.several() {
 		return r.checkLag(ctx, client.AnySession)

@@ -19,10 +19,11 @@ import (
 	"riskprop/party/session"
 )
 
-// lookEvery is the time between two looks at the months, with --watch.
+// pollInterval is how often --watch rereads the state of the months.
 const lookEvery = 3 * time.Second
 
-// showMonths shows last month and the open ones. With Watch it goes on until ctx ends.
+// showMonths shows last month and all open months. With --watch, it keeps updating until ctx is
+// done.
 func (r *run) showMonths(ctx context.Context) error {
 	boards := monitor.NewBoards(r.live.Load(), r.client.Config.Log)
 	defer boards.Close()
@@ -31,7 +32,7 @@ func (r *run) showMonths(ctx context.Context) error {
 		return err
 	}
 	incomplete := r.checkLogs(ctx, boards, all)
-	err = r.showBoards(ctx, boards) // with the heads for which the check has waited
+	err = r.showBoards(ctx, boards) // reread to include heads that arrived during checkLogs
 	if err != nil || !r.Watch {
 		return cmp.Or(err, incomplete)
 	}
@@ -43,7 +44,7 @@ func (r *run) showMonths(ctx context.Context) error {
 	return nil
 }
 
-// invitation reads the configuration again, and returns its invitation.
+// reloadInvitation rereads the configuration into r.party and returns its invitation.
 func (r *run) invitation() (*config.Invitation, error) {
 	p, invitation, err := monitor.Invitation(r.Config)
 	if err != nil {
@@ -61,7 +62,7 @@ func (r *run) readBoards(ctx context.Context, boards *monitor.Boards) (monitor.O
 	if err != nil {
 		return monitor.Overview{}, err
 	}
-	r.use(boards.Log(r.party.Log)) // whose outages are reported
+	r.use(boards.Log(r.party.Log)) // report outages of the current log
 	return boards.Read(ctx, r.party, invitation, r.screen.Now())
 }
 
@@ -87,8 +88,8 @@ func (r *run) showBoards(ctx context.Context, boards *monitor.Boards) error {
 	return cmp.Or(err, r.writeMetrics(all.Months))
 }
 
-// writeMetrics writes the months to the auditor's metrics folder. The other roles have these series
-// from their services, and node_exporter refuses a second copy.
+// writeMetrics writes metrics for months to the auditor's metrics folder. It skips other roles,
+// whose services already export these series, because node_exporter rejects duplicates.
 func (r *run) writeMetrics(months []monitor.Month) error {
 	p := r.client.Config
 	if p.MetricsFolder == "" || r.client.Identity.Role != config.Auditor {
@@ -103,8 +104,8 @@ func (r *run) writeMetrics(months []monitor.Month) error {
 	return nil
 }
 
-// showMonth shows a month with its current attempt. With Watch it goes on until an attempt has
-// ended that no other one follows.
+// showMonth shows a month and its current attempt. With --watch, it follows successive attempts
+// until the last one ends.
 func (r *run) showMonth(ctx context.Context, terms config.Terms) error {
 	if err := r.useMonth(ctx, terms.Month); err != nil {
 		return err
@@ -151,8 +152,8 @@ func (r *run) showMonth(ctx context.Context, terms config.Terms) error {
 	}
 }
 
-// terms reads the present terms of a month from the invitation that the options name. It returns
-// nil if they name a session in another way.
+// terms reads the latest terms for the named month. If --session is set, it instead returns the
+// terms selected by INVITATION@MONTH, or nil for any other form of that flag.
 func (r *run) terms(name string) (*config.Terms, error) {
 	if r.Session != "" {
 		return r.Session.Terms(), nil
@@ -168,8 +169,8 @@ func (r *run) terms(name string) (*config.Terms, error) {
 	return &terms, err
 }
 
-// writeMonth writes a month with the status of its current attempt. The JSON object and the error
-// are about the one that the options name.
+// writeMonth prints r.month and s, the status of its current attempt. The JSON output and returned
+// error describe the session if --session is set, and the month otherwise.
 func (r *run) writeMonth(s session.Status) error {
 	m := monitor.Combine(*r.month, s)
 	var err error

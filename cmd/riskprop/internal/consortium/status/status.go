@@ -1,16 +1,16 @@
-// Package status shows where the open months stand, or one month, or one session.
+// Package status shows the progress of all open months, one month or one session.
 //
-// A month has a line for each bank, which says what that bank must do.
+// For a month, it prints one line per bank with that bank's next step.
 //
-// It reads a session as an auditor does, and writes nothing to the log. It prints a table of the
-// rounds, which shows what each took and who has sent in it. Below the table it says for whom the
-// session is waiting, or how it ended. With [Options].JSON all of this is one JSON object.
+// It reads sessions as an auditor and writes nothing to the log. A table lists each round's
+// duration and senders, followed by the members that the session is waiting for, or its outcome.
+// With [Options].JSON, the output is a single JSON object.
 //
-// The time that is left is estimated from completed rounds of the same kind. Rounds of a kind that
-// has not been measured yet have no estimate.
+// The remaining time is estimated from completed rounds of the same kind. Rounds of a kind that has
+// not been measured yet have no estimate.
 //
-// Before version 3, a propagation can only be read with its public key. That is read from the log
-// first, from the key generation that the session's file names.
+// Before version 3, reading a propagation requires its public key, so the key generation named in
+// the session file is read from the log first.
 package status
 
 import (
@@ -39,7 +39,7 @@ import (
 	"riskprop/schema"
 )
 
-// Options say what to show, and how.
+// Options holds the flags of riskprop status.
 type Options struct {
 	Config  string        `required:"" placeholder:"FILE" help:"Configuration file of a bank, the auditor or the operator."`
 	Month   flags.Month   `xor:"session" placeholder:"MONTH" help:"Show this month, such as 2026-11 or last, with its attempts and rounds (default: all open months)."`
@@ -50,7 +50,7 @@ type Options struct {
 	flags.Lag
 }
 
-// Run shows the open months, or what the options name.
+// Run shows the selected month or session, or all open months by default.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	id, file, err := o.Session.Resolve()
 	if err != nil {
@@ -73,7 +73,8 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	r := &run{Options: o, client: c, party: c.Config, known: c.Consortium, partTimeout: monitor.PartTimeout}
 	r.screen = watch.Screen{UI: u, Logger: logger, All: o.All, Outage: r.outage, Now: time.Now}
 	r.use(log)
-	if !o.Watch || !u.Live() || id == "" || o.Session.Terms() != nil { // otherwise the table reports outages
+	// A live session table shows outages itself. In other modes, report them separately.
+	if !o.Watch || !u.Live() || id == "" || o.Session.Terms() != nil {
 		defer c.ReportOutages(ctx, r.outage)()
 	}
 	if o.Session == "" && o.Month == "" {
@@ -92,7 +93,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	return r.showNamed(ctx, id, file)
 }
 
-// showNamed shows the session with an id. file may be nil.
+// showNamed shows the session with the given id. file may be nil.
 func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (err error) {
 	r.client.Consortium, err = client.ConsortiumOf(ctx, r.log, r.known, id)
 	if err != nil {
@@ -111,7 +112,8 @@ func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (e
 	if s.Propagate.KeySession != "" {
 		sessions = append(sessions, s.Propagate.KeySession)
 	}
-	if r.month != nil && r.month.Phase == month.PhaseWaiting && r.Session == "" { // events belong to no attempt
+	// A waiting month's events are not tied to an attempt, so check all sessions.
+	if r.month != nil && r.month.Phase == month.PhaseWaiting && r.Session == "" {
 		sessions = []string{client.AnySession}
 	}
 	lag := r.checkLag(ctx, sessions...)
@@ -129,16 +131,16 @@ func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (e
 	return r.showNamed(ctx, id, file)
 }
 
-// run is one call of [Options.Run], connected to the log.
+// run holds the state of one invocation of [Options.Run].
 type run struct {
 	Options
 	client      *client.Client
-	party       *config.Party // as last read
+	party       *config.Party // most recently loaded configuration
 	screen      watch.Screen
 	log         bus.Log
-	live        atomic.Pointer[jet.Log] // under log
-	known       *config.Consortium      // with all its rosters
-	month       *month.View             // whose current attempt is shown; may be nil
+	live        atomic.Pointer[jet.Log] // JetStream handle that log reads from
+	known       *config.Consortium      // consortium with all its known rosters
+	month       *month.View             // month being shown, or nil
 	partTimeout time.Duration
 }
 
@@ -146,7 +148,7 @@ func (r *run) checkLag(ctx context.Context, sessions ...string) error {
 	return r.client.CheckLag(ctx, r.live.Load(), r.IgnoreLag, sessions...)
 }
 
-// describe returns a session as its file describes it. A propagation lacks the key's id.
+// describe builds a session description from file. For a propagation, the key id is left zero.
 func describe(file *config.Session, c *config.Consortium) (s *session.Description, err error) {
 	s = &session.Description{Session: party.Session{Proto: file.Kind, ID: file.ID, Roster: c.Roster()}}
 	if file.Kind == schema.Keygen {
@@ -157,8 +159,8 @@ func describe(file *config.Session, c *config.Consortium) (s *session.Descriptio
 	return s, err
 }
 
-// reconcile returns a session as its file describes it, unless the members have signed something
-// else.
+// reconcile returns the session described by file. If the members signed different terms, it warns
+// and returns those instead.
 func (r *run) reconcile(ctx context.Context, file *config.Session) (*session.Description, error) {
 	s, err := describe(file, r.client.Consortium)
 	if err != nil {
@@ -180,7 +182,7 @@ func (r *run) reconcile(ctx context.Context, file *config.Session) (*session.Des
 	return signed, nil
 }
 
-// find returns a session as the log describes it.
+// find reads the description of session id from the log.
 func (r *run) find(ctx context.Context, id string) (*session.Description, error) {
 	found, err := session.Find(ctx, r.log, r.client.Consortium.Roster(), id)
 	switch {
@@ -195,7 +197,7 @@ func (r *run) find(ctx context.Context, id string) (*session.Description, error)
 	return found[0], nil
 }
 
-// showSession shows a session of either kind.
+// showSession shows a key generation or a propagation.
 func (r *run) showSession(ctx context.Context, s *session.Description) error {
 	var key *keygen.Done
 	if s.Propagate.KeySession != "" {
@@ -216,7 +218,7 @@ func (r *run) showSession(ctx context.Context, s *session.Description) error {
 	return r.write(t.Status(r.screen.Now()))
 }
 
-// track reads a session as an auditor. With follow it shows the session until that has ended.
+// track reads s as an auditor. If follow is set, it displays progress until the session ends.
 func (r *run) track(
 	ctx context.Context, s *session.Description, key *keygen.Done, follow bool,
 ) (*session.Tracker, *party.Machine, error) {
@@ -232,10 +234,9 @@ func (r *run) track(
 	return t, machine, t.Run(ctx, r.screen.Logger)
 }
 
-// readKey returns the public key that a session has generated. If there is none, the key is nil,
-// and the text says why. With Watch it waits for the end of a key generation that has begun. If
-// that is not on the log, a member can have a backup of its share, which has the public key as
-// well.
+// readKey returns the public key from the named key generation, or nil and the reason why there is
+// none. With --watch, it waits for a running key generation to end. If the session is not on the
+// log, it tries the local key share backup, which includes the public key.
 func (r *run) readKey(ctx context.Context, named party.Session) (*keygen.Done, string, error) {
 	described, err := session.Describe(ctx, r.log, named)
 	if errors.Is(err, bus.ErrNone) {
@@ -266,9 +267,9 @@ func (r *run) readKey(ctx context.Context, named party.Session) (*keygen.Done, s
 	return nil, fmt.Sprintf("the key generation %s has not ended", named.ID), nil
 }
 
-// showWithoutKey shows a propagation that has no key for the given reason. No member can have sent
-// anything in it, so a head on the log means that the session's file names the wrong key
-// generation.
+// showWithoutKey shows a propagation whose key is unavailable for the given reason. Members cannot
+// send without a key, so a valid head on the log is an error: the key must come from another key
+// generation or log.
 func (r *run) showWithoutKey(ctx context.Context, d *session.Description, reason string) error {
 	err := bus.ReadAll(ctx, r.log, 0, schema.HeadFilter(d.ID, schema.Propagate), func(record bus.Record) error {
 		if event, err := schema.Open(record.Subject, record.Data, d.Roster); err == nil {
@@ -291,7 +292,7 @@ func (r *run) showWithoutKey(ctx context.Context, d *session.Description, reason
 // ErrNoResult is returned if a session has ended without a result.
 var ErrNoResult = errors.New("the session has ended without a result")
 
-// write writes a report as JSON or as text.
+// write prints s as JSON or text.
 func (r *run) write(s session.Status) error {
 	if r.month != nil {
 		return r.writeMonth(s)
@@ -304,7 +305,7 @@ func (r *run) write(s session.Status) error {
 	return outcome(s)
 }
 
-// outcome returns ErrNoResult or nil.
+// outcome returns ErrNoResult if the session was aborted or failed, and nil otherwise.
 func outcome(s session.Status) error {
 	if s.State == session.Aborted || s.State == session.Failed {
 		return ErrNoResult

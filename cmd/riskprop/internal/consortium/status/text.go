@@ -11,7 +11,7 @@ import (
 	"riskprop/party/month"
 )
 
-// overview describes some months. One that asks nothing of anybody takes a line.
+// overview formats the months as text. A finished month that needs no action gets a single line.
 func overview(all monitor.Overview) string {
 	var blocks []string
 	for _, log := range all.Retired {
@@ -44,8 +44,8 @@ func overview(all monitor.Overview) string {
 
 func hasAction(b month.Bank) bool { return b.Action != "" }
 
-// monthText describes a month with a line for each bank. If the month is shown alone, it adds
-// the earlier closed attempts and the advice on how to start.
+// monthText formats v with one line per bank. If alone is set, it lists every closed attempt rather
+// than just the last, and may add advice on starting the run.
 func monthText(v month.View, alone bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s.\n", v.Month, headline(v))
@@ -90,7 +90,7 @@ func monthText(v month.View, alone bool) string {
 	return b.String()
 }
 
-// headline says where a month stands, after its name.
+// headline returns the phrase that follows the month's name, such as "is about to begin".
 func headline(v month.View) string {
 	var awaited []string
 	for _, bank := range v.Banks {

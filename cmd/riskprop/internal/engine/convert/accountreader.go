@@ -9,18 +9,18 @@ import (
 	"riskprop/party/ledger"
 )
 
-// accountReader finds the accounts and banks that the current row names, and adds new ones.
+// accountReader looks up the accounts and banks in the current row, adding any that are new.
 type accountReader struct {
 	row      *cursor
 	banks    *bankTable
 	accounts *accountTable
 	branches *branchTable
 	findings *findings
-	mentions []mention // in a fork: the accounts of the current row, which are looked up later
+	mentions []mention // current row's accounts, saved by a parser fork for later lookup
 }
 
-// account returns the index of the account whose id and bank are in two columns of the current row.
-// Without a bank there, the IBAN or the owner of the tables decides.
+// account returns the index of the account given by idColumn and bankColumn in the current row. If
+// the bank is blank, it is inferred from the IBAN, defaults to the exporting bank, or is synthetic.
 func (r *accountReader) account(idColumn, bankColumn int) uint32 {
 	k := key{id: r.row.id(idColumn)}
 	if !r.row.blank(bankColumn) {
@@ -43,12 +43,13 @@ func (r *accountReader) account(idColumn, bankColumn int) uint32 {
 	return r.accountAt(k, idColumn)
 }
 
-// holder returns the index of the account whose statement this is.
+// holder returns the index of the account that the statement belongs to.
 func (r *accountReader) holder() uint32 {
 	return r.accountAt(key{r.ownBank(), r.row.id(columns.Account)}, columns.Account)
 }
 
-// accountAt returns the index of the account in a column, and adds it if it is new.
+// accountAt returns the index of account k, read from column, adding the account if it is new. A
+// parser fork returns a placeholder instead; see firstMention.
 func (r *accountReader) accountAt(k key, column int) uint32 {
 	m := mention{k, r.accounts.known.entry(k, 0)}
 	m.entry.branch = r.branchOf(k, column)
@@ -65,14 +66,15 @@ func (r *accountReader) accountAt(k key, column int) uint32 {
 	return m.entry.account
 }
 
-// admit checks a new account for findings, and copies its id for [accountTable.insert].
+// admit records any warnings about a new account and copies its id for [accountTable.insert].
 func (r *accountReader) admit(m *mention) {
 	r.checkBank(m.key)
 	r.checkID(m.id)
 	m.id = strings.Clone(m.id) // a substring would keep the whole row in memory
 }
 
-// checkBank notes an account whose IBAN belongs to another member than its row says.
+// checkBank records a warning if k's IBAN belongs to a member other than the bank stated in the
+// row.
 func (r *accountReader) checkBank(k key) {
 	code := cell.BankCodeOf(k.id)
 	if code == (cell.BankCode{}) {
@@ -84,14 +86,17 @@ func (r *accountReader) checkBank(k key) {
 	}
 }
 
-// checkID notes a new id that may stand for no account, or may be a number that was mangled.
+// checkID records a warning if id looks like a placeholder or a number mangled by formatting.
 func (r *accountReader) checkID(id string) {
 	if cell.IsGroupedNumber(id) {
 		r.findings.groupedIDs.addValue(r.row, id)
 	}
 	_, fraction := cell.CutFraction(id)
-	switch repeated := strings.Trim(id, id[:1]) == ""; {
-	case repeated && len(id) >= 6 && strings.Contains("9Xx", id[:1]), repeated && id[0] == '0', id == "-1":
+	repeated := strings.Trim(id, id[:1]) == ""
+	isFiller := repeated && len(id) >= 6 && strings.Contains("9Xx", id[:1])
+	isZero := repeated && id[0] == '0'
+	switch {
+	case isFiller, isZero, id == "-1":
 		if r.row.layout.preset == "" { // simulators number their accounts from 0
 			r.findings.placeholderIDs.addValue(r.row, id)
 		}
@@ -102,7 +107,7 @@ func (r *accountReader) checkID(id string) {
 	}
 }
 
-// keyOf returns the key of an account of the current row.
+// keyOf returns the key for account, which is an index or a placeholder (see firstMention).
 func (r *accountReader) keyOf(account uint32) key {
 	if account >= firstMention {
 		return r.mentions[account-firstMention].key
@@ -110,7 +115,7 @@ func (r *accountReader) keyOf(account uint32) key {
 	return key{r.accounts.list[account].bank, r.accounts.list[account].id}
 }
 
-// isForeign reports whether an account is known to be at another bank than the one of the tables.
+// isForeign reports whether account is known to be at a bank other than the exporting bank.
 func (r *accountReader) isForeign(account uint32) bool {
 	if account == 0 {
 		return false
@@ -119,7 +124,7 @@ func (r *accountReader) isForeign(account uint32) bool {
 	return r.banks.own != "" && r.banks.names[bank] != r.banks.own && !r.banks.standIn[bank]
 }
 
-// ownBank returns the index of the bank whose tables these are.
+// ownBank returns the index of the bank that exported the tables.
 func (r *accountReader) ownBank() uint32 {
 	if bank, there := r.banks.byName[r.banks.own]; there || r.row.abortFork() {
 		return bank
@@ -127,7 +132,7 @@ func (r *accountReader) ownBank() uint32 {
 	return r.banks.index(r.banks.own)
 }
 
-// bankInColumn returns the bank that a column of the current row names.
+// bankInColumn returns the index of the bank named in column, adding it if it is new.
 func (r *accountReader) bankInColumn(column int) uint32 {
 	if bank, there := r.banks.byText[r.row.text(column)]; there {
 		return bank
@@ -142,8 +147,8 @@ func (r *accountReader) bankInColumn(column int) uint32 {
 	return r.banks.addText(text)
 }
 
-// bankWithCode returns the member with a bank code, or else a stand-in that [accountTable.place]
-// resolves.
+// bankWithCode returns the index of the member with bank code c, or of a placeholder bank for
+// [accountTable.place] to resolve later.
 func (r *accountReader) bankWithCode(c cell.BankCode) uint32 {
 	bank, there := r.banks.byCode[c]
 	if there || r.row.abortFork() {
@@ -152,8 +157,8 @@ func (r *accountReader) bankWithCode(c cell.BankCode) uint32 {
 	return r.banks.addCode(c)
 }
 
-// namesHolder reports whether the id and the bank in two columns are those of the account whose
-// statement this is.
+// namesHolder reports whether column and bankColumn identify the account that the statement belongs
+// to.
 func (r *accountReader) namesHolder(column, bankColumn int) bool {
 	if r.row.blank(column) || r.row.blank(columns.Account) ||
 		cell.NormalAccountID(r.row.text(column)) != cell.NormalAccountID(r.row.text(columns.Account)) {
@@ -166,7 +171,7 @@ func (r *accountReader) namesOther(column, bankColumn int) bool {
 	return !r.row.blank(column) && !r.namesHolder(column, bankColumn)
 }
 
-// otherParty returns the account that a row of a statement names besides its own, or 0.
+// otherParty returns the index of the counterparty in a statement row, or 0 if there is none.
 func (r *accountReader) otherParty(f entryFlags) uint32 {
 	if !r.row.hasParties() {
 		if r.row.blank(columns.Counterparty) {
@@ -185,8 +190,8 @@ func (r *accountReader) otherParty(f entryFlags) uint32 {
 		if r.row.blank(columns.Source) || r.row.blank(columns.Destination) {
 			return 0
 		}
-		return r.holder() // it pays itself
-	case payer == debit && f&reverses == 0: // a return keeps the parties of its original
+		return r.holder() // the account pays itself
+	case payer == debit && f&reverses == 0: // a returned payment keeps the original payer and payee
 		r.findings.returns.add(r.row)
 	}
 	if payer {

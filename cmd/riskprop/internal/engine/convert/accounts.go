@@ -10,44 +10,44 @@ import (
 	"riskprop/party/parallel"
 )
 
-// key is the key of an account: an id is unique only within its bank.
+// key identifies an account. An id is unique only within its bank.
 type key struct {
 	bank uint32
 	id   string
 }
 
-// account is an account with the money that came in. There can be more accounts than payments, so
-// it is small.
+// account holds an account's identity and incoming totals. It is kept small because accounts can
+// outnumber payments.
 type account struct {
 	id           string
-	cash, income float64 // paid in as cash, and by others
+	cash, income float64 // totals of own funds and of payments from other accounts
 	bank         uint32
-	line         uint32 // where it first receives money
+	line         uint32 // input line of the first incoming payment, for error messages
 }
 
-// listed is what a customer list says about an account.
+// listed holds an account's values from a customer list.
 type listed struct {
 	score, funds string
 	business     int32
 	labelled     bool
 }
 
-// mention is an account that a row names, with its entry for the index.
+// mention is a row's reference to an account, with its precomputed hash table entry.
 type mention struct {
 	key
 	entry slot
 }
 
-// accountTable numbers the accounts of all banks, and keeps what is known about each.
+// accountTable stores the accounts of all banks and assigns each an index.
 type accountTable struct {
-	known    *index            // by bank and id; nil after freeze
+	known    *index            // finds accounts by bank and id; nil after freeze
 	listed   map[uint32]listed // accounts that are in a customer list
-	labelled map[uint32]bool   // accounts with a label, or with a transaction that has one
-	business map[string]int32  // numbers the lines of business; 0: not known
-	bankAt   []uint32          // after freeze: the bank of each account, close together for the CPU cache
+	labelled map[uint32]bool   // accounts with a positive label, or in a transaction with one
+	business map[string]int32  // index of each line of business; 0 means unknown
+	bankAt   []uint32          // each account's bank, packed for cache locality; set by freeze
 
-	_    [64]byte  // list grows while forks read known, so the two must not share a cache line
-	list []account // the first one stands for no account
+	_    [64]byte  // keeps list, which grows while forks read known, on a separate cache line
+	list []account // index 0 is reserved for "no account"
 }
 
 func newAccountTable() *accountTable {
@@ -68,8 +68,8 @@ func (t *accountTable) insert(a mention) uint32 {
 	return a.entry.account
 }
 
-// merge combines two entries that have turned out to be one account. The entry from loses its id,
-// which marks it as unused.
+// merge folds the duplicate entry at index from into the entry at index to. It marks the duplicate
+// as unused by clearing its id.
 func (t *accountTable) merge(from, to uint32) {
 	a, b := &t.list[from], &t.list[to]
 	a.id = ""
@@ -109,8 +109,9 @@ func (t *accountTable) findPadded(padded *tally, banks *bankTable) {
 	}
 }
 
-// groupingIsConsistent reports whether ids such as 123.456.789 seem to be the banks' own notation:
-// no long id has only digits, and none is grouped by commas, which only number formats use.
+// groupingIsConsistent reports whether ids such as 123.456.789 appear to be the banks' own
+// notation. This requires that no id is a plain number of over three digits, and that none is
+// grouped by commas, which indicate number formatting.
 func (t *accountTable) groupingIsConsistent() bool {
 	return !slices.ContainsFunc(t.list, func(a account) bool {
 		plain := len(a.id) > 3 && strings.Trim(a.id, "0123456789") == ""
@@ -118,9 +119,9 @@ func (t *accountTable) groupingIsConsistent() bool {
 	})
 }
 
-// place moves accounts from a stand-in to their real bank, if other rows name the bank of the same
-// account or bank code. The rest count as outside the consortium. It returns the new index of each
-// account, which differs if the real bank had the account already.
+// place moves accounts from placeholder banks to their real bank, if other rows reveal it for the
+// same account or bank code. The rest are treated as outside the consortium. It returns each
+// account's new index, which changes if the account is merged with an existing one.
 func (t *accountTable) place(banks *bankTable, payments []payment) []uint32 {
 	learned := banks.learnCodes(t.list, payments)
 	var members []uint32
@@ -154,21 +155,22 @@ func (t *accountTable) place(banks *bankTable, payments []payment) []uint32 {
 	return moved
 }
 
-// freeze ends the adding and moving of accounts. It frees the index, which is large.
+// freeze frees the large lookup index and fills bankAt. Accounts must not be added or moved
+// afterwards.
 func (t *accountTable) freeze() {
 	t.known = nil
 	t.bankAt = make([]uint32, len(t.list))
 	parallel.Each(len(t.list), rangeSize, func(i int) { t.bankAt[i] = t.list[i].bank })
 }
 
-// involves reports whether a payment has an account of a bank on at least one side.
+// involves reports whether p's payer or payee is at bank.
 func (t *accountTable) involves(p payment, bank uint32) bool {
 	return (p.destination > 0 && t.bankAt[p.destination] == bank) ||
 		(p.source > 0 && t.bankAt[p.source] == bank)
 }
 
-// unlisted returns how many accounts of some banks are missing from the customer lists, and the
-// index of the first. Without any list, the count is 0.
+// unlisted returns the number of accounts at banks that are missing from the customer lists, and
+// the index of the first. If there are no lists, count is 0.
 func (t *accountTable) unlisted(banks []uint32) (count int, first uint32) {
 	for i, a := range t.all {
 		if _, there := t.listed[i]; there || len(t.listed) == 0 || !slices.Contains(banks, a.bank) {
@@ -182,7 +184,7 @@ func (t *accountTable) unlisted(banks []uint32) (count int, first uint32) {
 	return count, first
 }
 
-// count returns how many accounts a bank has, and how many of all payments involve it.
+// count returns the number of accounts at bank and the number of payments involving it.
 func (t *accountTable) count(bank uint32, all []payment) (accounts, payments int) {
 	for _, a := range t.all {
 		if a.bank == bank {
@@ -202,11 +204,12 @@ func (t *accountTable) count(bank uint32, all []payment) (accounts, payments int
 	return accounts, payments
 }
 
-// prefetched is the number of payments for one call of prefetch.
+// prefetchBatch is the number of payments to prefetch at a time.
 const prefetched = 128
 
-// prefetch loads ids and banks into the CPU cache. They are scattered in memory, and only in a
-// loop as short as this do the cache misses overlap. The result keeps the loads from being removed.
+// prefetch loads the account ids and banks of payments into the CPU cache. They are scattered in
+// memory, and a tight loop lets the cache misses overlap. Returning sum stops the compiler from
+// eliminating the loads.
 //
 //go:noinline
 func (t *accountTable) prefetch(payments []payment) (sum byte) {

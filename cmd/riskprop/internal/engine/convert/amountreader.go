@@ -14,19 +14,19 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// amountReader reads the amounts of the current row, in the currency of the result.
+// amountReader reads the current row's amounts and converts them to the output currency.
 type amountReader struct {
 	row        *cursor
 	mapping    *config.Map
 	currencies *currencies
 	findings   *findings
 
-	rates    map[denomination]config.Rate // a cache for rate, which forks only read
-	lastRate rated                        // its latest entry, which saves most lookups
-	written  total                        // the current row's part of totals.control
+	rates    map[denomination]config.Rate // exchange rate cache; read-only in parser forks
+	lastRate rated                        // most recent cache entry; avoids most map lookups
+	written  total                        // current row's contribution to totals.control
 }
 
-// read returns the size and the sign of the amount in a column.
+// read returns the absolute value and sign of the amount in column.
 func (r *amountReader) read(column int) (m money, negative bool) {
 	number, err := r.row.Number(r.row.Fields[column])
 	if err == nil {
@@ -48,14 +48,15 @@ func (r *amountReader) read(column int) (m money, negative bool) {
 	return m, number.Negative && m > 0
 }
 
-// readFiltered returns the money of a row that does not count. Such a row may have an unreadable
-// amount, which is taken for 0, or a currency without a rate, which is not converted.
+// readFiltered returns the amount of a row excluded by a filter. It treats an unreadable amount as
+// 0, and skips conversion if the currency has no rate.
 func (r *amountReader) readFiltered() (sum money) {
 	for _, column := range []int{columns.Amount, columns.Debit, columns.Credit} {
 		number, err := tabular.ParseNumber(r.row.text(column), 0)
-		if err == tabular.ErrAmbiguous { // only then may the row affect how the column is read
+		// Number updates the column's inferred decimal mark, so call it only for ambiguous values.
+		if err == tabular.ErrAmbiguous {
 			number, err = r.row.Number(r.row.Fields[column])
-			if err != nil { // an earlier row of the batch may show the decimal mark
+			if err != nil { // an earlier row in the batch may reveal the decimal mark
 				r.row.abortFork()
 			}
 		}
@@ -69,10 +70,10 @@ func (r *amountReader) readFiltered() (sum money) {
 	return sum
 }
 
-// denomination is what a row says about the currency of an amount.
+// denomination holds a row's currency information for one amount.
 type denomination struct {
 	column     int
-	cell, sign string // in the column of currencies, and beside the digits
+	cell, sign string // value of the currency column; symbol or code attached to the amount
 }
 
 type rated struct {
@@ -80,11 +81,12 @@ type rated struct {
 	rate config.Rate
 }
 
-// rate returns what the currency of an amount in the current row is worth, or 0 after a problem.
+// rate returns the exchange rate for number, read from column. On failure, it marks the row as
+// failed and returns 0.
 func (r *amountReader) rate(column int, number tabular.Number) config.Rate {
 	d := denomination{column, r.row.text(columns.Currency), number.Currency}
 	if r.row.has(columns.Currency) && r.row.Kind(r.row.Fields[column]) != tabular.Text {
-		d.sign = "" // a currency column counts for more than the format of a typed number
+		d.sign = "" // the currency column overrides a numeric cell's format
 	}
 	if r.lastRate.rate != 0 && r.lastRate.denomination == d {
 		return r.lastRate.rate
@@ -107,7 +109,8 @@ func (r *amountReader) rate(column int, number tabular.Number) config.Rate {
 	return 0
 }
 
-// rateOf checks that the row, the header and the mapping name one currency, and returns its rate.
+// rateOf checks the row, header and mapping for conflicting currencies, and returns the exchange
+// rate for d.
 func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 	fallback := cmp.Or(r.row.layout.Currency, r.mapping.Currency)
 	stated, header := cmp.Or(d.cell, fallback), currencyIn(r.row.Header[r.row.Fields[d.column]])
@@ -145,7 +148,9 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 	case rate == 0, stated == "" && base == "" && rate != config.OneRate:
 		return 0, fmt.Errorf("the amounts are in %s (set currency in the mapping to its code, "+
 			"and add its exchange rate under rates)", name)
-	case stated == "" && strings.EqualFold(name, base): // a rate other than 1 is meant for a source in cents
+	// The amount is already in the output currency. A listed rate other than 1 is intended for a
+	// source that uses cents.
+	case stated == "" && strings.EqualFold(name, base):
 		return config.OneRate, nil
 	}
 	return rate, nil
@@ -153,8 +158,8 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 
 var pathWord = regexp.MustCompile(`[\pL\d]+`)
 
-// notePathCurrency notes a path such as payments_USD.csv if the result is in another currency. That
-// deserves only a warning, since the amounts may be converted already.
+// checkPathCurrency records a warning if a path such as payments_USD.csv suggests a currency other
+// than the output's. This is not an error, since the amounts may already be converted.
 func (r *amountReader) notePathCurrency() {
 	for _, code := range pathWord.FindAllString(strings.ToUpper(columns.LastElements(r.row.Name, 2)), -1) {
 		if !plainCode.MatchString(code) {

@@ -13,12 +13,12 @@ import (
 	"riskprop/party/ledger"
 )
 
-// directory finds members by the codes that a mapping lists for them.
+// directory looks up members by the bank codes listed in a mapping.
 type directory struct {
 	exact     map[string]string
-	folded    map[string]string          // empty if the code fits several members
-	offices   map[string]string          // by listed BIC
-	countries map[string]map[string]bool // of the BICs and IBAN prefixes of each member
+	folded    map[string]string          // member by normalized code; "" if ambiguous
+	offices   map[string]string          // member by listed BIC
+	countries map[string]map[string]bool // countries in each member's BICs and IBAN prefixes
 }
 
 func newDirectory(m *config.Map, own string) directory {
@@ -59,12 +59,12 @@ func newDirectory(m *config.Map, own string) directory {
 	return d
 }
 
-// isMember reports whether the mapping lists a code for a bank.
+// isMember reports whether the directory has a code for the named bank.
 func (d directory) isMember(name string) bool { return d.countries[name] != nil }
 
-// byText returns the member that the text of a bank column stands for, or "". A head office stands
-// for its branches, but a branch only for itself: independent banks may share the first 8
-// characters.
+// byText returns the member identified by a bank column's text, or "". A listed head-office BIC
+// also matches its branches. A branch BIC matches only itself, because independent banks may share
+// the first 8 characters.
 func (d directory) byText(text string) string {
 	for _, code := range []string{text, text + "XXX", strings.TrimSuffix(text, "XXX")} {
 		if name := d.exact[code]; name != "" {
@@ -78,7 +78,7 @@ func (d directory) byText(text string) string {
 	return d.offices[code[:8]]
 }
 
-// byIBAN returns the member with a bank code, or "".
+// byIBAN returns the member that owns the IBAN bank code c, or "".
 func (d directory) byIBAN(c cell.BankCode) string {
 	for length := len(c.Code); length > 1; length-- {
 		if name := d.folded[c.Country+c.Code[:length]]; name != "" {
@@ -86,28 +86,28 @@ func (d directory) byIBAN(c cell.BankCode) string {
 		}
 	}
 	name := d.folded[c.Code]
-	if in := d.countries[name]; len(in) > 0 && !in[c.Country] { // the same number in another country
+	if in := d.countries[name]; len(in) > 0 && !in[c.Country] { // the code matches, but the country does not
 		return ""
 	}
 	return name
 }
 
-// maxBanks is the largest number of different values in the bank columns.
+// maxBanks limits the number of distinct values in the bank columns.
 const maxBanks = 200_000
 
-// bankTable numbers the banks that the tables name.
+// bankTable assigns an index to each bank in the input.
 type bankTable struct {
 	mapping   *config.Map
 	directory directory
-	own       string // the one bank whose tables these are; empty: they are those of several
-	dealt     int    // if the tables name no banks: the number of banks that accounts are dealt out to
+	own       string // bank that exported the tables; empty if they cover several banks
+	dealt     int    // number of synthetic banks, used when the tables name no banks
 
-	names    []string                 // as they are written to the result
-	byName   map[string]uint32        // the inverse of names
-	byText   map[string]uint32        // by the text in a bank column
-	byCode   map[cell.BankCode]uint32 // by the code in their IBANs
-	standIn  map[uint32]bool          // made-up banks for the accounts with an unlisted code, or with none
-	inferred []string                 // the unlisted codes that are taken for those of the own bank
+	names    []string                 // bank names as written to the output
+	byName   map[string]uint32        // bank index by name
+	byText   map[string]uint32        // bank index by the text in a bank column
+	byCode   map[cell.BankCode]uint32 // bank index by IBAN bank code
+	standIn  map[uint32]bool          // placeholder banks for accounts with an unlisted or missing code
+	inferred []string                 // unlisted codes inferred to belong to the exporting bank
 }
 
 func newBankTable(m *config.Map, own string) *bankTable {
@@ -118,7 +118,7 @@ func newBankTable(m *config.Map, own string) *bankTable {
 	}
 }
 
-// dealTo makes up banks for the accounts of tables that name none.
+// addSynthetic creates count synthetic banks, for tables that name no banks.
 func (b *bankTable) dealTo(count int) {
 	b.dealt = count
 	for i := range count {
@@ -126,7 +126,7 @@ func (b *bankTable) dealTo(count int) {
 	}
 }
 
-// dealtBank returns the made-up bank of an account id.
+// syntheticBank picks an account's synthetic bank by hashing its id.
 func (b *bankTable) dealtBank(id string) uint32 {
 	hash := fnv.New32a()
 	_, _ = hash.Write([]byte(id)) // never fails
@@ -143,7 +143,8 @@ func (b *bankTable) index(bank string) uint32 {
 	return i
 }
 
-// stripped returns a code without its leading zeros, if the mapping asks for that.
+// stripped returns text without leading zeros if the mapping sets StripZeros, and unchanged
+// otherwise.
 func (b *bankTable) stripped(text string) string {
 	if !b.mapping.StripZeros || text == "" {
 		return text
@@ -151,7 +152,7 @@ func (b *bankTable) stripped(text string) string {
 	return strings.TrimLeft(text[:len(text)-1], "0") + text[len(text)-1:]
 }
 
-// addText returns the bank that a new text in a bank column stands for, and remembers it.
+// addText resolves a new bank column value to a bank index and caches the result.
 func (b *bankTable) addText(text string) uint32 {
 	name := b.stripped(text)
 	if member := b.directory.byText(name); member != "" {
@@ -161,7 +162,8 @@ func (b *bankTable) addText(text string) uint32 {
 	return b.byText[text]
 }
 
-// addCode returns the member with a new bank code or else a stand-in, and remembers it.
+// addCode resolves a new bank code to the index of a member or a placeholder bank, and caches the
+// result.
 func (b *bankTable) addCode(c cell.BankCode) (bank uint32) {
 	c = cell.BankCode{Country: strings.Clone(c.Country), Code: strings.Clone(c.Code)}
 	switch member := b.directory.byIBAN(c); {
@@ -178,9 +180,9 @@ func (b *bankTable) addCode(c cell.BankCode) (bank uint32) {
 	return bank
 }
 
-// learnCodes returns, for each bank code in an IBAN, up to two banks that rows have named beside
-// it. If no row shows a code of the own bank, it infers those codes from the rule that every
-// payment has one of that bank's customers on one side.
+// learnCodes maps each IBAN bank code to at most two banks that appear with it in the input. If no
+// row reveals a code of the exporting bank, it infers that bank's codes from the fact that every
+// payment involves one of its customers.
 func (b *bankTable) learnCodes(accounts []account, payments []payment) map[cell.BankCode][]uint32 {
 	learned, ownKnown := make(map[cell.BankCode][]uint32), b.own == ""
 	for _, a := range accounts[1:] {
@@ -212,13 +214,13 @@ func (b *bankTable) learnCodes(accounts []account, payments []payment) map[cell.
 	return learned
 }
 
-// otherNames returns the names of the banks besides the own one.
+// otherNames returns the quoted names of all banks except the exporting bank.
 func (b *bankTable) otherNames() string {
 	return ledger.QuoteAll(slices.DeleteFunc(slices.Clone(b.names), func(name string) bool { return name == b.own }))
 }
 
-// largest returns up to count banks with the most accounts. If the tables are those of one bank, it
-// returns only that bank.
+// largest returns up to count banks with the most accounts. For a single bank's export, it returns
+// only that bank.
 func (b *bankTable) largest(count int, accounts *accountTable) []uint32 {
 	if b.own != "" {
 		return []uint32{b.index(b.own)}

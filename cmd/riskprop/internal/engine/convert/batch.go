@@ -11,45 +11,45 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Text tables are parsed concurrently. A fork is a copy of the main parser that turns lines ahead
-// of the cursor into drafts, which the booker then books in order. A fork writes no shared state:
-// it lists in the draft the accounts to add and the counters to increment. If a line has a problem
-// or needs another change, such as a new bank or kind, the fork leaves it to the main parser. The
-// result is the same as if the main parser had read all lines.
+// Text tables are parsed concurrently. A fork is a copy of the main parser that parses lines ahead
+// of the cursor into drafts, which the booker then applies in order. Forks do not write shared
+// state: each draft lists the accounts to add and the counters to increment. If a line is invalid
+// or needs any other state change, such as adding a bank or payment kind, the fork leaves it to the
+// main parser. The result is the same as with sequential parsing.
 //
-// If every line of a batch has a draft, the forks parse the next batch while this one is booked. So
-// paymentParser.parse must read nothing that booker.bookDraft writes. The index of accounts is such
-// state, so the forks look accounts up in a second pass, during which nothing is booked.
+// If every line of a batch has a draft, the forks parse the next batch while the current one is
+// booked. Therefore paymentParser.parse must not read anything that booker.bookDraft writes. That
+// includes the account index, so forks look up accounts in a second pass, while booking is paused.
 
-// Sizes in bytes. The first batches are small, since many early rows have a new bank or kind, and
-// would be parsed twice.
+// Batch sizes in bytes. Batches start small because many early rows introduce a bank or payment
+// kind and must be parsed twice.
 const (
 	firstBatch = 1 << 12
 	maxBatch   = 1 << 19
-	pieceSize  = 1 << 14 // for one fork
+	pieceSize  = 1 << 14 // unit of work for one parser fork
 )
 
-// rowDraft is a line that a fork has parsed, with the changes that booking it must make.
+// rowDraft is a line parsed by a fork, with its deferred changes to shared state.
 type rowDraft struct {
 	parsedRow
-	line     int // within its piece, from 0
-	size     int // in bytes
+	line     int // zero-based line number within the piece
+	size     int // line length in bytes
 	cells    []string
-	counters []*int    // to increment
-	mentions []mention // see firstMention
+	counters []*int    // counters to increment when the row is booked
+	mentions []mention // accounts to resolve; see firstMention
 }
 
-// firstMention is the placeholder that a draft has instead of the index of the account mentions[0].
-// The next number stands for mentions[1]; a row names at most two accounts.
+// firstMention is a placeholder account index that refers to a draft's mentions[0]. firstMention+1
+// refers to mentions[1]; a row names at most two accounts.
 const firstMention = 1<<32 - 2
 
-// piece is a run of whole lines, with the drafts of those that a fork has accepted.
+// piece is a block of whole lines parsed by one fork, with a draft for each accepted line.
 type piece struct {
 	text   []byte
 	lines  int
 	drafts []rowDraft
 
-	// The memory for the lists of the drafts.
+	// Backing storage for the slices in drafts.
 	cells    []string
 	counters []*int
 	mentions []mention
@@ -58,21 +58,21 @@ type piece struct {
 // batch holds the drafts of consecutive lines.
 type batch struct {
 	row      *cursor
-	parser   *paymentParser      // the main one
-	prefetch func(*piece) uint32 // is called before the drafts of a piece are yielded
-	serial   bool                // draft nothing
+	parser   *paymentParser      // main parser, from which forks are copied
+	prefetch func(*piece) uint32 // called before a piece's drafts are yielded
+	serial   bool                // disables concurrent parsing
 
 	forks  sync.Pool
-	size   int     // of the next batch
-	pieces []piece // of this batch
-	spare  []piece // those of the previous batch, whose memory is reused
-	rest   []piece // those that the cursor has not passed yet
-	first  int     // the line on which rest begins
-	taken  int     // the number of drafts of rest[0] that it has passed
+	size   int     // size of the next batch in bytes
+	pieces []piece // pieces of the current batch
+	spare  []piece // previous batch's pieces, kept for reuse
+	rest   []piece // pieces that the cursor has not yet passed
+	first  int     // line number at which rest[0] starts
+	taken  int     // number of drafts in rest[0] that the cursor has passed
 }
 
-// drafts advances the cursor and yields the draft of each line, up to a line that the main parser
-// has to read. The loop's body may run on another goroutine, concurrently with the forks.
+// drafts advances the cursor and yields each line's draft, stopping at a line that the main parser
+// must read. yield may run on another goroutine, concurrently with the forks.
 func (b *batch) drafts(yield func(*rowDraft) bool) {
 	for more := !b.serial; more; {
 		text, line := b.row.Unread()
@@ -98,8 +98,8 @@ func (b *batch) drafts(yield func(*rowDraft) bool) {
 	}
 }
 
-// yieldLine yields the draft of the next line. It returns false if the line has none, or if yield
-// does.
+// yieldLine yields the next line's draft. It returns false if there is no draft or yield returns
+// false.
 func (b *batch) yieldLine(line int, yield func(*rowDraft) bool) bool {
 	drafts := b.rest[0].drafts
 	if line == b.first {
@@ -116,7 +116,8 @@ func (b *batch) yieldLine(line int, yield func(*rowDraft) bool) bool {
 	return yield(&drafts[b.taken])
 }
 
-// yieldRest yields the remaining drafts, which have no gaps, while it fills the batch again.
+// yieldRest yields the remaining drafts while parsing the next batch. Every remaining line must
+// have a draft.
 func (b *batch) yieldRest(yield func(*rowDraft) bool) (more bool) {
 	rest := b.rest
 	for _, p := range rest {
@@ -138,8 +139,8 @@ func (b *batch) yieldRest(yield func(*rowDraft) bool) (more bool) {
 	return more
 }
 
-// fill replaces the drafts by those of the unread text. The function meanwhile runs concurrently
-// with the parsing, and ends before the accounts are looked up.
+// fill parses the next batch of unread text into drafts. It runs the callback meanwhile
+// concurrently with parsing, and waits for it before looking up accounts.
 func (b *batch) fill(meanwhile func()) {
 	unread, line := b.row.Unread()
 	b.pieces, b.spare = b.spare[:0], b.pieces
@@ -150,7 +151,7 @@ func (b *batch) fill(meanwhile func()) {
 		b.pieces[len(b.pieces)-1].text = text[:end]
 		text = text[end:]
 	}
-	frozen := b.parser.snapshot() // meanwhile changes the current row
+	frozen := b.parser.snapshot() // copy, because the callback modifies the current row
 	withFork := func(do func(*paymentParser)) {
 		f, pooled := b.forks.Get().(*paymentParser)
 		if !pooled {
@@ -176,7 +177,7 @@ func (b *batch) fill(meanwhile func()) {
 	b.size = min(2*b.size, maxBatch)
 }
 
-// draft parses the text of a piece in a fork. It reuses the memory of the piece's old drafts.
+// draft parses old.text into drafts, reusing old's buffers. p must be a fork.
 func (p *paymentParser) draft(old piece) piece {
 	text, signs := p.row.Fork(), p.signs
 	p.row.Table = &text.Table
@@ -203,7 +204,7 @@ func (p *paymentParser) draft(old piece) piece {
 	return *next
 }
 
-// lookUpAll keeps the drafts of a piece for which lookUp succeeds.
+// lookUpAll calls lookUp on each draft in p and drops the drafts it rejects.
 func (r *accountReader) lookUpAll(p piece) piece {
 	r.accounts.known.prefetch(p.mentions)
 	accepted := p.drafts[:0]
@@ -216,8 +217,9 @@ func (r *accountReader) lookUpAll(p piece) piece {
 	return p
 }
 
-// lookUp finds the known accounts of a draft, in a fork. It returns false if a new account causes a
-// finding: that must be counted only for the account's first row, which a fork cannot recognise.
+// lookUp resolves d's existing accounts. It runs in a fork, and returns false if a new account
+// triggers a warning: the warning must be counted only for the account's first row, which a fork
+// cannot identify.
 func (r *accountReader) lookUp(d *rowDraft) bool {
 	r.row.failed = false
 	r.row.counters = r.row.counters[:0]
@@ -230,7 +232,9 @@ func (r *accountReader) lookUp(d *rowDraft) bool {
 			known = false
 			r.admit(m)
 		}
-		known = known && (m.entry.branch == 0 || m.entry.branch == found.branch) // else the booker records it
+		// If the branch differs from the stored one, keep the mentions so that the booker records
+		// it.
+		known = known && (m.entry.branch == 0 || m.entry.branch == found.branch)
 	}
 	if known {
 		d.resolve()
@@ -238,7 +242,7 @@ func (r *accountReader) lookUp(d *rowDraft) bool {
 	return !r.row.failed && len(r.row.counters) == 0
 }
 
-// resolve replaces the mentions by the indices that were found for them.
+// resolve replaces d's placeholder account indices with the real ones.
 func (d *rowDraft) resolve() {
 	if d.source >= firstMention {
 		d.source = d.mentions[d.source-firstMention].entry.account
@@ -249,7 +253,7 @@ func (d *rowDraft) resolve() {
 	d.mentions = nil
 }
 
-// store appends a list to a shared buffer and returns the copy, which saves an allocation for each
+// store appends list to *memory and returns the copy. Sharing one buffer avoids an allocation per
 // row.
 func store[T any](memory *[]T, list []T) []T {
 	from := len(*memory)
@@ -257,8 +261,8 @@ func store[T any](memory *[]T, list []T) []T {
 	return slices.Clip((*memory)[from:])
 }
 
-// snapshot returns a copy of the parser that stays as it is while the original's cursor moves on.
-// It serves only as the template of forks.
+// snapshot returns a copy of p that is unaffected when p's cursor advances. It is used only as a
+// template for forks.
 func (p *paymentParser) snapshot() *paymentParser {
 	s := new(*p)
 	s.row = new(*p.row)
@@ -283,15 +287,14 @@ func (p *paymentParser) fork() *paymentParser {
 	return f
 }
 
-// abortFork must be called before the parsing changes any shared state. In a fork, it marks the row
-// as failed, so that the main parser reads it again, and returns true.
+// abortFork must be called before parsing modifies shared state. In a fork, it returns true and
+// marks the row as failed so that the main parser rereads it.
 func (c *cursor) abortFork() bool {
 	c.failed = c.failed || c.forked
 	return c.forked
 }
 
-// increment counts the current row in a shared counter. A fork defers that until its draft is
-// booked.
+// increment adds 1 to a shared counter. In a fork, the update is deferred until the row is booked.
 func (c *cursor) increment(counter *int) {
 	if c.forked {
 		c.counters = append(c.counters, counter)

@@ -6,10 +6,10 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 )
 
-// booker adds the parsed rows of one file to the journal, in the order of their lines.
+// booker adds one file's parsed rows to the journal in line order.
 type booker struct {
 	row      *cursor
-	times    *timeReader // that of the main parser
+	times    *timeReader // the main parser's time reader
 	journal  *journal
 	accounts *accountTable
 	branches *branchTable
@@ -20,8 +20,8 @@ type booker struct {
 	needsScores bool // each account that receives money must have a score in a customer list
 }
 
-// book accounts for a parsed row, and adds its payment to the journal unless the row is filtered,
-// repeated or moves no money.
+// book adds r to the totals, and adds its payment to the journal unless the row is filtered out, is
+// a duplicate or moves no money.
 func (b *booker) book(r *parsedRow) {
 	p := r.payment
 	b.journal.totals.control.addTotal(r.written)
@@ -45,10 +45,10 @@ func (b *booker) book(r *parsedRow) {
 		return
 	}
 	b.checker.addToDay(p)
-	b.journal.add(b.row, p) // even from outside the window: a reversal may belong to it
+	b.journal.add(b.row, p) // keep payments outside the window too, since a reversal may match them
 }
 
-// noteCounted records, for later messages, the kind and the payee of a row that counts.
+// recordIncluded records the kind and payee of an included payment for later diagnostics.
 func (b *booker) noteCounted(p payment) {
 	if b.kinds.list[p.kind].suspect {
 		b.findings.unmarkedReversals.add(b.row)
@@ -63,7 +63,7 @@ func (b *booker) noteCounted(p payment) {
 	}
 }
 
-// bookDraft makes the changes that a fork has deferred, and books the draft's row.
+// bookDraft applies the changes deferred by a parser fork, then books d's row.
 func (b *booker) bookDraft(d *rowDraft) {
 	buffer := b.row.Row
 	b.row.Row = d.cells
@@ -83,15 +83,16 @@ func (b *booker) bookDraft(d *rowDraft) {
 	}
 	d.resolve()
 	if !d.filtered && b.row.has(columns.Time) && b.times.clock.MayBeMidnight() {
-		_, _, _ = b.times.read() // the layout's clock must see the time; the fork found no error
+		// Reread the time so that the layout's clock records it. The fork has already validated it.
+		_, _, _ = b.times.read()
 	}
 	b.examine(&d.parsedRow)
 	b.book(&d.parsedRow)
 	b.row.Row = buffer
 }
 
-// prefetchSlots is like [accountTable.prefetch], for the slots of hash tables that drafts will
-// need.
+// prefetchSlots is like [accountTable.prefetch], but loads the hash table slots needed to book p's
+// drafts.
 //
 //go:noinline
 func (b *booker) prefetchSlots(p *piece) (sum uint32) {

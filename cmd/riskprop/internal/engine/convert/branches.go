@@ -12,42 +12,43 @@ import (
 	"riskprop/party/ledger"
 )
 
-// branchTable finds the account numbers that occur under two codes of one member. An account is
-// identified by member and number, so these become one.
+// branchTable detects account numbers that appear under two branch codes of one member. Such
+// accounts are merged, because accounts are identified only by member and number.
 type branchTable struct {
 	banks  *bankTable
-	listed map[memberCodes]int // how many the mapping has
+	listed map[memberCodes]int // number of codes in the mapping, per member and form
 	byText map[branchText]branch
-	byCode map[string]branch // by the normalised text
-	codes  []branchCode      // by branch
+	byCode map[string]branch // branch by normalized code
+	codes  []branchCode      // indexed by branch
 	found  sniff.Finding
 
-	// misattributed is set if a statement's own account has another member's code. That column then
-	// belongs to the counterparty, and found is unreliable.
+	// misattributed is set if a statement's own account appears with another member's code. The
+	// code column must then describe the counterparty, so the result in found is unreliable.
 	misattributed bool
 }
 
-// branch is the index of a code. It is 0 for a text that cannot distinguish a member's accounts.
+// branch is an index into branchTable.codes, or 0 for a value that cannot distinguish a member's
+// accounts.
 type branch uint16
 
-// branchCode is a code as it was first written.
+// branchCode is a branch code as first spelled in the input.
 type branchCode struct {
 	text string
 	form cell.CodeForm
 }
 
-// memberCodes are the codes of one form that a member has.
+// memberForm is the key for counting a member's codes of one form.
 type memberCodes struct {
 	member string
 	form   cell.CodeForm
 }
 
-// branchText is the value of a [sniff.CodeField] beside an account of a bank.
+// branchText is the value of a [sniff.CodeField], with details of the account it describes.
 type branchText struct {
 	text    string
 	bank    uint32
 	certain bool
-	holder  bool // the account is that of a statement
+	holder  bool // the statement belongs to this account
 }
 
 func newBranchTable(banks *bankTable) *branchTable {
@@ -60,7 +61,8 @@ func newBranchTable(banks *bankTable) *branchTable {
 	return t
 }
 
-// distinguishes reports whether a text may be one of several codes of its bank, if that is a member.
+// distinguishes reports whether b.bank is a member and b.text may be one of several branch codes
+// that it uses.
 func (t *branchTable) distinguishes(b branchText, form cell.CodeForm) bool {
 	name := t.banks.names[b.bank]
 	switch {
@@ -69,11 +71,12 @@ func (t *branchTable) distinguishes(b branchText, form cell.CodeForm) bool {
 	case b.certain:
 		return name == t.banks.own || t.banks.directory.isMember(name)
 	}
-	several := form == cell.BranchBIC || t.listed[memberCodes{name, form}] > 1 // a BIC stands for its branches
+	// A single listed BIC can cover many branches.
+	several := form == cell.BranchBIC || t.listed[memberCodes{name, form}] > 1
 	return several && t.banks.directory.byText(t.banks.stripped(b.text)) == name
 }
 
-// add returns the branch of a new text, and remembers it.
+// add resolves a new value to its branch index and caches the result.
 func (t *branchTable) add(b branchText) (index branch) {
 	b.text = strings.Clone(b.text)
 	if member := t.banks.directory.byText(t.banks.stripped(b.text)); b.holder && member != "" && member != t.banks.own {
@@ -90,8 +93,8 @@ func (t *branchTable) add(b branchText) (index branch) {
 	return index
 }
 
-// record compares the branch at which the current row names an account with the one in the index.
-// Of codes in different forms, the index keeps the most specific.
+// record compares m's branch with the one stored in known and records any conflict. If the codes
+// have different forms, it keeps the more specific one.
 func (t *branchTable) record(row *cursor, m *mention, known *index) {
 	if m.entry.branch == 0 {
 		return
@@ -107,8 +110,8 @@ func (t *branchTable) record(row *cursor, m *mention, known *index) {
 	}
 }
 
-// branchOf returns the branch that the current row names for the account in a column. An IBAN needs
-// none.
+// branchOf returns the current row's branch for the account in column, or 0. IBANs are already
+// unique, so they get 0.
 func (r *accountReader) branchOf(k key, column int) branch {
 	t := r.branches
 	if r.row.failed || cell.HasIBANStart(k.id) {

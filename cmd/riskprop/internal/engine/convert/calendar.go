@@ -12,10 +12,10 @@ import (
 	"riskprop/party/ledger"
 )
 
-// window is the range of days that count, with the mapping's rules for periods.
+// window is the range of days to include, with the mapping's period settings.
 type window struct {
 	config.Time
-	start, end cell.Day // those of Time, or the extremes if it has none
+	start, end cell.Day // inclusive bounds from Time; the int32 limits if unset
 }
 
 func newWindow(t config.Time) window {
@@ -29,17 +29,17 @@ func newWindow(t config.Time) window {
 	return w
 }
 
-// hasDays reports whether the tables have days, and not just periods.
+// hasDays reports whether input times identify days rather than just period numbers.
 func (w *window) hasDays() bool { return w.Layout != "" || w.Unit > 0 }
 
 func (w *window) before(d cell.Day) bool { return d < w.start }
 func (w *window) after(d cell.Day) bool  { return d > w.end }
 
-// covers reports whether a day is from time.start to time.end.
+// covers reports whether d is between w.start and w.end, inclusive.
 func (w *window) covers(d cell.Day) bool { return !w.before(d) && !w.after(d) }
 
-// ofFile returns the period in the name of a file, or 0 if the mapping does not take periods from
-// file names.
+// filePeriod returns the period number in a file name, or 0 if the mapping does not take periods
+// from file names.
 func (w *window) ofFile(name string) (cell.Day, error) {
 	if w.InFileName == "" {
 		return 0, nil
@@ -70,7 +70,7 @@ type calendar struct {
 	last  cell.Day // the day of the last payment
 }
 
-// period returns the period of a day that is not before the first.
+// period returns the period containing d, which must not precede c.first.
 func (c calendar) period(d cell.Day) int {
 	switch {
 	case !c.hasDays():
@@ -95,7 +95,7 @@ func (c calendar) lastDay(period int) cell.Day {
 	return cell.DayOf(time.Date(at.Year(), at.Month()+time.Month(period+1), 0, 0, 0, 0, 0, time.UTC))
 }
 
-// near returns the range of periods that have a day within the margin of d. It may be empty.
+// near returns the inclusive range of periods within c.Margin days of d. The range may be empty.
 func (c calendar) near(d cell.Day) (first, last int) {
 	from, to := max(d-cell.Day(c.Margin), c.first), min(d+cell.Day(c.Margin), c.end)
 	if from > to {
@@ -104,15 +104,15 @@ func (c calendar) near(d cell.Day) (first, last int) {
 	return c.period(from), min(c.period(to), ledger.MaxPeriod)
 }
 
-// placement is where the payments of a day belong.
+// placement holds the periods to which one day's payments are assigned.
 type placement struct {
 	day         cell.Day
 	set         bool
-	period      int // -1: none
-	first, last int // see near
+	period      int // period containing day, or -1 if outside the window
+	first, last int // range of periods within the margin; see calendar.near
 }
 
-// placements caches the placement of each day, modulo 512 days.
+// placements is a cache indexed by day modulo 512.
 type placements [512]placement
 
 func (cache *placements) of(c calendar, d cell.Day) *placement {
@@ -127,7 +127,7 @@ func (cache *placements) of(c calendar, d cell.Day) *placement {
 	return p
 }
 
-// format returns a day as people write it.
+// format returns d in human-readable form.
 func (w *window) format(d cell.Day) string {
 	switch {
 	case w.Layout != "":

@@ -1,44 +1,43 @@
-// Package convert turns the tables of a bank's own system, or a public data set, into the folders
-// that a party reads. Only this package and those below it know other layouts than those of package
+// Package convert turns a bank's exported tables, or a public data set, into the folders that a
+// party reads. Only this package and its subpackages handle layouts other than those of package
 // ledger.
 //
 // # Steps
 //
 // [Run] takes a payment through these steps:
 //
-//  1. The file is opened in the layout that fits it (sources.go), and a cursor passes over its rows
-//     (read.go). A customer list goes to a listReader (customers.go).
-//  2. A paymentParser (parser.go) interprets the row, with a reader each for accounts, amounts and
-//     times. Copies of it do so on all processors (batch.go).
-//  3. A booker (booker.go) drops the row if it is a duplicate, or else adds it to the journal. It
-//     also looks for the shapes that a mapping cannot describe (shapes.go).
-//  4. After the last file, accounts without a known bank are placed, reversals are netted, and the
-//     banks that get a folder are chosen (network.go).
+//  1. The file is opened with the matching layout (sources.go), and a cursor iterates over its
+//     rows (read.go). Customer lists go to a listReader (customers.go).
+//  2. A paymentParser (parser.go) parses the row, using separate readers for accounts, amounts and
+//     times. Copies of the parser, called forks, run in parallel (batch.go).
+//  3. A booker (booker.go) adds the row to the journal unless it is a duplicate. It also detects
+//     table structures that a mapping cannot describe (shapes.go).
+//  4. After the last file, unknown banks are resolved, reversals are netted, and the banks that
+//     get a folder are chosen (network.go).
 //  5. Each bank's figures are compared with last month's (figures.go, previous.go).
-//  6. The payments are added up by period (periods.go), and written (output.go).
-//  7. A [Result] sums up the run, with notes on what looks wrong (warnings.go).
+//  6. The payments are summed by period (periods.go) and written (output.go).
+//  7. A [Result] summarizes the conversion, with warnings about suspect data (warnings.go).
 //
 // # Rules
 //
-// docs/data.md and docs/formats.md have the rules.
-// Ids other than IBANs stay as they are, with their zeros. All payments of the same
-// two accounts, period and kind are added up. Payments of an account to itself, of an amount of 0,
-// and of cash that is paid out change no score and are left out. Cash that is paid in becomes own
-// funds of the account.
+// See docs/data.md and docs/formats.md for the full rules. Ids other than IBANs are kept unchanged,
+// including leading zeros. Payments with the same payer, payee, period and kind are summed.
+// Self-payments, zero amounts and cash withdrawals affect no score and are omitted. Cash deposits
+// become the account's own funds.
 //
-// The initial score of an account is that of its table. Without such a column it is the part of its
-// money that was paid in as cash:
+// An account's initial score comes from the customer list. Without a score column, it is the
+// fraction of the account's money that was deposited as cash:
 //
 //	cash / (cash + income + constant)
 //
-// The constant, 1000 unless the mapping says otherwise, keeps the scores of small accounts low.
-// If the table of accounts names the line of business, an account is compared with the median m of
-// its own line: its score is (x-m)/(1-m), or 0 if x is below m.
+// The constant, 1000 unless the mapping overrides it, keeps the scores of small accounts low. If
+// the customer list gives a line of business, the fraction x is compared with that line's median m:
+// the score is (x-m)/(1-m), or 0 if x is below m.
 //
 // # Problems
 //
-// Up to 10,000 problems are counted, and the first 20 are shown. If there is one, nothing is
-// written. A file is read row by row, and no row may have more than a megabyte.
+// Up to 10,000 problems are counted, and the first 20 are shown. If there are any, nothing is
+// written. Files are read row by row, and a row is limited to one megabyte.
 package convert
 
 import (
@@ -53,40 +52,40 @@ import (
 
 // Job describes a conversion.
 type Job struct {
-	Files    []string // tables of transactions, and customer lists
+	Files    []string // paths of transaction tables and customer lists
 	Mapping  *config.Map
 	Preset   string // the name of the mapping, if it is built in
-	Invited  bool   // the mapping has the bank codes of an invitation
-	Bank     string // the one bank whose tables these are; empty: they are those of several
-	Banks    int    // without Bank: how many banks get a folder, at least 1
-	Out      string // the folder in which each bank gets its own
-	Previous string // last month's Out, to compare with; may be empty
+	Invited  bool   // Mapping includes bank codes from an invitation
+	Bank     string // bank that exported the tables; empty if they cover several banks
+	Banks    int    // maximum number of banks to write if Bank is empty; at least 1
+	Out      string // output folder, with one subfolder per bank
+	Previous string // last month's output folder, for comparison; may be empty
 	Days     bool   // add up payments by day instead of by period
-	Serial   bool   // parse without forks, for tests to compare with
+	Serial   bool   // parse sequentially, as a reference for tests
 
-	ControlRows, ControlSum *big.Rat // what the tables must add up to; nil: not checked
+	ControlRows, ControlSum *big.Rat // expected row count and total amount; nil skips the check
 
 	Log      Logger
 	Progress func(activity string, percent int)
 }
 
-// Logger receives the messages about single files, while they are read.
+// Logger receives messages about individual files as they are read.
 type Logger interface {
 	Say(format string, args ...any)
 	Warn(format string, args ...any)
-	// Detail explains the error with which the conversion will end.
+	// Detail adds context to the error that the conversion will return.
 	Detail(format string, args ...any)
 }
 
-// InputError has the problems for which the tables were refused.
+// InputError lists the problems that caused the input to be rejected.
 type InputError struct{ Problems *ledger.Problems }
 
 // Error returns the first problem.
 func (e *InputError) Error() string { return e.Problems.First[0].Error() }
 
-// Run reads the tables and writes the folders of the banks. After an error, nothing is written.
+// Run reads the tables and writes each bank's folder. On error, nothing is written.
 func Run(ctx context.Context, job Job) (*Result, error) {
-	defer debug.SetGCPercent(debug.SetGCPercent(50)) // the payments have no pointers, so collecting is cheap
+	defer debug.SetGCPercent(debug.SetGCPercent(50)) // payments contain no pointers, so frequent GC is cheap
 	n := newNetwork(job)
 	problems := new(ledger.Problems)
 	reading := progress{show: job.Progress, to: readingShare}

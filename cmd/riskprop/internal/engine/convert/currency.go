@@ -14,7 +14,8 @@ import (
 
 var (
 	headerWord = regexp.MustCompile(`\b[A-Z]{1,2}\$|\p{Sc}|\p{Lu}?\p{Ll}+|\p{Lu}+`)
-	// plainCode matches unambiguous currencies. Codes such as ALL, TOP and SDD have other meanings.
+	// plainCode matches currency symbols and unambiguous currency codes. It omits codes such as
+	// ALL, TOP and SDD, which have other meanings.
 	plainCode = regexp.MustCompile(`(?i)\p{Sc}|^(EUR|USD|GBP|CHF|JPY|SEK|NOK|DKK|ISK|PLN|CZK|HUF|RON|BGN|RSD|UAH|` +
 		`CAD|AUD|NZD|CNY|HKD|SGD|INR|KRW|BRL|MXN|ZAR|AED)$`)
 )
@@ -24,11 +25,11 @@ func currencyIn(header string) (found string) {
 	for _, word := range headerWord.FindAllString(header, -1) {
 		bracketed := strings.Contains(header, "("+word+")") || strings.Contains(header, "["+word+"]")
 		sign := !config.IsCurrencyCode(strings.ToUpper(word))
-		if !cell.IsCurrency(word) ||
-			(!plainCode.MatchString(word) && !(bracketed && (sign || config.IsCurrencyCode(word)))) {
+		bracketedCurrency := bracketed && (sign || config.IsCurrencyCode(word))
+		if !cell.IsCurrency(word) || (!plainCode.MatchString(word) && !bracketedCurrency) {
 			continue
 		}
-		if !tabular.SameCurrency(found, word) { // such as "USD amount in EUR"
+		if !tabular.SameCurrency(found, word) { // conflicting currencies, as in "USD amount in EUR"
 			return ""
 		}
 		found = cmp.Or(found, word)
@@ -36,13 +37,13 @@ func currencyIn(header string) (found string) {
 	return found
 }
 
-// currencies has the rates of a mapping, and what the tables have said about their currency.
+// currencies holds a mapping's exchange rates and tracks the currencies seen in the input.
 type currencies struct {
 	mapping  *config.Map
-	rates    map[string]config.Rate // by currency in upper case
+	rates    map[string]config.Rate // exchange rates by upper-case currency name
 	first    *string                // the currency of the first payment, if there are no rates
-	disputed bool                   // a header and a row have named different currencies
-	hinted   string                 // the first currency that only a file's path has named
+	disputed bool                   // a header and a row disagreed about the currency
+	hinted   string                 // first currency suggested only by a file path
 }
 
 func newCurrencies(m *config.Map) *currencies {
@@ -50,15 +51,15 @@ func newCurrencies(m *config.Map) *currencies {
 	for name, rate := range m.Rates {
 		name = config.FoldValue(name)
 		if other, twice := rates[name]; twice && other != rate {
-			rate = 0 // only the exact spelling tells them apart
+			rate = 0 // names collide after folding, so require the exact spelling
 		}
 		rates[name] = rate
 	}
 	return &currencies{mapping: m, rates: rates}
 }
 
-// checkSingle returns an error unless all names mean the currency of the earlier payments. Without
-// rates, the tables may have only one currency.
+// checkSingle returns an error unless all names match the currency of earlier payments. Without
+// exchange rates, the input must use a single currency.
 func (c *currencies) checkSingle(names ...string) error {
 	for _, name := range names {
 		first := *cmp.Or(c.first, &name)
@@ -67,7 +68,8 @@ func (c *currencies) checkSingle(names ...string) error {
 			return fmt.Errorf("this payment is in %s, but the first is in %s (map a currency column, "+
 				"and add the exchange rates under rates)", ledger.Quote(name), ledger.Quote(first))
 		}
-		if !config.IsCurrencyCode(strings.ToUpper(first)) { // kr fits both SEK and NOK, so keep the code
+		// Prefer a code, since a symbol such as kr matches both SEK and NOK.
+		if !config.IsCurrencyCode(strings.ToUpper(first)) {
 			first = name
 		}
 		c.first = &first
@@ -75,8 +77,8 @@ func (c *currencies) checkSingle(names ...string) error {
 	return nil
 }
 
-// listedName returns the code in the mapping's rates that a symbol such as $ stands for. It returns
-// any other name unchanged.
+// listedName resolves a symbol such as $ to the matching currency code in the mapping's rates. It
+// returns any other name unchanged.
 func (c *currencies) listedName(name string) (string, error) {
 	if name == "" || c.listedRate(name) != 0 || config.IsCurrencyCode(strings.ToUpper(name)) {
 		return name, nil
@@ -95,16 +97,16 @@ func (c *currencies) listedName(name string) (string, error) {
 	return cmp.Or(found, name), nil
 }
 
-// listedRate returns the rate that the mapping gives a currency, or 0.
+// listedRate returns the mapping's exchange rate for the currency text, or 0 if none is listed.
 func (c *currencies) listedRate(text string) config.Rate {
 	rate, exact := c.mapping.Rates[text]
-	if !exact && text != "GBp" { // pence
+	if !exact && text != "GBp" { // GBp means pence and must not match GBP
 		rate = c.rates[config.FoldValue(text)]
 	}
 	return rate
 }
 
-// result returns the currency of the amounts that are written, or "" if it is unknown.
+// result returns the output currency, or "" if it is unknown.
 func (c *currencies) result() string {
 	name := *cmp.Or(c.first, new(string))
 	for code, rate := range c.rates {

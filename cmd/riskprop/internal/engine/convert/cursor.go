@@ -18,29 +18,29 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// cursor is an open table at its current row. It returns the row's cells by the columns of the
-// mapping, and records the problems with them.
+// cursor iterates over a table's rows. It looks up cells by the mapping's columns and records
+// problems with their values.
 type cursor struct {
 	*tables.Table
 	columns.Binding
 	layout *layout
-	status []int           // the fields that may have the status of a payment
-	used   []int           // the fields that are mapped or watched
-	blanks map[string]bool // a cache for blank
+	status []int           // fields that may hold a payment status
+	used   []int           // fields that are mapped or inspected for warnings
+	blanks map[string]bool // cached results of the blank method
 
 	// Set by network.watch.
 	shapes *sniff.Detector
-	codes  [columns.FirstCondition][]sniff.CodeField // by column of accounts
+	codes  [columns.FirstCondition][]sniff.CodeField // possible branch code fields for each account column
 	flags  []cell.StatusFlag
 
 	problems *ledger.Problems
-	failed   bool // the current row has a problem, or a fork has aborted it
+	failed   bool // the current row is invalid, or a fork left it to the main parser
 
-	forked   bool   // the cursor belongs to a fork: see batch.go
-	counters []*int // in a fork: those that the current row increments when it is booked
+	forked   bool   // the cursor belongs to a parser fork; see batch.go
+	counters []*int // current row's counter increments, deferred by a fork
 }
 
-// selectFields tells the table which fields to decode, and which hold the ids of accounts.
+// selectFields tells the table which fields to decode and which hold account ids.
 func (c *cursor) selectFields() {
 	c.Use(c.Fields...)
 	if c.IsList {
@@ -55,7 +55,7 @@ func (c *cursor) selectFields() {
 		}
 	}
 	c.used = slices.Concat(c.Fields, c.status)
-	if c.Format == tables.Parquet { // the status columns would stay empty
+	if c.Format == tables.Parquet { // Parquet decodes only requested fields, so add the status fields
 		c.Use(c.used...)
 	}
 	c.Keys(c.Fields[columns.Source], c.Fields[columns.Destination],
@@ -77,7 +77,7 @@ func (c *cursor) next(add func()) bool {
 	return true
 }
 
-// withRemedy adds to an error of the table's reader how the mapping can fix it.
+// withRemedy appends advice to known table reader errors and returns other errors unchanged.
 func withRemedy(err error) error {
 	switch {
 	case errors.Is(err, tabular.ErrEmpty):
@@ -90,18 +90,19 @@ func withRemedy(err error) error {
 	return err
 }
 
-// begin prepares a new row: it resets failed, and empties the cells with NULL and those of unused
-// partitions.
+// begin prepares a new row by resetting c.failed and clearing NULL cells and unused partition
+// columns.
 func (c *cursor) begin() {
 	c.failed = false
-	for i, text := range c.Row { // an unused partition, such as the date of a load, would hide repeats
+	// An unused partition column, such as a load date, would make duplicate rows look different.
+	for i, text := range c.Row {
 		if isNull(text) || (i >= len(c.Reader.Header) && !slices.Contains(c.used, i)) {
 			c.Row[i] = ""
 		}
 	}
 }
 
-// isNull reports whether a text is what databases write where there is no value.
+// isNull reports whether text is a database export's marker for NULL.
 func isNull(text string) bool {
 	switch text {
 	case `\N`, `\\N`, "NULL", "null", "(null)":
@@ -110,7 +111,7 @@ func isNull(text string) bool {
 	return false
 }
 
-// has reports whether the mapping names a column.
+// has reports whether column is mapped to a field of the table.
 func (c *cursor) has(column int) bool { return c.Fields[column] >= 0 }
 
 // text returns the value of a column in the current row.
@@ -121,8 +122,8 @@ func (c *cursor) text(column int) string {
 	return c.Row[c.Fields[column]]
 }
 
-// blank reports whether a column is empty or has a placeholder such as N/A. A failed lookup in a
-// spreadsheet is not blank: there is a value, and it was lost.
+// blank reports whether column is empty or holds a placeholder such as N/A. A failed spreadsheet
+// lookup is not blank, because it means that a real value was lost.
 func (c *cursor) blank(column int) bool {
 	text := c.text(column)
 	if lists(c.layout.Missing, text) {
@@ -144,7 +145,7 @@ func (c *cursor) blank(column int) bool {
 // place returns the file and line of the current row.
 func (c *cursor) place() string { return fmt.Sprintf("%s:%d", c.Name, c.Line) }
 
-// fail adds a problem with the value of a column.
+// fail marks the current row as failed and records a problem with the value in column.
 func (c *cursor) fail(column int, why string) {
 	c.failed = true
 	c.problems.Addf("%s:%d: column %s: %s, found %s",
@@ -175,7 +176,7 @@ func isPrintableASCII(text string) bool {
 	return true
 }
 
-// id returns the value of a column with the id of an account.
+// id validates the account id in column and returns it in normalized form.
 func (c *cursor) id(column int) string {
 	id := c.clean(column)
 	switch {
@@ -189,10 +190,10 @@ func (c *cursor) id(column int) string {
 	return cell.NormalAccountID(id)
 }
 
-// maxCount is the largest count that a party reads.
+// maxCount is the largest payment count that a party accepts in a row.
 const maxCount = 1_000_000_000
 
-// count returns the number of payments that the current row adds up.
+// count returns the number of payments that the current row represents.
 func (c *cursor) count() uint32 {
 	if c.blank(columns.Count) {
 		return 1
@@ -204,16 +205,16 @@ func (c *cursor) count() uint32 {
 	return uint32(count)
 }
 
-// labelIn returns the meaning of a column that says yes or no.
+// labelIn parses column as a yes/no label.
 func (c *cursor) labelIn(column int) tabular.Label {
-	if text := c.text(column); text == "" || text == "0" { // nearly all rows
+	if text := c.text(column); text == "" || text == "0" { // fast path for nearly all rows
 		return tabular.Negative
 	}
 	return tabular.ClassifyLabel(c.text(column))
 }
 
-// isPositive reports whether a label says yes. If it says neither yes nor no, it records a problem
-// with its column.
+// isPositive reports whether l is positive. If l is neither positive nor negative, it records a
+// problem with column.
 func (c *cursor) isPositive(column int, l tabular.Label) bool {
 	if l != tabular.Negative && l != tabular.Positive {
 		c.fail(column, "the label must be 0, 1, true or false")
@@ -221,8 +222,9 @@ func (c *cursor) isPositive(column int, l tabular.Label) bool {
 	return l == tabular.Positive
 }
 
-// paymentID returns the id of the current row, or "" if it has none. Leading zeros and the ending
-// .0 do not count, since one of two extracts may have passed through a spreadsheet or a data frame.
+// paymentID returns the current row's payment id, or "" if it has none. It strips leading zeros and
+// a trailing ".0", so that ids still match if one export has passed through a spreadsheet or data
+// frame.
 func (c *cursor) paymentID() string {
 	if !c.has(columns.ID) || c.blank(columns.ID) {
 		return ""
@@ -230,6 +232,6 @@ func (c *cursor) paymentID() string {
 	return cell.NormalPaymentID(c.text(columns.ID))
 }
 
-// hasParties reports whether a statement names payer and payee, as camt.053 does, in place of one
-// counterparty. The side of the statement's account may be empty.
+// hasParties reports whether the table is a statement with payer and payee columns, as in camt.053,
+// rather than one counterparty column. The account holder's side may be blank.
 func (c *cursor) hasParties() bool { return c.has(columns.Account) && c.has(columns.Source) }

@@ -22,7 +22,7 @@ type listReader struct {
 	accounts *accountTable
 
 	sample         *sniff.List
-	repeatsAccount bool // an account has several rows
+	repeatsAccount bool // some account appears in more than one row
 }
 
 // add adds the current row. A joint account may have a row for each holder, if these rows agree.
@@ -72,7 +72,7 @@ func (r *listReader) add() {
 	r.accounts.listed[i] = l
 }
 
-// check refuses a customer list that is clearly a table of transactions, and warns if it may be.
+// check rejects a customer list that is clearly a transaction table, and warns if it might be one.
 func (r *listReader) check(log Logger, hasSources bool) {
 	signs, found := r.sample.PaymentSigns(r.row.Fields)
 	if !found || r.row.Patterns != nil {
@@ -83,7 +83,7 @@ func (r *listReader) check(log Logger, hasSources bool) {
 		"if it is a customer list, add it to accounts.files",
 		r.row.Name, ledger.QuoteAll([]string{signs.Date, signs.Amount}))
 	sure := signs.Clear && !r.row.has(columns.ListScore) && !r.row.has(columns.ListFunds)
-	if !hasSources { // earlier releases accepted a list of loans with such a mapping
+	if !hasSources { // for compatibility, a mapping without sources still accepts a list of loans
 		sure = sure && signs.NamedAsCash
 	}
 	if sure || (r.repeatsAccount && !signs.NamedAsList) {

@@ -16,23 +16,24 @@ import (
 )
 
 const (
-	redrawEvery = time.Second     // so that durations grow
-	clearScreen = "\x1b[H\x1b[2J" // empties a terminal and goes to its first line
+	redrawEvery = time.Second     // keeps the displayed durations current
+	clearScreen = "\x1b[H\x1b[2J" // ANSI codes to move the cursor home and clear the screen
 )
 
-// Screen shows sessions.
+// Screen displays a session's progress.
 type Screen struct {
 	UI     *ui.UI
 	Logger zerolog.Logger
-	All    bool                      // a row for every round
-	Outage func() (jet.Outage, bool) // the present outage of the log; may be nil
+	All    bool                      // show a row for every round
+	Outage func() (jet.Outage, bool) // returns the log's current outage, if any; may be nil
 	Now    func() time.Time
-	Ticks  <-chan time.Time // when to update the table; nil: every second
+	Ticks  <-chan time.Time // triggers redraws; nil means once a second
 
-	shown string // by Update
+	shown string // text last passed to Update
 }
 
-// Update shows a text unless it is the same as the last. On a terminal it replaces that one.
+// Update displays text if it has changed since the last call. On a terminal, it clears the screen
+// first.
 func (s *Screen) Update(text string) {
 	switch {
 	case text == s.shown:
@@ -44,9 +45,9 @@ func (s *Screen) Update(text string) {
 	s.shown = text
 }
 
-// Follow follows a session until it has ended. On a terminal it updates the table after every
-// change and every tick. Elsewhere it writes the table once, when everything on the log has been
-// read, and then a line for every head.
+// Follow displays t's session until it ends. On a terminal, it redraws the table on every change
+// and tick. Otherwise it prints the table once, after catching up with the log, and then one line
+// per new head.
 func (s Screen) Follow(ctx context.Context, t *session.Tracker) error {
 	if s.Ticks == nil {
 		s.Ticks = time.Tick(redrawEvery)
@@ -79,7 +80,7 @@ func (s Screen) Follow(ctx context.Context, t *session.Tracker) error {
 		case <-changed:
 		case <-s.Ticks:
 			if !drawn {
-				continue // not everything has been read
+				continue // still catching up with the log
 			}
 		}
 		if s.UI.Live() || !drawn {
@@ -89,8 +90,8 @@ func (s Screen) Follow(ctx context.Context, t *session.Tracker) error {
 	}
 }
 
-// draw writes the table, after a note if the log does not answer. On a terminal it replaces the
-// last one.
+// draw prints the table, preceded by a warning if the log is unreachable. On a terminal, it clears
+// the screen first.
 func (s Screen) draw(t *session.Tracker) {
 	text := t.Status(s.Now()).Text(s.All)
 	if s.Outage != nil {
