@@ -98,7 +98,8 @@ func isFirstRow(m *config.Map, columns, row []string) bool {
 		return false
 	case m.Header != nil:
 		return !*m.Header
-	case err != nil, len(row) > 2 && slices.Equal(row[:3], []string{"0", "1", "2"}): // pandas-style default column names
+	// Data frames name their columns 0, 1, 2 and so on by default.
+	case err != nil, len(row) > 2 && slices.Equal(row[:3], []string{"0", "1", "2"}):
 		return false
 	}
 	return slices.ContainsFunc(fields, func(field int) bool {
