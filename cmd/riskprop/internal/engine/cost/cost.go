@@ -1,49 +1,52 @@
-// Package cost has every constant of the estimates that check and bench --estimate make, each with
-// how to measure it. Sizes are in bytes.
+// Package cost holds the constants behind the resource estimates of "check" and "bench --estimate",
+// and documents how to measure them. Sizes are in bytes.
 package cost
 
 import "cmp"
 
-// The peak memory of a party, from peak_bytes of bench --processes --only propagate --json.
+// Parameters of a party's peak memory, measured as peak_bytes in "bench --processes --only
+// propagate --json".
 const (
-	// baseBytes is the mean of the peaks with --accounts 300 and 3000.
+	// baseBytes is the fixed overhead: the mean of the peaks measured with --accounts 300 and 3000.
 	baseBytes = 80_000_000
-	// The peak is in the round agree if the key is short and the network dense. With --key-bits 256,
-	// rowBytes is the slope between two values of --transactions, for each edge of a bank, and
-	// accountBytes is what remains for each account of a bank.
+	// With a short key and a dense network, memory peaks in the "agree" round. rowBytes is the cost
+	// per edge, measured by varying --transactions with --key-bits 256. accountBytes is the
+	// remaining cost per account.
 	rowBytes, accountBytes = 115, 250
-	// Otherwise it is in a round of scores. Of each edge, flowBytes are left then, and the collector
-	// lets garbage grow by a tenth of the live heap. Check both with --key-bits 2048.
+	// When memory peaks in a score round, each edge still occupies flowBytes, and garbage adds 10%
+	// to the live heap. Check both with --key-bits 2048.
 	flowBytes, garbage = 25, 1.1
 )
 
-// The transfer of parts, as packages bus/jet and party/node do it without GOMEMLIMIT.
+// Parameters of message transfer in bus/jet and party/node when GOMEMLIMIT is unset.
 const (
-	Window     = 16 * 512 << 10 // in flight in each direction, at most
-	ReadAhead  = 1 << 30        // downloaded while a round is computed, at most
-	LeastAhead = 16 * 512 << 10 // size of a message that is read ahead, at least
-	// Hidden is the share of a download that is done when the upload ends, at most. It is 2 - 2/x for
-	// the x-ahead of BenchmarkLink in package node.
+	Window     = 16 * 512 << 10 // maximum bytes in flight in each direction
+	ReadAhead  = 1 << 30        // maximum bytes prefetched while computing a round
+	LeastAhead = 16 * 512 << 10 // minimum message size for prefetching
+	// Hidden is the maximum fraction of a download that overlaps with the upload. It is 2 - 2/x,
+	// where x is the x-ahead metric of BenchmarkLink in package node.
 	Hidden = 2. / 3
-	// RoundTrips is the number that a round waits for: the last part, the head, and the first read.
+	// RoundTrips is the number of network round trips per round: one each for the last part, the
+	// head and the first read.
 	RoundTrips = 3
 )
 
-// The shares of CPU time that more processors do not shorten, from the profiles of cmd/soak.
+// Fractions of CPU time that do not run in parallel, from cmd/soak's profiles.
 const (
-	// SerialData is a party's serial time in a session, relative to its work on the data: all but the
-	// rounds with ciphertexts. BenchmarkLedger reports it.
+	// SerialData is a party's serial time in a session, as a fraction of its CPU time outside the
+	// ciphertext rounds. BenchmarkLedger reports it.
 	SerialData = 0.19
-	// SerialLocal is the serial share of a month outside the rounds: local-strict-% of BenchmarkMonth.
+	// SerialLocal is the serial fraction of a month's work outside the protocol rounds.
+	// BenchmarkMonth reports it as local-strict-%.
 	SerialLocal = 0.18
 )
 
-// Kept is the share of the rounds of scores and of final that a party computes although it has
+// Kept is the fraction of work in the score and "final" rounds that a party does not offload to its
 // workers. BenchmarkWorkers reports it.
 const Kept = 0.19
 
-// Party returns the peak memory of a party, for the accounts and the edges of its bank, and the
-// numbers of scores that it sends and receives in a round.
+// Party estimates a party's peak memory from its bank's account and edge counts and the number of
+// scores sent and received per round.
 func Party(accounts, edges, sent, received, keyBits int) int64 {
 	ciphertext := float64(keyBits / 4)
 	sources, outgoing := float64(accounts+received)*ciphertext, float64(min(accounts, sent))*ciphertext
@@ -51,25 +54,26 @@ func Party(accounts, edges, sent, received, keyBits int) int64 {
 	return baseBytes + accountBytes*int64(accounts) + max(rowBytes*int64(edges), int64(scores))
 }
 
-// Month returns the peak memory of monthly outside the rounds, for the accounts of a bank and the
-// payments in its export. The constants are the slopes of peak_bytes in bench --only month --json
-// for small banks, and give a fifth too much for ten million payments.
+// Month estimates the peak memory of the monthly command outside the protocol rounds. Its constants
+// are fitted to peak_bytes in "bench --only month --json" for small banks, and overestimate by 20%
+// at ten million payments.
 func Month(accounts, payments int) int64 {
 	const perAccount, perPayment = 700, 100
 	return baseBytes + perAccount*int64(accounts) + perPayment*int64(payments)
 }
 
-// Server returns the size that a server with so many accounts keeps to. That is enough for what is
-// read and written at the same time: with less, it reads blocks of the log from disk repeatedly.
+// Server returns the memory limit for a server with the given number of NATS accounts. The limit
+// accommodates concurrent reads and writes; with less, the server repeatedly reloads log blocks
+// from disk.
 func Server(accounts int) int64 { return int64(accounts) * (64 << 20) }
 
-// Speed has the milliseconds that a core takes with a key of 2048 bits for an account, for each
-// update of its score, and for each edge in an update. They are rough: fitted to runs of bench that
-// differ in --iterations and --transactions, and scaled by operation counts for ifma and portable.
-// Only check, which runs no session, uses them.
+// Speed holds CPU milliseconds per account, per score update, and per edge in an update, for a
+// 2048-bit key. The values are rough: they are fitted to bench runs with varying --iterations and
+// --transactions, and scaled by operation counts for the ifma and portable backends. Only the check
+// command, which runs no session, uses them.
 type Speed struct{ Account, Update, Edge float64 }
 
-// SpeedOf returns the speed of a path of package modular.
+// SpeedOf returns the speed of the named arithmetic backend of package modular.
 func SpeedOf(path string) Speed {
 	known := map[string]Speed{"ifma": {0.25, 0.16, 0.014}, "avx2": {0.6, 0.3, 0.013}, "adx": {1, 0.6, 0.021}}
 	return cmp.Or(known[path], Speed{1.9, 1, 0.1})

@@ -9,38 +9,40 @@ import (
 )
 
 const (
-	// AlertRounds is about the number of rounds that a key and the comparison add to a session, as
-	// status lists them. One that is completed by votes counts twice.
+	// AlertRounds is the approximate number of rounds that key generation and comparison add to a
+	// session, as listed by the status command. Rounds completed by votes count twice.
 	AlertRounds = 150
-	// flagRounds is a typical number of rounds of flags. The data decide it.
+	// flagRounds is the typical number of "flags" rounds; the actual number is data-dependent.
 	flagRounds = 20
-	// KeySeconds is the CPU time for a byte that a key generation writes, and ComparisonSeconds for
-	// one of the comparison, from bench --processes --alert-share 0.02 --banks 9.
+	// KeySeconds and ComparisonSeconds are the CPU seconds per byte written during key generation
+	// and comparison, measured with "bench --processes --alert-share 0.02 --banks 9".
 	KeySeconds, ComparisonSeconds = 5e-8, 2e-8
 )
 
-// Key returns the bytes that the first of n members writes in a key generation: the mean, and the
-// 99th percentile. No member writes more. The sizes are those of party/PROTOCOL.md, sections 2.2 to
-// 2.6; the later rounds add little.
+// Key returns the mean and 99th percentile of the bytes that the first of n members writes during
+// key generation. No member writes more. It covers the rounds in party/PROTOCOL.md, sections 2.2 to
+// 2.6; later rounds add little.
 func Key(m schema.KeygenManifest, n int) (mean, high int) {
 	form, err := biprime.NewForm(int(m.KeyBits), n)
 	if err != nil {
-		return 0, 0 // no such session starts
+		return 0, 0 // a session with these parameters cannot start
 	}
 	sieve := 2 * n * int(m.Threshold) * len(form.M.Bytes())
 	candidate := sieve + (3*n+3)*form.FieldWidth()
-	// The last batch is half used, and one more is prepared in vain.
+	// On average, half of the last batch is wasted, plus one batch prepared in advance.
 	spare := 3 * int(m.Batch) / 2
-	// The search is memoryless, and ln 100 is 4.6.
+	// The search is memoryless, so its 99th percentile is ln(100) ≈ 4.6 times the mean.
 	return candidate * (form.Expected + spare), candidate * (form.Expected*46/10 + spare)
 }
 
-// KeyRead returns about what a member reads of a key generation in which the first writes so much.
-// The measured factor is 1.1 for short keys, and 1.16 for three banks and 2048 bits.
+// KeyRead estimates the bytes that a member reads during key generation, given the bytes written by
+// the first member. The measured ratio is 1.1 for short keys, and 1.16 for three banks and 2048
+// bits.
 func KeyRead(written int) int { return written * 6 / 5 }
 
-// Comparison returns the bytes that the busiest member writes and reads from deal to release, if
-// the n members have so many accounts on average; party/PROTOCOL.md, sections 4.5 and 4.6.
+// Comparison estimates the bytes that the busiest of n members writes and reads in the rounds
+// "deal" to "release" (party/PROTOCOL.md, sections 4.5 and 4.6). accounts is the average per
+// member.
 func Comparison(m schema.PropagateManifest, n, accounts int) (written, read int) {
 	if m.AlertShare == 0 {
 		return 0, 0
@@ -58,8 +60,8 @@ func Comparison(m schema.PropagateManifest, n, accounts int) (written, read int)
 	return dealt + (n-t)*products*list + broadcast, dealt + min(n-t, 2*t+1)*products*list + n*broadcast
 }
 
-// Quota returns an upper estimate of what a bank writes, rounded up to 10 MB. The search for a key
-// exceeds twice its 99th percentile in one of 10,000 runs.
+// Quota returns an upper estimate of the bytes that a bank writes, rounded up to a multiple of 10
+// MB. It allows key generation twice its 99th percentile, which one run in 10,000 exceeds.
 func Quota(keygen schema.KeygenManifest, m schema.PropagateManifest, ledgers []*ledger.Ledger) int64 {
 	const unit = 10_000_000
 	var accounts, edges int

@@ -1,8 +1,9 @@
 // Package headorder checks and rebuilds the order of the heads in a log's common stream.
 //
-// A member signs a head only after it has read the round before, so the order is normally causal.
-// A common stream that was lost or truncated takes the heads again member by member. Every record
-// is then intact, but readers reject the sessions as split views.
+// A head is the signed record that ends a member's turn in a round. Members sign it only after
+// reading the previous round, so the order is normally causal. But a lost or truncated common
+// stream is refilled one member at a time. Every record is then intact, yet readers reject the
+// sessions as split views.
 package headorder
 
 import (
@@ -20,19 +21,19 @@ import (
 type Order struct {
 	rosters []*schema.Roster
 	heads   []head
-	seen    map[string]bool // by subject
-	last    map[string]int  // by sender: the index of its last head
+	seen    map[string]bool // subjects already added
+	last    map[string]int  // index of each sender's latest head
 	rounds  map[roundID]*round
 
-	// members has the sorted senders of each session's first round. The rosters cannot supply them,
-	// since a roster also verifies sessions from before one of its members joined.
+	// members holds the sorted senders of each session's first round. The rosters cannot supply
+	// them, since a roster may include members that joined after the session.
 	members map[string][]string
 
-	proposals map[proposal]map[string]int // by sender: the index of its first such event
-	absent    map[string][]string         // by session: the members that were left out; see narrow
+	proposals map[proposal]map[string]int // index of each sender's first head with the proposal
+	absent    map[string][]string         // excluded members by session; set by excludeAbsent
 }
 
-// roundID is a session, and the transcript that the heads and votes of one round sign.
+// roundID identifies a round by its session and the transcript that its heads and votes sign.
 type roundID struct {
 	session    string
 	transcript [32]byte
@@ -41,20 +42,21 @@ type roundID struct {
 type head struct {
 	subject  string
 	sender   string
-	previous int     // the index of its sender's head before it, or -1
+	previous int     // index of the sender's previous head, or -1
 	id       roundID // zero if no roster verifies the head
 }
 
-// round is what the members have signed in one round. Heads are indexes in Order.heads.
+// round holds the heads, votes and aborts of one round. Heads are identified by their index in
+// Order.heads.
 type round struct {
-	heads map[string]signed // by sender
-	votes []vote            // in the order of the heads
-	left  []string          // who has aborted
+	heads map[string]signed // regular heads by sender
+	votes []vote            // votes in the order added
+	left  []string          // members that aborted
 }
 
 type signed struct {
 	head   int
-	number int // of the round
+	number int // round number
 	digest [32]byte
 }
 
@@ -63,7 +65,7 @@ type vote struct {
 	absent []string
 }
 
-// New returns an empty order for a log that these consortiums have used.
+// New returns an empty Order that verifies heads against rosters.
 func New(rosters ...*schema.Roster) *Order {
 	return &Order{rosters: rosters, seen: make(map[string]bool), last: make(map[string]int),
 		rounds: make(map[roundID]*round), members: make(map[string][]string),
@@ -93,8 +95,8 @@ func (o *Order) Add(r bus.Record) bool {
 	return true
 }
 
-// join records the head that Add is about to append in its round, as a proposal, an abort, a vote
-// or a regular head.
+// classify records the head that Add is about to append as a proposal, or as an abort, vote or
+// regular head of round id.
 func (o *Order) join(id roundID, event schema.Event) {
 	if o.rounds[id] == nil {
 		o.rounds[id] = &round{heads: make(map[string]signed)}
@@ -116,8 +118,8 @@ func (o *Order) join(id roundID, event schema.Event) {
 	}
 }
 
-// without returns the heads of a round except those of the absent members, and the id of the round
-// that follows from these heads.
+// headsWithout returns the heads of round id, omitting the members in absent, and the next round's
+// id as derived from those heads.
 func (o *Order) without(id roundID, absent []string) (heads []int, next roundID) {
 	r, members := o.rounds[id], o.members[id.session]
 	digests := make([][32]byte, len(members))
@@ -131,18 +133,19 @@ func (o *Order) without(id roundID, absent []string) (heads []int, next roundID)
 	return heads, roundID{id.session, schema.NextTranscript(id.transcript, number, digests)}
 }
 
-// needs returns for each head the heads that must precede it, in ascending order:
+// dependencies returns, for each head, the sorted indexes of the heads that must precede it:
 //
-//   - its sender's head before it
-//   - the heads of the round before, which its transcript hashes, and the votes that ended it
-//   - for a vote, the heads of the members that it does not list, unless they have left
-//   - for a first head of an attempt without some members, the events that fixed its roster
+//   - its sender's previous head
+//   - the previous round's heads, which its transcript hashes, and the votes that ended that round
+//   - for a vote, the heads of members that neither aborted nor are listed as absent
+//   - for a first-round head of an attempt that excludes members, the proposals that fixed its
+//     roster
 func (o *Order) needs() [][]int {
 	needs, before := make([][]int, len(o.heads)), o.narrow()
 	for id, r := range o.rounds {
 		heads, next := o.without(id, nil)
 		before[next] = heads
-		agreeing := make(map[string][]int) // votes, by the members that they list
+		agreeing := make(map[string][]int) // votes grouped by their list of absent members
 		for _, v := range r.votes {
 			if o.isLeftOut(v.head) {
 				continue
@@ -179,7 +182,7 @@ func (o *Order) firstEarly() (early, needed string) {
 	return "", ""
 }
 
-// Check returns an error if a head precedes one that its sender had read.
+// Check returns an error if any head precedes a head that it depends on.
 func (o *Order) Check() error {
 	if early, needed := o.firstEarly(); early != "" {
 		return fmt.Errorf(

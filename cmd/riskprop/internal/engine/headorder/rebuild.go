@@ -8,12 +8,12 @@ import (
 	"riskprop/schema"
 )
 
-// Rebuild returns a common stream that has all heads of the members' streams in a causal order, or
-// nil if common is such a stream already.
+// Rebuild returns a common stream containing all heads of the members' streams in causal order, or
+// nil if common needs no repair.
 //
-// It keeps common up to its first early head, because only that order decides races such as an
-// abort against a vote. The other heads follow in the order in which their streams stored them,
-// except where a dependency proves a server's clock wrong.
+// It preserves common up to its first out-of-order head, because only that stream's order decides
+// races, such as between an abort and a vote. The remaining heads follow in timestamp order, except
+// where a dependency proves a server's clock wrong.
 func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Record) []bus.Record {
 	stored, found := byTime(members), New(rosters...)
 	for _, r := range slices.Concat(common, stored) {
@@ -57,13 +57,13 @@ func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Reco
 	for i := range heads {
 		place(i)
 	}
-	if len(kept) < len(common) { // the common stream was refilled, which gave heads a later time
+	if len(kept) < len(common) { // refilling the common stream gave the heads later timestamps
 		backdate(rebuilt, stored)
 	}
 	return ascending(rebuilt)
 }
 
-// byTime merges streams by the time of their records, and keeps the order within each.
+// mergeByTime merges streams by timestamp, preserving the order within each stream.
 func byTime(streams [][]bus.Record) (merged []bus.Record) {
 	for _, records := range streams {
 		merged = append(merged, ascending(slices.Clone(records))...)
@@ -72,8 +72,8 @@ func byTime(streams [][]bus.Record) (merged []bus.Record) {
 	return merged
 }
 
-// ascending makes the times of records monotonic, by raising any that is before its predecessor's.
-// The clocks of a cluster's servers may differ.
+// makeMonotonic raises timestamps in place so that they never decrease, since clocks within a
+// cluster may differ.
 func ascending(records []bus.Record) []bus.Record {
 	for i := 1; i < len(records); i++ {
 		if records[i].Time.Before(records[i-1].Time) {
@@ -83,7 +83,7 @@ func ascending(records []bus.Record) []bus.Record {
 	return records
 }
 
-// backdate gives each record the time at which its member's stream stored the original.
+// backdate resets each record's timestamp to that of the original with the same subject.
 func backdate(records, originals []bus.Record) {
 	times := make(map[string]time.Time)
 	for _, r := range originals {

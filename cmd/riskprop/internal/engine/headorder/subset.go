@@ -12,8 +12,8 @@ type proposal struct {
 	absent  schema.Members
 }
 
-// propose records the head that Add is about to append, if its event proposes to leave out members.
-// Only a sender's first event with that proposal counts.
+// propose records the head that Add is about to append if e proposes excluding members. Repeats of
+// a proposal by the same sender are ignored.
 func (o *Order) propose(sender string, e *schema.MonthEvent) {
 	if e.Absent == 0 {
 		return
@@ -27,9 +27,9 @@ func (o *Order) propose(sender string, e *schema.MonthEvent) {
 	}
 }
 
-// narrow finds the attempts that a majority began without some members, and removes those from the
-// attempts' members: a bank that was left out can still write heads. For the first round of each
-// such attempt, it returns the events that must precede it.
+// excludeAbsent finds attempts that a majority began without some members, and removes those
+// members from o.members, since an excluded bank can still write heads. It returns the proposal
+// heads that must precede each such attempt's first round.
 func (o *Order) narrow() map[roundID][]int {
 	before := make(map[roundID][]int)
 	o.absent = make(map[string][]string)
@@ -56,8 +56,8 @@ func (o *Order) narrow() map[roundID][]int {
 	return before
 }
 
-// begunBy returns the first round of a session whose roster is members, and their names. The names
-// are nil unless each of them has a head in that round.
+// begunBy returns the id of session's first round with members as its roster, and the members'
+// names. The names are nil unless every member has a head in that round.
 func (o *Order) begunBy(session string, members []schema.Member) (roundID, []string) {
 	roster, err := schema.NewRoster(members)
 	if err != nil {

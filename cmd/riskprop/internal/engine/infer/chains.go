@@ -9,16 +9,17 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Chained returns the bank's ledger with a chain of made-up accounts behind each account that one
-// foreign source dominates. Each link delays the source's values by an iteration, so the chain
-// separates the iterations. No other bank sees these payments, which have the given amount.
+// Chained returns a copy of l in which each account dominated by one foreign source pays amount
+// along a chain of fictitious accounts. Each link delays the source's values by one iteration,
+// which lets the bank tell the iterations apart. Other banks cannot see these payments.
 func (v *View) Chained(l *ledger.Ledger, amount fixed.Amount) *ledger.Ledger {
 	chained := *l
 	chained.Accounts, chained.Edges = slices.Clone(l.Accounts), slices.Clone(l.Edges)
 	for _, e := range v.dominated() {
 		from := ledger.Endpoint{Bank: l.Bank, ID: l.Accounts[e.row].ID}
 		for link := 1; link < len(v.mix); link++ {
-			to := ledger.Endpoint{Bank: l.Bank, ID: fmt.Sprintf("\x00%d %d", e.row, link)} // no file has such an id
+			// The NUL prefix keeps the id distinct from real account ids.
+			to := ledger.Endpoint{Bank: l.Bank, ID: fmt.Sprintf("\x00%d %d", e.row, link)}
 			chained.Accounts = append(chained.Accounts, ledger.Account{ID: to.ID})
 			chained.Edges = append(chained.Edges, ledger.Edge{Source: from, Destination: to, Amount: amount})
 			from = to

@@ -9,12 +9,13 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Reported returns some guesses who is reported, each with a suspicion for each of [View.Foreign].
-// A reported account has a score of 1 where most have nearly 0, so non-negative least squares finds
-// it even among several sources. Which guess is best depends on the data and the noise.
+// Reported guesses which foreign accounts were reported as suspicious. Each guess assigns a
+// suspicion level to every account in [View.Foreign]. Reported accounts score 1 and most others
+// nearly 0, so non-negative least squares finds them even among several sources. Which guess is
+// best depends on the data and the noise.
 //
-// Where accounts are closed, further guesses use their bounds, and fall back on suspected: what the
-// bank thinks of each foreign account beforehand, on any scale.
+// If some accounts are closed (their values are not released), additional guesses use their bounds
+// and fall back on suspected, the bank's prior suspicion of each foreign account, on any scale.
 func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	if len(v.Foreign) == 0 {
 		return nil
@@ -22,7 +23,7 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	if o.Bounds != nil {
 		guesses = v.informed(o, suspected)
 	}
-	o.Bounds = nil // a rough model of the foreign values can do better without them
+	o.Bounds = nil // a rough model of the foreign values can do better without bounds
 	if slices.Contains(o.Closed, true) {
 		guesses = append(guesses, v.informed(o, suspected)...)
 	}
@@ -32,17 +33,18 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	}
 	damped := solve(steady, 0.3, 40)
 	guesses = append(guesses, solve(steady, 0.03, 80), damped)
-	if v.again { // the guessed degrees may do more harm than good
+	if v.again { // also try without the estimated degrees, which may be inaccurate
 		undone := slices.Clone(damped)
 		floats.Div(undone, v.Guessed)
 		return append(guesses, undone)
 	}
-	return append(guesses, v.at(solve(effect, 1e-4, 200), 0)) // with flow, the 1 fades after the first iteration
+	// With the flow method, a reported account's score fades after the first iteration.
+	return append(guesses, v.at(solve(effect, 1e-4, 200), 0))
 }
 
-// informed returns guesses that start from what the bank suspects.
+// guessesWithPrior returns guesses that use suspected as the prior.
 func (v *View) informed(o Opened, suspected []float64) [][]float64 {
-	prior := func(weight float64) []float64 { // its mean is that of the bank's own scores, times weight
+	prior := func(weight float64) []float64 { // scaled to weight times the bank's mean score
 		half := weight * mean(v.initial) / 2
 		x := filled(len(v.Foreign), half)
 		floats.AddScaled(x, half/cmp.Or(mean(suspected), 1), suspected)
@@ -56,15 +58,16 @@ func (v *View) informed(o Opened, suspected []float64) [][]float64 {
 	}
 }
 
-// Suspected is the bank's guess who is reported if it takes part in nothing: how close each foreign
-// account is to its own risky ones, by one step of the neighbourhood method.
+// Suspected guesses which foreign accounts were reported, using only the bank's own ledger. It
+// rates each by its proximity to the bank's risky accounts, using one step of the neighbourhood
+// method.
 func Suspected(l *ledger.Ledger) map[ledger.Endpoint]float64 {
 	both := *l
 	both.Rules.Neighbourhood = true
 	v := NewView(&both, l.Unmatched(), 0, 0)
 	risks, byAccount := make([]float64, len(v.Foreign)), make(map[ledger.Endpoint]float64)
 	for i, a := range l.Accounts {
-		v.initial[i] = a.Score // with its private part
+		v.initial[i] = a.Score // full score, including the private part
 	}
 	v.outer.addTransposedTo(risks, v.initial)
 	for f, account := range v.Foreign {

@@ -12,19 +12,19 @@ import (
 // Tolerance is the largest error with which a score counts as recovered.
 const Tolerance = 0.01
 
-// Estimate is what a bank makes of a score of each of [View.Foreign]. With the neighbourhood method
-// it is right up to the factor by which [View.Guessed] is wrong.
+// Estimate holds estimated scores for the accounts in [View.Foreign]. With the neighbourhood
+// method, they are off by the same factor as [View.Guessed].
 type Estimate struct {
-	Expected  []float64 // aims at a small squared error
-	Likeliest []float64 // aims to be within the tolerance
+	Expected  []float64 // estimates optimized for squared error
+	Likeliest []float64 // estimates optimized for falling within Tolerance
 }
 
-// Scores estimates two scores of foreign accounts by damped least squares: that as sent, see
-// [View.Sent], and the initial one.
+// Scores estimates each foreign account's sent score (see [View.Sent]) and initial score by damped
+// least squares.
 //
-// The bank first makes a dry run of the session, with a random customer of its own in the place of
-// each foreign account. That tells how scores and noise vary, which sets the damping. It also
-// tells how the estimates of dominant sources err, which corrects them.
+// It first simulates the session, substituting a random customer of the bank for each foreign
+// account. The simulated variation in scores and noise sets the damping, and the simulated errors
+// are used to correct the estimates for dominant sources.
 func (v *View) Scores(o Opened) (sent, initial Estimate) {
 	if len(v.Foreign) == 0 {
 		return sent, initial
@@ -43,7 +43,7 @@ func (v *View) Scores(o Opened) (sent, initial Estimate) {
 	solve := func(values []float64) []float64 {
 		foreign, rows := v.equations(Opened{Values: values, Closed: o.Closed}, rows)
 		floats.Sub(foreign, expected)
-		const damping = 1e-12 // the noise is in the prior; this only keeps the equations regular
+		const damping = 1e-12 // only keeps the system non-singular; the prior models the noise
 		return dampedLeastSquares(effect.scaled(rows), prior, product(foreign, rows), damping)
 	}
 	actual, simulated := solve(o.Values), solve(r.opened)
@@ -57,17 +57,17 @@ func (v *View) Scores(o Opened) (sent, initial Estimate) {
 	return estimate(v.mix), estimate([]float64{1})
 }
 
-// Bounded returns the estimate of the scores as sent that is nearest to e among those that agree with
-// the bounds of the closed accounts.
+// Bounded adjusts e, an estimate of the sent scores, as little as possible to fit the opened values
+// and bounds in o.
 func (v *View) Bounded(o Opened, e Estimate) Estimate {
 	return Estimate{v.fit(o, v.steady(), e.Expected, 1e-3, 80), v.fit(o, v.steady(), e.Likeliest, 1e-3, 80)}
 }
 
-// dryRun is a session that a bank simulates by itself.
+// dryRun holds the results of a locally simulated session.
 type dryRun struct {
 	exact, sent []float64   // foreign values, without noise and with it
-	expected    []float64   // the same, each replaced by the mean of its iteration
-	covariances [][]float64 // of the sent values, between iterations
+	expected    []float64   // sent, with each value replaced by its iteration's mean
+	covariances [][]float64 // covariance of the sent values between iterations
 	opened      []float64
 }
 
@@ -98,8 +98,8 @@ func (v *View) simulate(noise Noise) (r dryRun) {
 	return r
 }
 
-// covariances returns that of one iteration of some foreign values with each iteration of others.
-// It adds a little, since other banks' scores may vary even if the bank's own do not.
+// covariances returns the covariance between the given iteration of values and each iteration of
+// others. It adds a small constant, since other banks' scores may vary even if this bank's do not.
 func (v *View) covariances(values []float64, iteration int, others []float64) []float64 {
 	x, list := v.at(values, iteration), filled(len(v.mix), 1e-6)
 	list[iteration] += 1e-7
@@ -109,7 +109,8 @@ func (v *View) covariances(values []float64, iteration int, others []float64) []
 	return list
 }
 
-// predict returns for each foreign account the offset plus a weighted sum of its values.
+// predict returns, for each foreign account, offset plus the weighted sum of its per-iteration
+// values.
 func (v *View) predict(weights []float64, offset float64, values []float64) []float64 {
 	x := filled(len(v.Foreign), offset)
 	for t, weight := range weights {
@@ -118,12 +119,12 @@ func (v *View) predict(weights []float64, offset float64, values []float64) []fl
 	return x
 }
 
-// corrected improves the estimate of each dominant source by those that got a similar one in the
-// dry run. The likeliest score is their most common one, or the estimate plus their most common
-// error: least squares alone misses the many scores that lie close together below the mean.
+// corrected refines each dominant source's estimate using the sources with similar estimates in the
+// dry run. Likeliest may become their most common true score, or be shifted by their most common
+// error, because least squares alone misses the many scores clustered below the mean.
 func (v *View) corrected(estimates, simulated, truth []float64) Estimate {
 	e := Estimate{slices.Clone(estimates), slices.Clone(estimates)}
-	const neighbours, margin = 100, 0.05 // a smaller gain may be chance
+	const neighbours, margin = 100, 0.05 // a gain below margin may be due to chance
 	if len(v.Dominant) < neighbours {
 		return e
 	}
@@ -151,14 +152,14 @@ func (v *View) corrected(estimates, simulated, truth []float64) Estimate {
 	return e
 }
 
-// Within returns the share of some errors that are at most [Tolerance].
+// Within returns the fraction of errors whose magnitude is at most [Tolerance].
 func Within(errors []float64) float64 {
 	n := floats.Count(func(e float64) bool { return math.Abs(e) <= Tolerance }, errors)
 	return float64(n) / float64(len(errors))
 }
 
-// BestGuess returns a value that is within [Tolerance] of as many of some values as possible, and
-// their share. There must be at least one.
+// BestGuess returns a number within [Tolerance] of as many values as possible, and the fraction of
+// values it matches. values must not be empty.
 func BestGuess(values []float64) (guess, share float64) {
 	sorted := slices.Sorted(slices.Values(values))
 	first, best := 0, sorted[:1]

@@ -9,7 +9,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// sparse is a matrix, as the list of its entries. Entries at the same place add up.
+// sparse is a matrix stored as a list of entries. Entries at the same position are summed.
 type sparse []entry
 
 type entry struct {
@@ -17,7 +17,7 @@ type entry struct {
 	value       float64
 }
 
-// merged returns the matrix with one entry for each place, row after row. It reuses m.
+// merged returns m in row-major order with duplicate positions summed. It overwrites m.
 func (m sparse) merged() sparse {
 	compare := func(a, b entry) int { return cmp.Or(cmp.Compare(a.row, b.row), cmp.Compare(a.column, b.column)) }
 	slices.SortFunc(m, compare)
@@ -46,13 +46,13 @@ func (m sparse) addTransposedTo(x, y []float64) {
 	}
 }
 
-// operator is a matrix A that is known by its products. Both functions return new slices.
+// operator represents a matrix A by functions that compute Ax and Aᵀy. Both return new slices.
 type operator struct {
 	columns           int
 	times, transposed func([]float64) []float64
 }
 
-// scaled returns the matrix with each row multiplied by a factor.
+// scaled returns the matrix with row i multiplied by rows[i].
 func (a operator) scaled(rows []float64) operator {
 	return operator{a.columns,
 		func(x []float64) []float64 { return product(a.times(x), rows) },
@@ -85,9 +85,9 @@ func (a operator) inverseNorms() []float64 {
 	return squares
 }
 
-// dampedLeastSquares returns w such that x = C·w minimises |Ax - b|² + damping·xᵀC⁻¹x, where prior
-// multiplies by the covariance C. It solves (ACAᵀ + damping)·y = b by conjugate gradients, so C may
-// be singular, and returns Aᵀy.
+// dampedLeastSquares returns w such that x = C·w minimizes |Ax - b|² + damping·xᵀC⁻¹x, where prior
+// multiplies a vector by the covariance matrix C. It solves (ACAᵀ + damping)·y = b by conjugate
+// gradients and returns Aᵀy, so C may be singular.
 func dampedLeastSquares(a operator, prior func([]float64) []float64, b []float64, damping float64) []float64 {
 	const iterations, tolerance = 150, 1e-12
 	y := make([]float64, len(b))
@@ -107,9 +107,9 @@ func dampedLeastSquares(a operator, prior func([]float64) []float64, b []float64
 	return a.transposed(y)
 }
 
-// nonNegativeLeastSquares returns the x ≥ 0 that minimises |Ax - b|² + damping·|x - prior|², where b
-// is the nearest point within the bounds, by accelerated projected gradients. A has no negative entry,
-// so the row sums of AᵀA bound each step.
+// nonNegativeLeastSquares uses accelerated projected gradient descent to find the x ≥ 0 that
+// minimizes |Ax - b|² + damping·|x - prior|², where b is Ax clamped to bounds. A has no negative
+// entries, so the row sums of AᵀA determine safe step sizes.
 func nonNegativeLeastSquares(a operator, bounds []Bound, prior []float64, damping float64, iterations int) []float64 {
 	x, ahead := slices.Clone(prior), slices.Clone(prior)
 	bound := a.transposed(a.times(filled(a.columns, 1)))
@@ -126,7 +126,7 @@ func nonNegativeLeastSquares(a operator, bounds []Bound, prior []float64, dampin
 	return x
 }
 
-// product returns x times y, entry by entry.
+// product returns the element-wise product of x and y.
 func product(x, y []float64) []float64 { return floats.MulTo(make([]float64, len(x)), x, y) }
 
 func dot(x, y []float64) (sum float64) {

@@ -1,9 +1,9 @@
 // Package infer computes what a bank that follows the protocol can learn from its own results.
 //
-// The values that a bank has opened are linear equations, with weights that it knows, in the values
-// that accounts at other banks have sent. The flags of alert_share add inequalities. [View.Scores]
-// solves them for the scores of ordinary customers, and [View.Reported] for the few that are high.
-// Both take only what one bank has. They are lower bounds: a better method may infer more.
+// A bank's opened (decrypted) values are known linear combinations of the values sent by foreign
+// accounts, meaning accounts at other banks. The alert_share flags add inequalities. [View.Scores]
+// solves this system for ordinary customers' scores, and [View.Reported] for the few high scores.
+// Both use only one bank's data. They give lower bounds on leakage: a better method may infer more.
 package infer
 
 import (
@@ -16,32 +16,33 @@ import (
 	"riskprop/party/ledger"
 )
 
-// dominance is the share of an account's foreign weight above which one source dominates it.
+// A source dominates an account if its share of the account's weight from other banks exceeds
+// dominance.
 const dominance = 0.8
 
 // View is one bank's model of a propagation over one period. Each iteration is
 //
 //	own values = inner · own values + outer · foreign values
 //
-// Foreign values are listed iteration after iteration, each in the order of Foreign.
+// Vectors of foreign values hold one block per iteration, each ordered like Foreign.
 type View struct {
-	Foreign  []ledger.Endpoint // the accounts at other banks that send to this one
-	Dominant []int             // indexes of those that have over 80 % of some account's foreign weight
+	Foreign  []ledger.Endpoint // accounts at other banks that send values to this bank
+	Dominant []int             // indexes in Foreign of sources with over 80% of an account's foreign weight
 
-	// The neighbourhood method sends a value divided by the root of the account's weighted degree.
-	// Roots has that divisor for the bank's own accounts, and Guessed has its guess for Foreign.
-	// With the flow method all are 1.
+	// The neighbourhood method divides each sent value by the square root of the account's weighted
+	// degree. Roots holds this divisor for the bank's own accounts, and Guessed estimates it for
+	// Foreign. With the flow method, all divisors are 1.
 	Roots, Guessed []float64
 
 	inner, outer sparse
-	initial      []float64 // scores of the bank's accounts
-	again        bool      // the first iteration adds them again
-	mix          []float64 // by iteration: its share in the score as sent
-	senders      []int     // own accounts that send to other banks
+	initial      []float64 // initial scores of the bank's accounts
+	again        bool      // neighbourhood method: the first iteration re-adds the initial scores
+	mix          []float64 // weight of each iteration in the sent score; see Sent
+	senders      []int     // indexes of own accounts that send to other banks
 }
 
-// NewView returns the view of the bank that has this ledger and matching. The flow method runs the
-// given iterations with one δ; the neighbourhood method ignores both.
+// NewView returns the view of the bank with ledger l and matching m. delta and iterations configure
+// the flow method; the neighbourhood method ignores them.
 func NewView(l *ledger.Ledger, m ledger.Matching, delta float64, iterations int) *View {
 	v := &View{again: l.Rules.Neighbourhood}
 	totals := v.collect(l, m)
@@ -55,7 +56,8 @@ func NewView(l *ledger.Ledger, m ledger.Matching, delta float64, iterations int)
 	return v
 }
 
-// collect fills the matrices with the weights of the arcs, and returns each account's total.
+// collect fills v.inner and v.outer with arc weights and returns each account's total incoming
+// weight.
 func (v *View) collect(l *ledger.Ledger, m ledger.Matching) []float64 {
 	totals, sends := make([]float64, len(l.Accounts)), make([]bool, len(l.Accounts))
 	numbers := make(map[ledger.Endpoint]int32)
@@ -72,7 +74,8 @@ func (v *View) collect(l *ledger.Ledger, m ledger.Matching) []float64 {
 			weight = math.Sqrt(weight)
 		}
 		totals[to] += weight
-		a.Source.ID = cmp.Or(m.Spelled[a.Entry], a.Source.ID) // only a name, by which a caller finds the truth
+		// Use the peer's spelling of the id, solely so that callers can look up the true score.
+		a.Source.ID = cmp.Or(m.Spelled[a.Entry], a.Source.ID)
 		switch from, known := numbers[a.Source]; {
 		case a.FromOutside() || a.Effect == ledger.Unconfirmed || weight == 0:
 		case a.Source.Bank == l.Bank:
@@ -94,11 +97,11 @@ func (v *View) collect(l *ledger.Ledger, m ledger.Matching) []float64 {
 	return totals
 }
 
-// dominated returns the entries of outer whose source dominates their account. Weight that comes
-// through other accounts of the bank counts as that of other sources.
+// dominated returns the entries of v.outer whose source dominates the receiving account. Weight
+// arriving indirectly through the bank's other accounts is attributed to other sources.
 func (v *View) dominated() sparse {
 	kept := make([]float64, len(v.initial))
-	var ones []float64 // in the iterations that make up the score as sent
+	var ones []float64 // 1 in iterations that contribute to the sent score, otherwise 0
 	for _, share := range v.mix {
 		ones = append(ones, filled(len(v.Foreign), math.Ceil(share))...)
 	}
@@ -125,8 +128,8 @@ func (v *View) findDominant() {
 	v.Dominant = slices.Compact(v.Dominant)
 }
 
-// flow turns the weights into those of the flow method. The score as sent is the mix of the
-// iterations that a final score holds.
+// flow rescales the weights for the flow method, and sets v.mix to each iteration's relative
+// contribution to a final score.
 func (v *View) flow(totals []float64, delta float64, iterations int, ownFunds bool) {
 	for _, m := range []sparse{v.inner, v.outer} {
 		for i, e := range m {
@@ -146,9 +149,9 @@ func (v *View) flow(totals []float64, delta float64, iterations int, ownFunds bo
 	floats.Scale(1/dot(v.mix, filled(iterations, 1)), v.mix)
 }
 
-// neighbourhood turns the weights into those of the neighbourhood method. The score as sent is that
-// of the second iteration. A foreign degree is guessed as the part that the bank sees, plus the
-// median degree of its own accounts.
+// neighbourhood rescales the weights for the neighbourhood method, whose sent score is the second
+// iteration's value. It estimates a foreign account's degree as the part visible to the bank plus
+// the median degree of the bank's own accounts.
 func (v *View) neighbourhood(totals []float64) {
 	v.mix = []float64{0, 1}
 	if len(v.senders) > 0 {
@@ -169,11 +172,11 @@ func (v *View) neighbourhood(totals []float64) {
 	}
 }
 
-// Sent returns an account's score as sent, given its value before each iteration.
+// Sent returns an account's sent score: the weighted mean of its values before each iteration.
 func (v *View) Sent(values []float64) float64 { return dot(v.mix, values) }
 
-// iterate returns the bank's values after the last iteration. Before each, foreign gets the current
-// ones and returns what the other banks send.
+// iterate runs all iterations and returns the bank's final values. In each, it calls foreign with
+// the bank's current values to obtain the values sent by other banks.
 func (v *View) iterate(initial []float64, foreign func(t int, own []float64) []float64) []float64 {
 	own := initial
 	for t := range v.mix {
@@ -188,12 +191,13 @@ func (v *View) iterate(initial []float64, foreign func(t int, own []float64) []f
 	return own
 }
 
-// at returns the part of all foreign values that belongs to iteration t.
+// at returns the subslice of values for iteration t.
 func (v *View) at(values []float64, t int) []float64 {
 	return values[t*len(v.Foreign):][:len(v.Foreign)]
 }
 
-// effect is the matrix by which foreign values change the bank's final ones.
+// effect returns the linear map from foreign values to their contribution to the bank's final
+// values.
 func (v *View) effect() operator {
 	zero := make([]float64, len(v.initial))
 	times := func(sent []float64) []float64 {
@@ -214,7 +218,8 @@ func (v *View) effect() operator {
 	return operator{len(v.mix) * len(v.Foreign), times, transposed}
 }
 
-// steady is [View.effect] if each foreign account sends the same in every iteration.
+// steady is like [View.effect], but assumes that each foreign account sends the same value in every
+// iteration.
 func (v *View) steady() operator {
 	effect := v.effect()
 	return operator{len(v.Foreign),
@@ -222,30 +227,32 @@ func (v *View) steady() operator {
 		func(y []float64) []float64 { return v.predict(filled(len(v.mix), 1), 0, effect.transposed(y)) }}
 }
 
-// Opened is what a bank has from a session, apart from its ledger.
+// Opened holds the information that a session reveals to a bank.
 type Opened struct {
-	Values []float64 // by account, as decrypted; or the mean of several runs over the same data
-	Closed []bool    // by account: its value is not known. Nil: all are opened
-	Noise  Noise     // in these values
-	Bounds []Bound   // by account: what the flags of alert_share say about a closed value. Nil: nothing
+	Values []float64 // decrypted value per account, or its mean over several runs on the same data
+	Closed []bool    // whether each account's value is hidden; nil if none is
+	Noise  Noise     // noise contained in Values
+	Bounds []Bound   // per-account bounds on hidden values, implied by the alert_share flags; may be nil
 }
 
-// Bound is an interval that holds a value.
+// Bound is an interval known to contain a value.
 type Bound struct{ Low, High float64 }
 
-// Noise has the deviations of the draws that a sender adds: one for all iterations, and one for
-// each.
+// Noise holds the standard deviations of a sender's noise. Common noise is drawn once for all
+// iterations, and Fresh noise once per iteration.
 type Noise struct{ Common, Fresh float64 }
 
-// own returns the part of the bank's values that no other bank contributes to.
+// own returns the final values that the bank would have if all foreign values were zero.
 func (v *View) own() []float64 {
 	silent := make([]float64, len(v.Foreign))
 	return v.iterate(v.initial, func(int, []float64) []float64 { return silent })
 }
 
-// fit returns foreign values near a prior whose effect agrees with the opened values and the bounds.
+// fit returns non-negative foreign values, close to prior, that best explain the opened values and
+// bounds in o under the linear map effect.
 func (v *View) fit(o Opened, effect operator, prior []float64, damping float64, iterations int) []float64 {
-	const loose = 3 // foreign values hardly reach this, and a useless bound slows the solver
+	// Ignore upper bounds above this: foreign values rarely reach them, and they slow the solver.
+	const loose = 3
 	rows, bounds := effect.inverseNorms(), make([]Bound, len(o.Values))
 	for a, own := range v.own() {
 		b := Bound{o.Values[a], o.Values[a]}
@@ -261,8 +268,8 @@ func (v *View) fit(o Opened, effect operator, prior []float64, damping float64, 
 	return nonNegativeLeastSquares(effect.scaled(rows), bounds, prior, damping, iterations)
 }
 
-// equations returns the part of the opened values that came from other banks, and a factor for each
-// equation: 0 if the account is closed, and otherwise the one given.
+// equations returns the other banks' contribution to each opened value, and a copy of factors. Both
+// are zero for closed accounts.
 func (v *View) equations(o Opened, factors []float64) (foreign, rows []float64) {
 	foreign, rows = slices.Clone(o.Values), slices.Clone(factors)
 	floats.Sub(foreign, v.own())

@@ -14,7 +14,7 @@ import (
 // periodSuffix matches the month or year at the end of a log's name.
 var periodSuffix = regexp.MustCompile(`-\d{4}(-\d\d)?$`)
 
-// seriesOf returns the name that a log shares with those of other periods, such as RISK-MONTH.
+// seriesOf replaces a log name's period suffix with a placeholder: RISK-2026-01 becomes RISK-MONTH.
 func seriesOf(log string) string {
 	return periodSuffix.ReplaceAllStringFunc(log, func(period string) string {
 		if config.IsMonth(period[1:]) {
@@ -24,9 +24,9 @@ func seriesOf(log string) string {
 	})
 }
 
-// findClashes returns the logs whose names another consortium uses, each with its error. If only
-// that consortium has used a series, all logs of the series are included, because creating or
-// claiming one would lock it out of that period.
+// findClashes returns an error for each log name that another consortium uses. If only that
+// consortium has used a series of periodic logs, the whole series clashes, because creating or
+// claiming one of its logs would lock that consortium out of the period.
 func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map[string]jet.Stored) map[string]error {
 	wanted := make(map[string]bool)
 	for _, log := range logs {
@@ -39,7 +39,8 @@ func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map
 		if !wanted[series] || s.Err != nil {
 			continue
 		}
-		// A command checks the owner again before it changes a log, and reports other failures then.
+		// Other errors can be ignored: commands recheck the owner before changing a log and report
+		// them then.
 		if err := r.handle.Sibling(name).CheckOwner(ctx); errors.Is(err, jet.ErrOtherOwner) {
 			clashes[name] = err
 			foreignSeries[series] = err
@@ -56,6 +57,6 @@ func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map
 	return clashes
 }
 
-// Renamed reports whether a party's present log is neither log nor of the same series. If log turns
-// out to be another consortium's, the clash has then been resolved, and is no error.
+// Renamed reports whether p's current log name differs from log other than in its month or year. If
+// so, a clash with another consortium over log is already resolved and is not an error.
 func Renamed(p *config.Party, log string) bool { return seriesOf(p.Log) != seriesOf(log) }

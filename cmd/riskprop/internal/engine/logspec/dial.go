@@ -13,7 +13,7 @@ import (
 // dialPause is the time between two attempts to reach the servers.
 const dialPause = 200 * time.Millisecond
 
-// Dial connects the operator, and waits some time for servers that cannot be reached.
+// Dial connects to servers as the operator, retrying for up to timeout while they are unreachable.
 func Dial(
 	ctx context.Context, servers []string, c jet.Credentials, patience time.Duration, logger zerolog.Logger,
 ) (*jet.Conn, error) {

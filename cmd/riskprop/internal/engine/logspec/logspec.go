@@ -1,5 +1,5 @@
-// Package logspec describes the log that the operator wants, for the commands that create it and
-// for those that check it.
+// Package logspec computes the desired state of the operator's logs, for the commands that create
+// and check them.
 package logspec
 
 import (
@@ -10,7 +10,7 @@ import (
 	"riskprop/party/config"
 )
 
-// FirstQuota is what each member may store on a new log, in bytes.
+// FirstQuota is the default per-member storage quota of a new log, in bytes.
 const FirstQuota = 1e9
 
 // EnlargeCommon is the remedy for a common stream that is nearly full.
@@ -20,7 +20,8 @@ const EnlargeCommon = "have the account's disk_max_stream_bytes raised and run r
 // RestoreSkipped is the remedy for logs in the state Skipped.
 const RestoreSkipped = "if a month ran on one of them, run riskprop log restore"
 
-// Describe describes the log of a consortium and its leavers, as the operator wants it.
+// Describe returns the desired log configuration for c, including former members that still need
+// access.
 func Describe(p *config.Party, c *config.Consortium) jet.LogConfig {
 	log := jet.LogConfig{Name: p.Log, Members: c.Roster().Names()}
 	for _, leaver := range c.Invitation.Leavers(time.Now()) {
@@ -33,8 +34,8 @@ func Describe(p *config.Party, c *config.Consortium) jet.LogConfig {
 	return log
 }
 
-// Quota returns the largest full quota that a member has on a log, where 0 is none, and whether any
-// member has a stream for parts.
+// Quota returns the largest member quota on log, using the original quota of shrunk streams; 0
+// means unlimited. known reports whether any member has a parts stream.
 func Quota(log string, states []jet.StreamState) (quota int64, known bool) {
 	for _, s := range states {
 		if s.Name == jet.PartsStream(log, s.Member) {

@@ -12,53 +12,56 @@ import (
 )
 
 const (
-	// lead is how long before its period a log is due.
+	// leadTime is how long before its period starts a log must exist.
 	lead = 3 * 24 * time.Hour
-	// backlog is the number of past logs that are due beyond the latest used one.
+	// backlog is the maximum number of unused past logs to provision after the latest used log.
 	backlog = 3
-	// quiet is how long nobody must have written to a replaced log before it is finished. A bank
-	// that has not joined the new edition may still run a session there.
+	// quietPeriod is how long a replaced log must go without writes before it becomes Finished. A
+	// bank that has not joined the new edition may still run a session there.
 	quiet = 24 * time.Hour
-	// lookBack is the number of a log's last months that can keep it open, repeats aside.
+	// lookBack is how many of a log's final months are checked for unfinished runs. Repeated months
+	// are checked regardless of age.
 	lookBack = 60
 )
 
-// State says what the operator does with a log.
+// State is the lifecycle state of a log.
 type State string
 
 // The states of a log.
 const (
-	Due      State = "due"      // it must exist, with its full quota
-	Finished State = "finished" // it exists, and needs room only for late events and consents
-	Retired  State = "retired"  // it is deleted, or about to be
-	Skipped  State = "skipped"  // its turn has passed, and it was lost or never created
-	Unneeded State = "unneeded" // it does not exist, and is replaced or not due yet
+	Due      State = "due"      // must exist, with its full quota
+	Finished State = "finished" // exists, but needs capacity only for late events and consents
+	Retired  State = "retired"  // deleted, or about to be
+	Skipped  State = "skipped"  // lost or never created, and no longer required
+	Unneeded State = "unneeded" // does not exist, and was replaced or is not required yet
 )
 
-// Log is a log with what the operator wants of it. It inherits NewQuota from the log Previous.
+// Log holds a log's desired configuration and state. NewQuota is inherited from the log in
+// Previous.
 type Log struct {
 	jet.LogConfig
 	State     State
-	Stored    *jet.Stored // nil if the servers have none of it, or were not asked
-	Open      []string    // the months that keep a past log from being finished
-	Past      bool        // all its months are over
-	Ahead     bool        // its period has not begun, or it waits for its turn in a backlog
-	Replaced  bool        // see config.Log
-	MaybeLost bool        // it is due and absent, and no new period explains that
+	Stored    *jet.Stored // nil if the log does not exist or the servers were not queried
+	Open      []string    // pending months that keep a past log from becoming Finished
+	Past      bool        // all of the log's months have ended
+	Ahead     bool        // the log is for a future period, or is waiting in a backlog
+	Replaced  bool        // later editions reassigned all of the log's months
+	MaybeLost bool        // the log is Due but missing, although a later log exists or was used
 	Clash     error       // not nil if another consortium uses the name; Stored is then nil
 }
 
 // Live reports whether a log exists or must exist.
 func (l Log) Live() bool { return l.State == Due || l.State == Finished }
 
-// Shrunk reports whether a member lacks its full quota.
+// Shrunk reports whether the quota of the common stream or a member's stream has been reduced.
 func (l Log) Shrunk() bool {
 	return l.Stored != nil && slices.ContainsFunc(l.Stored.Streams, func(s jet.StreamState) bool {
 		return s.FormerQuota > 0 && (s.Member == "" || slices.Contains(l.Members, s.Member))
 	})
 }
 
-// progress is how far a month has come. No single bank can take it beyond mentioned.
+// progress is the stage that a month's run has reached. Stages after "mentioned" require at least
+// two banks.
 type progress int
 
 const (
@@ -68,14 +71,14 @@ const (
 	done
 )
 
-// facts are what exists, by the names of the logs.
+// facts holds the observed state of the logs, keyed by log name.
 type facts struct {
 	stored  map[string]jet.Stored
 	retired map[string]bool
-	months  map[string]map[string]progress // of the runnable months of past logs; nil: unreadable
+	months  map[string]map[string]progress // progress of each past log's runnable months; nil if unreadable
 }
 
-// used reports whether the banks have got as far as a log.
+// used reports whether log is retired or a run has begun on it. It is false for replaced logs.
 func (f facts) used(log config.Log) bool {
 	used := f.retired[log.Name]
 	for _, p := range f.months[log.Name] {
@@ -89,7 +92,7 @@ func (f facts) exists(log config.Log) bool {
 	return exists
 }
 
-// decide returns the logs of an invitation with their states, oldest first. It is pure.
+// decide returns v's logs with their states, oldest first. It has no side effects.
 func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 	logs := v.Logs(now.Add(lead))
 	current := dates.Month(now)
@@ -145,7 +148,8 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 	return plan
 }
 
-// runnable returns the terms of a past log's months whose deadlines have not passed.
+// runnable returns the terms of log's months whose deadlines have not passed, or nil if log is
+// replaced or has not ended.
 func runnable(v *config.Invitation, log config.Log, now time.Time, repeated []string) (list []config.Terms) {
 	if log.Replaced || !log.Over(now) {
 		return nil
@@ -171,8 +175,8 @@ func runnable(v *config.Invitation, log config.Log, now time.Time, repeated []st
 }
 
 // openMonths returns the runnable months of a past log that are not done. A first edition without
-// --from covers all of history: there, a month without a deadline counts only if it is the log's
-// last, or repeated, or a bank has mentioned it.
+// --from covers all past months. In that case, a month without a deadline is included only if it is
+// the log's last, is repeated, or has activity from a bank.
 func openMonths(
 	v *config.Invitation, log config.Log, now time.Time, repeated []string, months map[string]progress,
 ) (open []string) {
@@ -198,8 +202,9 @@ func inherited(logs []config.Log, stored map[string]jet.Stored) (previous jet.St
 	return jet.Stored{}, FirstQuota
 }
 
-// describe gives streams to a log's members, unless they left more than a year before its end or
-// the current month. All present and announced parties can read it.
+// describe returns the configuration for log. Members get streams unless they left more than a year
+// before the log's end or the current month, whichever is earlier. All current and announced
+// parties get read access.
 func describe(v *config.Invitation, log config.Log, current string) jet.LogConfig {
 	described := jet.LogConfig{Name: log.Name, Members: log.Members}
 	since := dates.AddMonths(min(cmp.Or(log.Until, current), current), -12)
@@ -219,7 +224,7 @@ func describe(v *config.Invitation, log config.Log, current string) jet.LogConfi
 	return withWriters(described, described.Members)
 }
 
-// withWriters turns all members but some into mere readers.
+// withWriters returns log with the members not in writers made read-only.
 func withWriters(log jet.LogConfig, writers []string) jet.LogConfig {
 	readers := slices.Concat(log.Members, log.Auditors)
 	slices.Sort(readers)
@@ -230,12 +235,12 @@ func withWriters(log jet.LogConfig, writers []string) jet.LogConfig {
 	return log
 }
 
-// only returns the intersection of two lists.
+// intersect returns the names that are also in allowed.
 func only(names, allowed []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(allowed, name) })
 }
 
-// isPeriod reports whether a log is named after its month or year.
+// isPeriodic reports whether log is named after its month or year.
 func isPeriod(log config.Log) bool {
 	year, _, _ := strings.Cut(log.From, "-")
 	return log.Until != "" && (strings.HasSuffix(log.Name, "-"+log.From) || strings.HasSuffix(log.Name, "-"+year))

@@ -12,30 +12,31 @@ import (
 	"riskprop/party/month"
 )
 
-// Planner gathers the facts about the logs. It reads a log again only if that or the invitation has
-// changed. It is not safe for concurrent use.
+// Planner determines the state of each log. It caches a log's progress until the log or the
+// invitation changes. It is not safe for concurrent use.
 type Planner struct {
 	handle *jet.Log
 	read   map[revision]map[string]progress
 }
 
-// revision identifies the heads of a log, and the invitation with which they were read.
+// revision is a cache key that identifies a log's contents and the invitation used to read them.
 type revision struct {
 	log, invitation string
 	heads           uint64
 	last            int64
 }
 
-// NewPlanner returns a planner that uses the operator's handle on any log.
+// NewPlanner returns a Planner that reaches the servers through handle, which may be any log opened
+// by the operator.
 func NewPlanner(handle *jet.Log) *Planner { return &Planner{handle: handle} }
 
-// Several reports whether a configuration stands for more than one fixed log.
+// Several reports whether p names multiple logs, or a single log with an end month.
 func Several(p *config.Party, now time.Time) bool {
 	logs := p.Logs(now)
 	return len(logs) > 1 || (len(logs) == 1 && logs[0].Until != "")
 }
 
-// Offline is [Planner.Plan] without the servers, as if they had no log.
+// Offline is like [Planner.Plan], but assumes that no logs exist instead of querying the servers.
 func Offline(p *config.Party, c *config.Consortium, now time.Time) ([]Log, error) {
 	if !Several(p, now) {
 		return []Log{{LogConfig: Describe(p, c), State: Due}}, nil
@@ -55,8 +56,8 @@ func retiredLogs(p *config.Party, now time.Time) (retired map[string]bool, err e
 	return retired, nil
 }
 
-// Plan returns the logs of the operator's configuration, oldest first. If that stands for a single
-// one, it is due unless it is retired, and Stored is nil.
+// Plan returns the logs of the operator's configuration, oldest first. If there is a single fixed
+// log, its state is Due or Retired, and its Stored field is nil.
 func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortium, now time.Time) ([]Log, error) {
 	if !Several(p, now) {
 		log, err := r.single(ctx, p, c, now)
@@ -70,7 +71,9 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	for name := range clashes {
 		delete(stored, name)
 	}
-	retired, err := retiredLogs(p, now) // after the list, since the record precedes the deletion
+	// Check after listing the logs: retirement is recorded before deletion, so a concurrently
+	// deleted log is seen as retired.
+	retired, err := retiredLogs(p, now)
 	if err != nil {
 		return nil, err
 	}
@@ -101,8 +104,8 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	return plan, ctx.Err()
 }
 
-// single returns the only log of a configuration. One that is picked from several of an invitation
-// has its own members, and inherits the quota.
+// single plans a configuration's only log. If the invitation names it among several logs, it gets
+// that log's member list and inherits the latest quota.
 func (r *Planner) single(ctx context.Context, p *config.Party, c *config.Consortium, now time.Time) (Log, error) {
 	log := Log{LogConfig: Describe(p, c), State: Due}
 	log.NewQuota = FirstQuota
@@ -132,8 +135,8 @@ func OpenMonths(ctx context.Context, v *config.Invitation, log config.Log, live 
 	return openMonths(v, log, now, repeated, months)
 }
 
-// readMonths returns the progress of some months, or nil if the log cannot be read. Such a log keeps
-// its state, and the command that then works on it reports the cause.
+// readMonths returns the progress of each month, or nil if log cannot be read. An unreadable log
+// keeps its state, and the command that next operates on it reports the error.
 func readMonths(ctx context.Context, log bus.Log, months []config.Terms, now time.Time) map[string]progress {
 	all := make(map[string]progress)
 	for _, terms := range months {

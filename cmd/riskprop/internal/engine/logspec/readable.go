@@ -8,8 +8,9 @@ import (
 	"riskprop/party/dates"
 )
 
-// Readable returns the logs on which a party may find last month or an open one. Those of last
-// month, the current month and repeats are needed: the others may never have been created.
+// Readable returns the logs that p may read and that cover the previous month, the current month or
+// a month that can still run. needed marks the logs for the previous, current and repeated months;
+// the others may never have been created.
 func Readable(p *config.Party, now time.Time) (logs []config.Log, needed map[string]bool) {
 	v, current := p.Invitation, dates.Month(now)
 	repeated := v.Repeated()

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// Shape is a form of table that no mapping can describe. Its value is the anchor of the SQL recipe
-// in the manual.
+// Shape is a table structure that no mapping can describe. Its value is the anchor in docs/data.md
+// of the SQL recipe that reshapes it.
 type Shape string
 
-// The shapes.
+// Detectable shapes.
 const (
 	TwoCodes   Shape = "one-number-under-two-codes"
 	TwoLegs    Shape = "double-entry-books"
@@ -24,15 +24,16 @@ var descriptions = map[Shape]struct{ name, effect string }{
 	ChangeFeed: {"a change feed with deletions", "deleted and outdated payments can count"},
 }
 
-// Finding is the evidence of a shape.
+// Finding is evidence that a table has a [Shape].
 type Finding struct {
 	Shape   Shape
-	Rows    int    // that show it; a lower bound
-	Place   string // the file and line of the first
-	Example string // what that row has; it may name an account
+	Rows    int    // lower bound on the number of matching rows
+	Place   string // file and line of the first matching row
+	Example string // description of the first matching row; may name an account
 }
 
-// Add counts a row, and reports whether it is the first, whose Example the caller then sets.
+// Add counts row as evidence of shape. It reports whether row is the first, in which case the
+// caller sets Example.
 func (f *Finding) Add(shape Shape, row *Row) (first bool) {
 	f.Rows++
 	if f.Rows == 1 {
@@ -42,7 +43,7 @@ func (f *Finding) Add(shape Shape, row *Row) (first bool) {
 	return f.Rows == 1
 }
 
-// remedy says what to do if the suspicion is right, and if it is wrong.
+// remedy returns advice on reshaping the table or dismissing the finding.
 func (f Finding) remedy() string {
 	return fmt.Sprintf("if so, %s: reshape the table with the SQL recipe in docs/data.md#%s; "+
 		"if not, add dismiss: [%[2]s] to the mapping", descriptions[f.Shape].effect, f.Shape)
@@ -59,41 +60,41 @@ func (f Finding) Summary() string {
 	return fmt.Sprintf("%s may show %s; %s", f.Place, descriptions[f.Shape].name, f.remedy())
 }
 
-// Row is a row of transactions, and what a mapping makes of it.
+// Row is a transaction row and its interpretation under a mapping.
 type Row struct {
 	Cells []string
 	File  string
 	Line  int
 
-	Filtered         bool   // by only or skip
-	Cash             bool   // by its kind, or by cash: all
-	NoPayer, NoPayee bool   // both are false for a kind that is listed as cash
-	Booking          uint64 // equal for rows with the same amount and day; a draft ignores the day
+	Filtered         bool   // excluded by the mapping's "only" or "skip" key
+	Cash             bool   // classified as cash by its kind or by "cash: all"
+	NoPayer, NoPayee bool   // the payer or payee is missing; false for kinds listed as cash
+	Booking          uint64 // hash of the amount and day (amount only when drafting)
 }
 
-// Detector looks for shapes in the tables of one layout. It leaves out [TwoCodes], which depends on
-// the members' codes.
+// Detector looks for shapes in tables that share a layout. It does not detect [TwoCodes], which
+// depends on the members' bank codes.
 type Detector struct {
 	header  []string
-	fields  []int // see columns.Binding
+	fields  []int // field index of each mapping column; -1 if unmapped
 	isBlank func(string) bool
 
 	legs         *legTable
-	references   []int // see referencesIn
+	references   []int // fields that may link the legs of a transfer
 	alternatives []*alternative
 	markers      []*changeMarker
 }
 
-// Detectors are those of one source. The zero value is ready for use.
+// Detectors holds the detectors for one source of a mapping. The zero value is ready for use.
 type Detectors struct {
-	PartlyFiltered bool // a filtered row shares its id with one that counts
+	PartlyFiltered bool // a filtered-out row shares its id with an included row
 
 	list []*Detector
 	legs legTable
 }
 
-// For returns the detector for a header and the mapped fields in it. The parts of a table share
-// one. isBlank recognises the values that stand for no account.
+// For returns the detector for header and its mapped fields, creating it if necessary. isBlank
+// reports whether a value means "no account".
 func (all *Detectors) For(header []string, fields []int, isBlank func(string) bool) *Detector {
 	for _, d := range all.list {
 		if slices.Equal(d.header, header) && slices.Equal(d.fields, fields) {
@@ -108,21 +109,22 @@ func (all *Detectors) For(header []string, fields []int, isBlank func(string) bo
 	return d
 }
 
-// Fields returns the fields whose names suggest a shape, so that they are worth decoding.
+// Fields returns the indexes of the fields that should be decoded because their names suggest a
+// shape.
 func (d *Detector) Fields() []int {
 	fields := slices.Clone(d.references)
 	for _, a := range d.alternatives {
 		fields = append(fields, a.field)
 	}
 	for _, m := range d.markers {
-		if m.name != otherName || d.header[m.field] == "type" { // as in Maxwell's feed
+		if m.name != otherName || d.header[m.field] == "type" { // Maxwell change feeds use "type"
 			fields = append(fields, m.field)
 		}
 	}
 	return fields
 }
 
-// Add examines a row.
+// Add examines row for evidence of shapes.
 func (d *Detector) Add(row *Row) {
 	d.markers = slices.DeleteFunc(d.markers, func(m *changeMarker) bool { return !m.add(d, row) })
 	d.alternatives = slices.DeleteFunc(d.alternatives, func(a *alternative) bool { return !a.add(d, row) })
@@ -139,7 +141,7 @@ func (d *Detector) text(row *Row, column int) string {
 	return ""
 }
 
-// Findings returns what the rows have shown.
+// Findings returns the shapes detected so far.
 func (all *Detectors) Findings() []Finding {
 	list := []Finding{all.legs.finding()}
 	for _, d := range all.list {

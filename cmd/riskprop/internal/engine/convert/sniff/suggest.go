@@ -17,8 +17,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// SuggestMapping drafts a mapping, as YAML, for tables of transactions and customer lists. If own
-// is not empty, it names the bank whose tables these are.
+// SuggestMapping drafts a YAML mapping for the transaction tables and customer lists in paths. own
+// optionally names the bank that exported them.
 func SuggestMapping(paths []string, own string) (string, error) {
 	samples, err := readSamples(paths)
 	if err != nil {
@@ -43,7 +43,7 @@ func SuggestMapping(paths []string, own string) (string, error) {
 	return strings.TrimSuffix(d.text.String(), "\n"), nil
 }
 
-// single drafts a mapping with one layout.
+// single drafts a mapping for transaction tables that share one layout.
 func (d *draft) single(own string) {
 	d.addf("# A mapping for %s, from %d of its rows. Check the lines marked UNSURE.",
 		ledger.Quote(filepath.Base(d.paths[0])), d.rows)
@@ -56,7 +56,7 @@ func (d *draft) single(own string) {
 	d.transactions(own)
 }
 
-// format adds the keys for what the table's reader cannot detect: a rare delimiter, or a missing
+// format adds settings that the table reader cannot detect: an unusual delimiter or a missing
 // header.
 func (d *draft) format() {
 	if d.delimiter == '~' || d.delimiter == '\x01' {
@@ -81,8 +81,8 @@ func (d *draft) transactions(own string) {
 	amount := d.byName(amountRole)
 	debit := d.byName(debitRole)
 	credit := d.byName(creditRole)
-	if debit.profile != nil && credit.profile != nil && debit != credit &&
-		(amount.profile == nil || amount.filled < d.rows) {
+	hasDebitAndCredit := debit.profile != nil && credit.profile != nil && debit != credit
+	if hasDebitAndCredit && (amount.profile == nil || amount.filled < d.rows) {
 		amount = choice{}
 		direction = choice{}
 		debit = debit.take()
@@ -150,24 +150,25 @@ func (d *draft) transactions(own string) {
 	}
 }
 
-// currency returns the column of currencies. It accepts values such as "US Dollar", but not dates:
-// the German column Valuta is the value date.
+// currency returns the currency column for amount. It accepts values such as "US Dollar" but not
+// dates, because the German "Valuta" means value date.
 func (d *draft) currency(amount choice) choice {
 	byName := currencyRole
 	byName.values = func(text string) bool { return !isDate(text) && !isNumber(text) }
 	c := cmp.Or(d.byName(byName), d.byValues(cell.IsCurrency))
 	if c.profile != nil && byName.not(c.folded) && amount.profile != nil && !byName.not(amount.folded) {
-		return choice{} // it is the currency of the original amount, not of the mapped one
+		return choice{} // this currency belongs to the original amount, not the mapped one
 	}
-	if c.profile != nil && len(c.values) > 1 &&
+	hasSeveralCurrencies := c.profile != nil && len(c.values) > 1
+	if hasSeveralCurrencies &&
 		(d.byName(moneyRole).profile != nil || (amount.profile != nil && namesCurrency(amount.name))) {
 		c.warning = "remove this if the amounts are converted already"
 	}
 	return c
 }
 
-// sides adds and returns the columns of accounts and banks. directed says that rows have a
-// sign or a side.
+// sides drafts and returns the account and bank columns, and reports whether the table is an
+// account statement. directed means that rows distinguish debits from credits.
 func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 	if d.oneSided {
 		own := d.find(holderRole)
@@ -201,7 +202,7 @@ func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 	return columns, d.own != nil
 }
 
-// party adds the column of a payer, payee or counterparty.
+// party maps a payer, payee or counterparty column, warning if its values look implausible.
 func (d *draft) party(key string, c choice) *profile {
 	switch {
 	case c.profile == nil, d.rows == 0:
@@ -229,7 +230,8 @@ func (d *draft) decimal(amounts ...*profile) {
 		}
 		for text := range c.values {
 			n, err := tabular.ParseNumber(text, 0)
-			point, comma = point || (err == nil && n.Mark == '.'), comma || (err == nil && n.Mark == ',')
+			point = point || (err == nil && n.Mark == '.')
+			comma = comma || (err == nil && n.Mark == ',')
 			ambiguous = ambiguous || errors.Is(err, tabular.ErrAmbiguous)
 		}
 	}
@@ -249,8 +251,9 @@ var (
 	isWithdrawal  = cell.Matcher(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`)
 )
 
-// filters adds skip and reversals. A flag such as is_reversed marks the payment that was taken
-// back. That row is skipped, and then so is its reversal, which would cancel another payment.
+// filters drafts the "skip" and "reversals" keys. If a flag such as is_reversed marks reversed
+// payments, they are skipped. Their reversals are then skipped too, or they would cancel other
+// payments.
 func (d *draft) filters(kinds *profile) {
 	var skip, warnings []string
 	condition := func(c *profile, values []string) string {

@@ -10,8 +10,8 @@ import (
 	"riskprop/schema"
 )
 
-// banks lists the bank codes in the columns of accounts and banks. A code that occurs in every row
-// is probably that of the own bank.
+// banks drafts the "banks" key from the bank codes in sides. A code that occurs in every row
+// probably belongs to the exporting bank, own.
 func (d *draft) banks(sides []*profile, own string) {
 	if own == "" && d.folderNames() {
 		return
@@ -50,8 +50,8 @@ func (d *draft) banks(sides []*profile, own string) {
 	}
 }
 
-// folderNames drafts the key banks for a pooled file in which a bank's name, such as "First
-// National", is invalid for a folder. It reports whether there is such a name.
+// folderNames drafts the "banks" key for a multi-bank file if any bank name, such as "First
+// National", is not a valid folder name. It reports whether it did so.
 func (d *draft) folderNames() bool {
 	counts := make(map[string]int)
 	for _, c := range d.columns {
@@ -66,7 +66,7 @@ func (d *draft) folderNames() bool {
 		return false
 	}
 	d.add("banks:", "the names of their folders; give two spellings of one bank the same name")
-	names := make(map[string]string) // by folded text, so that spellings of one bank share a folder
+	names := make(map[string]string) // keyed by normalized name, so variant spellings share a folder
 	for _, valid := range mostFrequent(counts, func(text string) bool { return schema.ValidateName(text) == nil }) {
 		names[tabular.Fold(valid)] = valid
 	}

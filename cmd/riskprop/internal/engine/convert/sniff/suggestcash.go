@@ -35,7 +35,7 @@ func (s *sample) hasTwoSides() bool {
 	}
 	known := purposeOf(s.general[0]) != unknownPurpose
 	if other := s.byName(counterpartyRole); known && ibans == 1 && other.profile != nil {
-		return len(other.some(cell.IsIBAN)) > 0 // otherwise a merchant's name, or the ledger account of a till
+		return len(other.some(cell.IsIBAN)) > 0 // non-IBAN values are merchant names or till accounts
 	}
 	return s.namesTwoSides() || ibans > 1 || (ibans+others != 1 && !known)
 }
@@ -52,20 +52,21 @@ func (s *sample) namesOnlyHolder() bool {
 
 func paysOut(kind string) bool { return isWithdrawal(kind) || isPayout(kind) }
 
-// movements returns the column whose words distinguish deposits from withdrawals. A column with
-// only the usual debit and credit indicators does not count.
+// movements returns the column of a one-sided table that distinguishes deposits from withdrawals.
+// Columns with only ordinary debit and credit indicators are ignored.
 func (d *draft) movements() choice {
 	for _, c := range d.columns {
 		known := c.some(func(text string) bool { return (isDeposit(text) || paysOut(text)) && !isDirection(text) })
 		listed := c.mostly(func(text string) bool { return slices.Contains(known, text) || isDirection(text) })
-		if d.oneSided && len(known) > 0 && (kindRole.fits(c.folded) || (listed && len(c.values) <= 4)) {
+		onlyMovements := listed && len(c.values) <= 4
+		if d.oneSided && len(known) > 0 && (kindRole.fits(c.folded) || onlyMovements) {
 			return choice{profile: c}
 		}
 	}
 	return choice{}
 }
 
-// purpose guesses what a table lists that names no other party.
+// purpose guesses whether a table without counterparties lists cash, spending or income.
 func (s *sample) purpose() purpose {
 	use := purposeOf(s.general[0])
 	if use == unknownPurpose && slices.ContainsFunc(s.header, namesSpending) {
@@ -74,15 +75,15 @@ func (s *sample) purpose() purpose {
 	return use
 }
 
-// cashOrCards drafts the key cash for a table that names no other party.
+// cashOrCards drafts the "cash" key for a table without counterparties.
 func (d *draft) cashOrCards(kinds *profile) {
 	use := d.purpose()
-	// Beside a table of transfers, a table with an unrevealing name probably lists cash. On its own,
-	// it probably lists all kinds of payments.
+	// A table of unknown purpose probably lists cash if it accompanies a table of transfers, and
+	// all kinds of payments otherwise.
 	general := use == unknownPurpose && d.common == nil
 	in := kinds.some(func(text string) bool {
-		return (isDeposit(text) || strings.EqualFold(text, "D")) && !paysOut(text) && !namesIncome(text) &&
-			(use != forSpending || cell.IsCash(text))
+		looksLikeDeposit := isDeposit(text) || strings.EqualFold(text, "D")
+		return looksLikeDeposit && !paysOut(text) && !namesIncome(text) && (use != forSpending || cell.IsCash(text))
 	})
 	if use == forCash && len(in) == 0 && len(kinds.some(paysOut)) > 0 {
 		in = kinds.some(func(text string) bool { return !paysOut(text) && !namesIncome(text) && !namesSpending(text) })
@@ -105,15 +106,16 @@ func (d *draft) cashOrCards(kinds *profile) {
 	}
 }
 
-// isPlainCash matches the folded name of a kind that says no more than that cash is paid in or out.
+// isPlainCash matches normalized transaction kinds that consist only of words for cash deposits or
+// withdrawals.
 var isPlainCash = cell.Matcher(`^(cash|atm|bar|geld|automaa?t|contante?|especes|branch|counter|teller|at|en|d|` +
 	`dep(osit|ot)?|in|out|withdraw(al)?|(ein|aus)zahlung|abhebung|storting|opname|versement|retrait)+$`)
 
-// namesMovement matches the folded name of a kind that cannot be a payment between customers, as
-// "cash" or "cash out" can.
+// namesMovement matches normalized transaction kinds that explicitly name a deposit or withdrawal.
+// "cash" and "cash out" do not match, because they can be payments between customers.
 var namesMovement = cell.Matcher(`dep|withdraw|zahlung|abhebung|storting|opname|versement|retrait`)
 
-// customersIn returns the accounts in the columns sides that have a row other than cash.
+// customersIn returns the set of accounts in sides that appear in a non-cash row.
 func customersIn(kinds *profile, sides ...*profile) map[string]bool {
 	customers := make(map[string]bool)
 	for _, side := range sides {
@@ -124,15 +126,15 @@ func customersIn(kinds *profile, sides ...*profile) map[string]bool {
 	return customers
 }
 
-// keepsEdges reports whether a kind can be listed as cash, which drops the account in the column
-// other. If any row names such an account, the kind must clearly be cash, and four in five rows
-// must name none or a till: an account that has only cash rows.
+// keepsEdges reports whether kind can safely be treated as cash, which discards the counterparty
+// column, other. If any row would lose a counterparty, kind must clearly mean cash, and at least
+// 80% of its rows must lose nothing or just a till (an account with only cash rows).
 func keepsEdges(kinds *profile, kind string, own, other *profile, customers map[string]bool) bool {
 	if own.cells == nil || other.cells == nil {
 		return true
 	}
 	rows := 0
-	dropped := make(map[string]int) // rows by account
+	dropped := make(map[string]int) // row count per discarded account
 	for row, text := range kinds.cells {
 		if !strings.EqualFold(text, kind) {
 			continue
@@ -153,8 +155,8 @@ func keepsEdges(kinds *profile, kind string, own, other *profile, customers map[
 	return len(dropped) == 0 || (isPlainCash(name) && 5*lost <= rows)
 }
 
-// cash drafts the key cash for a table with two parties: payer and payee, or account and
-// counterparty. Doubtful kinds appear only in a comment.
+// cash drafts the "cash" key for a table with two parties: payer and payee, or account and
+// counterparty. Doubtful kinds are only suggested in a YAML comment.
 func (d *draft) cash(kinds, first, second *profile, statement bool) {
 	candidates := kinds.some(cell.IsCash)
 	var customers map[string]bool
@@ -182,7 +184,7 @@ func (d *draft) cash(kinds, first, second *profile, statement bool) {
 	}
 }
 
-// splitCash divides kinds of cash into deposits and withdrawals.
+// splitCash divides cash transaction kinds into deposits and withdrawals.
 func splitCash(kinds []string) (in, out []string) {
 	for _, kind := range kinds {
 		if isWithdrawal(kind) {
@@ -194,7 +196,7 @@ func splitCash(kinds []string) (in, out []string) {
 	return in, out
 }
 
-// cashLine returns the key cash for kinds of deposits and withdrawals.
+// cashLine formats the "cash" key from the deposit kinds (in) and withdrawal kinds (out).
 func cashLine(in, out []string) string {
 	var lists []string
 	if len(in) > 0 {

@@ -7,8 +7,8 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 )
 
-// paymentIDRole is the role of an id that the bank assigns. It excludes the payer's references,
-// which may be used many times.
+// paymentIDRole matches columns of bank-assigned transaction ids. It excludes payer-supplied
+// references, which may be reused.
 var paymentIDRole = newRole(
 	`(trans(action|actie|aktions?)?|txn?|trx|trn|payment|transfer|booking|posting|entry|ntry|operation|`+
 		`buchungs?|umsatz|boekings?)(u?u?id(entifier)?|ref(erence|erenz|erentie)?|no|nr|num(ber|mer)?)+$|`+
@@ -16,8 +16,8 @@ var paymentIDRole = newRole(
 	`.id$|uetr|svcr|servicer`,
 	`endtoend|e2e|batch|bulk|orig|orgnl|parent|related|revers|(payment|transfer)ref`, nil, false)
 
-// paymentID proposes the column of transaction ids, given the columns of accounts and amounts. If
-// the sampled rows contradict every candidate, the first appears only in a comment.
+// paymentID drafts the transaction id column, given the account and amount columns. If the sample
+// rules out every candidate, the first is suggested in a YAML comment.
 func (d *draft) paymentID(sides []*profile, amounts ...*profile) *profile {
 	var doubted []choice
 	c := d.byName(paymentIDRole)
@@ -41,7 +41,8 @@ func (d *draft) paymentID(sides []*profile, amounts ...*profile) *profile {
 	return d.column("id", c)
 }
 
-// isCode reports whether a column is unused, and has as few values as a status or a flag.
+// isCode reports whether c is an unused column with few enough distinct values to be a status or
+// flag.
 func (c *profile) isCode() bool { return !c.taken && len(c.values) <= 8 && !c.mostly(isDate) }
 
 const (
@@ -60,9 +61,9 @@ var (
 			`gebucht|ausgef|geboekt|verwerkt|comptabilis|exécut`)
 )
 
-// status returns the column that clearly marks some payments as not booked, or nil. Its name must
-// say that it is about the payment. A name as bare as "status" may be about a review, so all its
-// values must then be those of payments.
+// status returns the column that clearly marks some payments as unbooked, or nil. It prefers a
+// column whose name refers to payments. A generic name such as "status" could refer to a review, so
+// it is accepted only if all values are payment statuses.
 func (s *sample) status() (bare *profile) {
 	unknown := func(text string) bool { return !isBooked(text) && !cell.IsUnbooked(text) && !cell.IsReversal(text) }
 	decided := func(text string) bool { return !cell.IsPending(text) }
@@ -78,7 +79,7 @@ func (s *sample) status() (bare *profile) {
 	return bare
 }
 
-// differsWithin reports whether two rows with the same id differ in a column.
+// differsWithin reports whether any two rows with the same id differ in column c.
 func (c *profile) differsWithin(id *profile) bool {
 	earlier := make(map[string]string)
 	for row, key := range id.cells {
@@ -90,7 +91,7 @@ func (c *profile) differsWithin(id *profile) bool {
 	return false
 }
 
-// againstID says why a column does not seem to identify payments, or returns "".
+// whyNotID returns the reason why c is unsuitable as the payment id column, or "".
 func (d *draft) againstID(c *profile, sides, amounts []*profile) string {
 	fromOne := len(c.some(func(text string) bool { return cell.NormalPaymentID(text) == "1" })) > 0
 	switch {
@@ -98,7 +99,7 @@ func (d *draft) againstID(c *profile, sides, amounts []*profile) string {
 		return "most rows have none"
 	case len(c.some(cell.IsLostID)) > 0:
 		return "a spreadsheet has rounded the values"
-	case fromOne && len(c.values) == c.filled: // no repeated value proves that ids last across files
+	case fromOne && len(c.values) == c.filled: // without repeats, nothing shows that ids are stable across files
 		return "these may be row numbers that restart in each file"
 	}
 	first := make(map[string]int)
@@ -114,7 +115,8 @@ func (d *draft) againstID(c *profile, sides, amounts []*profile) string {
 	return ""
 }
 
-// rowsDiffer compares two rows in some columns, whatever the order and sign of the values.
+// rowsDiffer reports whether rows a and b have different values in columns, ignoring order and
+// sign.
 func rowsDiffer(columns []*profile, a, b int) bool {
 	values := func(row int) (texts []string) {
 		for _, c := range columns {
@@ -128,8 +130,8 @@ func rowsDiffer(columns []*profile, a, b int) bool {
 	return !slices.Equal(values(a), values(b))
 }
 
-// holder proposes the column with the account of a statement, if rows leave payer or payee empty
-// where they mean that account.
+// holder drafts the "account" column for statements that leave the payer or payee empty when it is
+// the account holder.
 func (d *draft) holder(payer, payee *profile, directed bool) *profile {
 	r := holderRole
 	r.not = func(name string) bool { return name == "id" || holderRole.not(name) || namesSide(name) }

@@ -12,7 +12,7 @@ import (
 	"riskprop/party/human"
 )
 
-// draftedColumns are the columns that shapes depend on, by their keys in a mapping.
+// draftedColumns gives the column constant for each mapping key used in shape detection.
 var draftedColumns = map[string]int{
 	"source": columns.Source, "source_bank": columns.SourceBank,
 	"destination": columns.Destination, "destination_bank": columns.DestinationBank,
@@ -21,7 +21,8 @@ var draftedColumns = map[string]int{
 	"time": columns.Time, "kind": columns.Kind, "id": columns.ID,
 }
 
-// shapes names the shapes that the sample has if it is read with the drafted columns.
+// shapes adds a warning to the draft for each [Shape] detected in the sample using the drafted
+// columns.
 func (d *draft) shapes() {
 	fields := slices.Repeat([]int{-1}, columns.FirstCondition)
 	for field, c := range d.columns {
@@ -45,7 +46,7 @@ func (d *draft) shapes() {
 	}
 }
 
-// interpret approximates what the conversion will make of a sampled row.
+// interpret sets Booking, NoPayer and NoPayee on a sampled row, approximating the real conversion.
 func (d *Detector) interpret(row *Row) {
 	text := func(column int) string { return d.text(row, column) }
 	if cell.IsCash(text(columns.Kind)) {

@@ -12,13 +12,13 @@ import (
 	"riskprop/party/ledger"
 )
 
-// sourceDraft is the draft of one layout.
+// sourceDraft is the draft mapping for one table layout.
 type sourceDraft struct {
 	*draft
-	parsed *config.Map // nil if a person must complete it
+	parsed *config.Map // nil if the draft needs manual completion
 }
 
-// sources drafts a mapping with a source for each layout.
+// sources drafts a mapping with one entry under "sources" for each table layout.
 func (d *draft) sources(samples []*sample, own string) {
 	var all []sourceDraft
 	currencies := &profile{values: make(map[string]int)}
@@ -44,7 +44,7 @@ func (d *draft) sources(samples []*sample, own string) {
 	d.addf("# All keys are explained in docs/formats.md.\nversion: 1\nsources:")
 	for i, s := range all {
 		name := sourceName(s.general[0])
-		if slices.ContainsFunc(all[:i], func(other sourceDraft) bool { // such as export1.csv and export2.csv
+		if slices.ContainsFunc(all[:i], func(other sourceDraft) bool { // e.g. export1.csv and export2.csv
 			return sourceName(other.general[0]) == name &&
 				(s.oneSided != other.oneSided || s.isCash() != other.isCash())
 		}) {
@@ -70,7 +70,7 @@ func (s sourceDraft) indented() string {
 	return "    " + strings.ReplaceAll(strings.TrimSpace(s.text.String()), "\n", "\n    ")
 }
 
-// reading returns how a source would read a header, or nil if it does not fit.
+// bind locates the source's columns in header. It returns nil if that fails.
 func (s sourceDraft) reading(header []string) *columns.Binding {
 	if s.parsed == nil {
 		return nil
@@ -83,9 +83,9 @@ func (s sourceDraft) reading(header []string) *columns.Binding {
 	return &columns.Binding{Names: names, Fields: fields}
 }
 
-// patterns returns the most general file patterns that distinguish a source from the others, or nil
-// if its header suffices. A one-sided source always gets patterns, since many tables have an
-// account, a date and an amount.
+// patterns returns the most general file patterns that distinguish s from the other sources, or nil
+// if its header suffices. A source without counterparties always gets patterns, since many tables
+// have an account, a date and an amount.
 func (s sourceDraft) patterns(earlier, later []sourceDraft) (patterns []string) {
 	needed, own := s.oneSided, s.reading(s.header)
 	var foreign []string

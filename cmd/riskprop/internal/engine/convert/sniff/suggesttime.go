@@ -23,7 +23,8 @@ func (s *sample) timeColumn() choice {
 	return choice{}
 }
 
-// readDays returns how many distinct values of the column fit layout, and their range.
+// readDays returns how many distinct values of c parse as dates in layout, and the range of those
+// dates.
 func (c *profile) readDays(layout string) (read int, days cell.Span) {
 	clock := cell.NewClock(config.Time{Layout: layout})
 	for text := range c.values {
@@ -35,7 +36,8 @@ func (c *profile) readDays(layout string) (read int, days cell.Span) {
 	return read, days
 }
 
-// hasSerialDates reports whether the column has a spreadsheet's serial dates, perhaps among others.
+// hasSerialDates reports whether c holds spreadsheet serial dates, possibly mixed with other
+// formats.
 func (c *profile) hasSerialDates() bool {
 	if !numericTimeRole.fits(c.folded) || len(c.some(isSerial)) == 0 {
 		return false
@@ -44,8 +46,8 @@ func (c *profile) hasSerialDates() bool {
 	return c.mostly(isSerial) || read == len(c.values)
 }
 
-// period drafts time.period for a sample whose rows span days. Scores decay in every period, so
-// tables that may span several months get a single one.
+// period drafts time.period for a sample with the date range days. Scores decay in every period, so
+// tables that may span several months get a single period.
 func (d *draft) period(days cell.Span) {
 	if d.partial || dates.Month(days.First.Date()) != dates.Month(days.Last.Date()) {
 		d.onePeriod("month")
@@ -54,13 +56,13 @@ func (d *draft) period(days cell.Span) {
 	}
 }
 
-// onePeriod drafts a single period, and names an alternative value.
+// onePeriod drafts "period: all", with a comment suggesting alternative.
 func (d *draft) onePeriod(alternative string) {
 	d.add("  period: all", "or "+alternative+", but scores decay in every period; the same at all banks")
 }
 
-// layoutsOf returns the date layouts that parse the most values of a column, and the range of days
-// by the first. Of layouts that give the same range, it keeps one.
+// layoutsOf returns the date layouts that parse the most values of c, and the date range under the
+// first layout. Layouts that repeat an earlier layout's range are omitted.
 func layoutsOf(c *profile) (layouts []string, days cell.Span) {
 	most := 1
 	var results []cell.Span
@@ -123,7 +125,7 @@ func (d *draft) time(c *profile, timed bool) {
 		d.addf("  layout: %s", layouts[0])
 	}
 	top.period(days)
-	margin := min(7, (days.Last-days.First)/2) // an export may reach into the months around it
+	margin := min(7, (days.Last-days.First)/2) // an export may include days of adjacent months
 	first, last := (days.First + margin).Date(), (days.Last - margin).Date()
 	start, end := first.AddDate(0, 0, 1-first.Day()), last.AddDate(0, 0, 1-last.Day()).AddDate(0, 1, -1)
 	top.add("  # start: "+start.Format(time.DateOnly),
