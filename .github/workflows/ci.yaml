@@ -6,7 +6,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "17 5 * * 1" # vulnerabilities are also found in code that has not changed
+    - cron: "17 5 * * 1" # weekly, to catch newly reported vulnerabilities in unchanged code
 
 permissions:
   contents: read
@@ -23,8 +23,8 @@ jobs:
         stage: [examples, release, ordinary, test, configs, compat, old_servers, fuzz, race, lint, arithmetic, platforms]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    # .ci/tools installs Debian's packages as root; on Ubuntu, Chromium would be a snap.
-    # Only buildah and .ci/ordinary need privileges, to mount.
+    # Use a Debian container: .ci/tools installs packages as root, and Ubuntu's Chromium is a snap.
+    # Only buildah and .ci/ordinary need --privileged, to mount file systems.
     container:
       image: buildpack-deps:bookworm
       options: --init --shm-size 1g ${{ (matrix.stage == 'configs' || matrix.stage == 'ordinary') && '--privileged' || '' }}
@@ -36,7 +36,7 @@ jobs:
       - run: git config --global --add safe.directory '*'
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26" # its latest patch release; go.mod names the first
+          go-version: "1.26" # allows later patch releases; go.mod would pin 1.26.0
       - uses: mamba-org/setup-micromamba@v2
         if: matrix.stage == 'release' || matrix.stage == 'test' || matrix.stage == 'configs'
         with:

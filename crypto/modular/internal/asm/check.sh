@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks that the committed assembly matches the output of the generator, and runs the generator's own
-# tests. It needs the modules in go.sum, from a proxy or a cache, and does not write to the work tree.
+# Checks that the committed assembly matches the generator's output, and runs the generator's tests.
+# It needs the modules in go.sum, from a proxy or a cache, and does not write to the work tree.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -23,6 +23,6 @@ for place in ifma/ifma avx2/avx2 scalar/adx; do
 done
 
 go vet ./...
-# The tests read the committed files outside this module, so go test would not notice changes to them.
+# Bypass the test cache: it does not track the committed files, which are outside this module.
 go test -count=1 ./...
 printf 'the committed assembly is up to date\n'
