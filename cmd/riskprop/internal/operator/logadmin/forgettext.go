@@ -8,7 +8,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// did returns a verb that ends in e as "Deleted", or in a dry run as "Would delete".
+// conjugate turns "delete" into "Deleted", or "Would delete" in a dry run. verb must end in "e".
 func (f *forgetting) did(verb string) string {
 	if f.Yes {
 		return human.Capitalize(verb) + "d"
@@ -81,7 +81,7 @@ func describeLabels(labels riskprop.RemainingPath) string {
 	return text
 }
 
-// lineRanges returns a text such as "lines 2-7, 9" for sorted numbers.
+// lineRanges formats sorted line numbers, as in "lines 2-7, 9".
 func lineRanges(lines []int) string {
 	const maxRanges = 10
 	if len(lines) == 1 {

@@ -13,8 +13,8 @@ import (
 	"riskprop/party/human"
 )
 
-// changeHolds stores the new holds, and ends the lifted ones. A dry run stores them too, and a month
-// that cannot be held stops no other, since a missed hold cannot be made good.
+// changeHolds applies --hold and --lift. Data deleted because of a missed hold is unrecoverable, so
+// holds are stored even in a dry run, and one month's failure does not stop the rest.
 func (f *forgetting) changeHolds() error {
 	var errs []error
 	for _, month := range f.Hold {
@@ -36,7 +36,8 @@ func (f *forgetting) changeHolds() error {
 }
 
 func (f *forgetting) hold(month string) error {
-	if forgotten, _ := f.party.Forgotten(); forgotten.Has(month) { // deleting reports a damaged record
+	// If the record of forgotten months is damaged, the deletion step reports it.
+	if forgotten, _ := f.party.Forgotten(); forgotten.Has(month) {
 		return errors.New("it has already been forgotten, and can only exist in backups")
 	}
 	if retired, _ := f.party.HasHeads(f.party.LogOf(month)); retired && f.isOperator() {
@@ -49,13 +50,14 @@ func (f *forgetting) hold(month string) error {
 	return f.party.Store().Hold(month)
 }
 
-// heldMonth returns a held month that a log has, by the invitation or by a session on it, or "".
+// heldMonth returns a month on hold that the invitation assigns to log or that has a session on
+// log, or "" if there is none.
 func (s *site) heldMonth(ctx context.Context, log *jet.Log, name string) (string, error) {
 	holds, err := s.party.Store().Holds()
 	if err != nil || holds == nil {
 		return "", err
 	}
-	if s.party.Invitation != nil { // it counts even if the configuration names a log itself
+	if s.party.Invitation != nil { // applies even if the configuration names a log explicitly
 		for _, invited := range s.party.Invitation.Logs(time.Now()) {
 			at := slices.IndexFunc(holds, invited.Contains)
 			if at >= 0 && invited.Name == name && !invited.Replaced {
@@ -74,7 +76,7 @@ func (s *site) heldMonth(ctx context.Context, log *jet.Log, name string) (string
 	return found.kept, err
 }
 
-// checkNotHeld returns an error if a log has a held month.
+// checkNotHeld returns an error if the named log covers a month on hold.
 func (s *site) checkNotHeld(ctx context.Context, connected *jet.Log, name string) error {
 	month, err := s.heldMonth(ctx, connected.Sibling(name), name)
 	if month == "" {

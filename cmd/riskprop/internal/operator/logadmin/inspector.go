@@ -17,40 +17,40 @@ import (
 )
 
 const (
-	// maxProblems is how many problems are shown.
+	// maxProblems limits the number of problems reported.
 	maxProblems = 20
-	// settled is the age from which a head must be in the common stream.
+	// settleTime is the time allowed for a head to reach the common stream.
 	settled = time.Minute
 )
 
-// inspector checks the streams of a log, in the order in which they are saved. It checks that the
-// common stream has the heads of the members, and that the parts are there that signed heads list.
-// Whether sessions hold is for an audit to say.
+// inspector checks that the common stream contains the members' heads, and that the parts listed by
+// signed heads are intact. It expects the common stream first, then each member's heads and parts.
+// Verifying sessions is left to an audit.
 type inspector struct {
 	ui        *ui.UI
 	log       string
-	report    *report               // gets the streams and the problems
-	rosters   []*schema.Roster      // of all consortiums that have used the log
-	common    map[string][32]byte   // digests of the heads in the common stream
-	order     *headorder.Order      // of the common stream
+	report    *report               // receives stream sizes and problems
+	rosters   []*schema.Roster      // rosters of the current and earlier consortia
+	common    map[string][32]byte   // digests of common-stream heads not yet matched, by subject
+	order     *headorder.Order      // checks the common stream's causal order
 	taken     time.Time             // when the common stream was read, by the server's clock
-	listed    map[string]schema.Ref // parts that the heads of a member list, and that were not found yet
-	unfit     int                   // heads of that member that fit none of the rosters
-	ignored   int                   // such heads of all members
+	listed    map[string]schema.Ref // parts listed by the current member's heads but not yet seen
+	unfit     int                   // number of the current member's heads that fail verification
+	ignored   int                   // number of unverifiable heads across all members
 	problems  int
-	harmless  int      // those of problems that are no reason not to restore a backup
-	strangers []string // who has written such heads, and is in none of the rosters
-	members   []string // whose streams were inspected
-	files     []string // in the folder of a backup
-	lost      int      // problems that are missing records
-	quiet     bool     // report nothing but problems
+	harmless  int      // number of problems that a restore repairs
+	strangers []string // authors of unverifiable heads who are not in any roster
+	members   []string // members inspected so far
+	files     []string // file names in the backup folder
+	lost      int      // number of problems caused by missing records
+	quiet     bool     // print only problems
 
-	lagging    bool // the common stream is known to lack heads
-	disordered bool // the common stream is not in a causal order
+	lagging    bool // the common stream is known to be missing heads
+	disordered bool // the common stream violates causal order
 
 	writers   map[string]bool   // members whose streams have heads
-	witnesses map[string]string // by member: a head of another one that shows it has taken part
-	reached   map[string]int    // by key generation: the last round in which the current member has sent parts
+	witnesses map[string]string // maps a member to a peer's head that proves its participation
+	reached   map[string]int    // current member's last non-abort round in each key-generating session
 }
 
 func newInspector(u *ui.UI, r *report, rosters []*schema.Roster) *inspector {
@@ -66,7 +66,7 @@ func newInspector(u *ui.UI, r *report, rosters []*schema.Roster) *inspector {
 	}
 }
 
-// problem reports something that is wrong.
+// problem counts a problem and reports it, up to maxProblems.
 func (x *inspector) problem(format string, args ...any) {
 	x.problems++
 	if x.problems <= maxProblems {
@@ -75,8 +75,9 @@ func (x *inspector) problem(format string, args ...any) {
 	}
 }
 
-// finish reports the heads that only the common stream has, and fails if anything is damaged. A
-// member without streams is new, unless a head says otherwise. Call it once, after the last stream.
+// finish reports heads found only in the common stream, and fails if anything is damaged. A member
+// without streams is assumed to be new unless a head proves otherwise. Call finish once, after the
+// last stream.
 func (x *inspector) finish(what string) error {
 	for _, subject := range slices.Sorted(maps.Keys(x.common)) {
 		x.lost++
@@ -98,7 +99,7 @@ func (x *inspector) finish(what string) error {
 		return fmt.Errorf("%w: %s in %s", ErrDamaged, human.Count(x.problems, "problem"), what)
 	}
 	var absent []string
-	for _, roster := range slices.Backward(x.rosters) { // a backup can predate the present roster
+	for _, roster := range slices.Backward(x.rosters) { // a backup can predate the current roster
 		absent = slices.DeleteFunc(slices.Clone(roster.Names()), func(name string) bool {
 			return slices.Contains(x.members, name)
 		})
@@ -120,7 +121,7 @@ func (x *inspector) finish(what string) error {
 	return nil
 }
 
-// conclude says what has come out.
+// conclude calls finish and prints the verdict if the check passed.
 func (x *inspector) conclude(what string) error {
 	if err := x.finish(what); err != nil {
 		return err
@@ -137,7 +138,7 @@ func (x *inspector) conclude(what string) error {
 	return nil
 }
 
-// inspect checks a stream. read calls a function for each of its records.
+// inspect checks one stream. read must pass every record of the stream to its callback.
 func (x *inspector) inspect(stream string, read func(each func(bus.Record) error) (jet.Contents, error)) error {
 	check, complete := x.commonHead, func(string) {}
 	member, heads := strings.CutPrefix(stream, jet.HeadsStream(x.log, ""))
@@ -170,7 +171,7 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 	return nil
 }
 
-// commonHead notes a head of the common stream, which can have one twice.
+// commonHead records a head from the common stream. Identical duplicates are allowed.
 func (x *inspector) commonHead(r bus.Record) {
 	digest := sha256.Sum256(r.Data)
 	if first, twice := x.common[r.Subject]; twice && first != digest {
@@ -180,7 +181,7 @@ func (x *inspector) commonHead(r bus.Record) {
 	x.order.Add(r)
 }
 
-// head checks a head in its member's stream.
+// checkHead checks a head from the current member's stream.
 func (x *inspector) head(r bus.Record) {
 	x.writers[x.members[len(x.members)-1]] = true
 	digest, there := x.common[r.Subject]
@@ -189,7 +190,7 @@ func (x *inspector) head(r bus.Record) {
 	case there && digest != sha256.Sum256(r.Data):
 		x.problem("%s differs from its copy in the common stream", r.Subject)
 	case !there && !x.lagging && r.Time.Before(x.taken.Add(-settled)):
-		x.lagging = true // one problem, or thousands would hide the others
+		x.lagging = true // report once, so that repeats do not hide other problems
 		x.harmless++
 		x.problem("the common stream is missing %s and possibly other heads: riskprop log watch or a restore adds them",
 			r.Subject)
@@ -207,15 +208,16 @@ func (x *inspector) head(r bus.Record) {
 	}
 	for slot, ref := range event.Listed() {
 		x.listed[slot.Subject()] = ref
-		// Round 0 needs a head of everyone. A session that began during the backup proves nothing.
+		// Completing round 0 requires every member's head, so a later part proves that its
+		// recipient participated. Ignore heads written after the backup began.
 		if ref.To != schema.All && slot.Round > 0 && (there || r.Time.Before(x.taken)) {
 			x.witnesses[ref.To] = r.Subject
 		}
 	}
 }
 
-// completeHeads reports how many heads of a member fit no consortium. Those are no damage: a member
-// can write what it likes under its own name, and readers ignore it.
+// completeHeads warns about member's unverifiable heads. They are not damage: a member can write
+// anything under its own name, and readers ignore invalid records.
 func (x *inspector) completeHeads(member string) {
 	if x.unfit > 0 && !x.quiet {
 		x.ignored += x.unfit
@@ -229,8 +231,8 @@ func (x *inspector) completeHeads(member string) {
 	}
 }
 
-// part checks a part, unless no head lists it. Then it counts for nothing, or the head is still to
-// come.
+// checkPart verifies a part against the head that lists it. An unlisted part is skipped: either it
+// has no effect or its head has not arrived yet.
 func (x *inspector) part(r bus.Record) {
 	ref, listed := x.listed[r.Subject]
 	delete(x.listed, r.Subject)
@@ -239,12 +241,12 @@ func (x *inspector) part(r bus.Record) {
 	}
 }
 
-// lostParts reports the parts that are missing. Only the last broadcast in a key generation or
-// in protocol 6 may be: its sender can withhold it until it has all heads, and the session can end
-// before that.
+// lostParts reports member's missing parts. The last broadcast of a key generation or protocol 6
+// session is exempt: its sender may withhold it until all heads arrive, and the session may end
+// first.
 func (x *inspector) lostParts(member string) {
 	for subject, ref := range x.listed {
-		slot, _ := schema.ParseSubject(subject) // it was made from a slot
+		slot, _ := schema.ParseSubject(subject) // cannot fail: subject came from Slot.Subject
 		last, withholds := x.reached[schema.Prefix(slot.Session, slot.Proto)]
 		if ref.To != schema.All || !withholds || slot.Round < last {
 			x.lost++

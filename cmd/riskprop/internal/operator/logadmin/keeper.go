@@ -20,20 +20,21 @@ const (
 	// minPause and maxPause bound the time between two passes of a keeper.
 	minPause = time.Second
 	maxPause = time.Minute
-	// restRatio is how much longer than planning took a keeper rests while banks write.
+	// restRatio throttles passes triggered by new heads: the keeper waits this multiple of the last
+	// planning time.
 	restRatio = 20
 )
 
-// keeper applies the plan whenever it changes, and runs jet.Watch on the logs that need it.
+// keeper keeps the logs in their planned state, and runs jet.Watch on those that need monitoring.
 type keeper struct {
-	site    // a copy, whose configuration is read again
+	site    // copied, because reload replaces its configuration
 	watcher *watcher
 
 	latest  atomic.Pointer[[]logspec.Log]
-	stirred atomic.Bool // a past log has new heads, so it may be finished
+	stirred atomic.Bool // a past period's log has new heads and may now be finished
 	rest    time.Duration
 
-	applied   map[string]string // by log that has existed: the outline that it was last given
+	applied   map[string]string // last successfully applied planKey, by log name
 	followers map[string]follower
 	claimed   *jet.Owner // the consortium for which the handle was opened
 }
@@ -52,15 +53,15 @@ func newKeeper(s *site) *keeper {
 // logs returns the latest plan. It is safe for concurrent use after the first pass.
 func (k *keeper) logs() []logspec.Log { return *k.latest.Load() }
 
-// outline has all that a keeper must act on when it changes.
+// planKey encodes the fields of log that the keeper compares to detect a changed plan.
 func outline(log logspec.Log) string {
 	return fmt.Sprint(log.State, log.Past, log.Members, log.Auditors)
 }
 
-// run makes passes until ctx ends. failed is the result of the first one.
+// run reapplies the plan until ctx is done. failed is the error from the caller's initial pass.
 func (k *keeper) run(ctx context.Context, failed error) {
 	defer k.follow(ctx, nil)
-	var text []byte // of the invitation or consortium
+	var text []byte // contents of the invitation or consortium file
 	for reported := ""; ctx.Err() == nil; {
 		if failed != nil && failed.Error() != reported {
 			k.Warn("the logs are not up to date (retrying every minute): %s", human.OneLine(failed))
@@ -69,11 +70,14 @@ func (k *keeper) run(ctx context.Context, failed error) {
 		k.follow(ctx, k.logs())
 		text = k.await(ctx, text)
 		failed = k.reload()
-		failed = errors.Join(failed, k.pass(ctx)) // a period also begins under the last readable edition
+		// Run the pass even if reload failed: a new period may begin under the last readable
+		// edition.
+		failed = errors.Join(failed, k.pass(ctx))
 	}
 }
 
-// await returns the text of the invitation when it is time for a pass.
+// await blocks until the next pass should run, and returns the contents of the invitation or
+// consortium file.
 func (k *keeper) await(ctx context.Context, known []byte) []byte {
 	for begun := time.Now(); ; {
 		select {
@@ -98,7 +102,8 @@ func (k *keeper) reload() error {
 	return nil
 }
 
-// renewClaims records changed keys on the logs that the keeper follows.
+// renewClaims updates the owner recorded on the watched logs if its keys or invitations have
+// changed.
 func (k *keeper) renewClaims(ctx context.Context) error {
 	owner := k.owner()
 	sameKeys := slices.EqualFunc(owner.Keys, k.claimed.Keys, slices.Equal)
@@ -117,7 +122,7 @@ func (k *keeper) renewClaims(ctx context.Context) error {
 	return nil
 }
 
-// pass prepares the logs that differ from the plan.
+// pass recomputes the plan and updates the logs that differ from it.
 func (k *keeper) pass(ctx context.Context) error {
 	if err := k.renewClaims(ctx); err != nil {
 		return err
@@ -137,7 +142,8 @@ func (k *keeper) pass(ctx context.Context) error {
 	logs = slices.DeleteFunc(logs, func(log logspec.Log) bool { return (restoring && log.Past) || !k.differs(log) })
 	k.report = report{Log: k.party.Log}
 	return errors.Join(retired, k.each(ctx, byNeed(logs), func(s *site, log logspec.Log) error {
-		log.MaybeLost = log.MaybeLost || (empty && log.Name == k.party.Log) // one warning is enough
+		// If no log exists yet, warn about possible data loss once, for the current log.
+		log.MaybeLost = log.MaybeLost || (empty && log.Name == k.party.Log)
 		if err := s.apply(ctx, log, false); err != nil {
 			return err
 		}
@@ -146,8 +152,8 @@ func (k *keeper) pass(ctx context.Context) error {
 	}))
 }
 
-// differs reports whether a live log must be prepared. One that has vanished or lost a stream is
-// left to its follower, which reports that: an empty log would hide the loss.
+// needsUpdate reports whether the plan must be applied to log. A lost log or stream is left for its
+// follower to report, because an empty replacement would hide the loss.
 func (k *keeper) differs(log logspec.Log) bool {
 	applied, existed := k.applied[log.Name]
 	switch {
@@ -161,7 +167,8 @@ func (k *keeper) differs(log logspec.Log) bool {
 	return applied != outline(log) || log.Shrunk()
 }
 
-// follow starts and stops followers. A finished log has one only while something seems wrong.
+// follow starts and stops followers to match plan. A finished log is watched only while it has an
+// error or may be lagging.
 func (k *keeper) follow(ctx context.Context, plan []logspec.Log) {
 	wanted := make(map[string]logspec.Log)
 	for _, log := range plan {
@@ -169,8 +176,9 @@ func (k *keeper) follow(ctx context.Context, plan []logspec.Log) {
 		if log.Clash != nil && !existed {
 			continue
 		}
-		if log.State == logspec.Due || (log.State == logspec.Skipped && existed) ||
-			(log.State == logspec.Finished && (log.Stored.Err != nil || mayLag(log))) {
+		vanished := log.State == logspec.Skipped && existed
+		finishedButSuspect := log.State == logspec.Finished && (log.Stored.Err != nil || mayLag(log))
+		if log.State == logspec.Due || vanished || finishedButSuspect {
 			wanted[log.Name] = log
 		}
 	}
@@ -188,7 +196,8 @@ func (k *keeper) follow(ctx context.Context, plan []logspec.Log) {
 	}
 }
 
-// mayLag reports whether the common stream has fewer heads than the members, or older ones.
+// mayLag reports whether the common stream trails the members' streams in head count or latest
+// timestamp.
 func mayLag(log logspec.Log) bool {
 	common := log.Stored.Stream(log.Name)
 	var written uint64
@@ -219,7 +228,7 @@ func (k *keeper) start(ctx context.Context, log logspec.Log) follower {
 	}
 	go func() {
 		defer close(ended)
-		for ctx.Err() == nil { // Watch cannot begin during an outage
+		for ctx.Err() == nil { // retry, because Watch cannot start during an outage
 			report(nil, false, jet.Watch(ctx, s.connection, s.log, report))
 			select {
 			case <-time.After(minPause):

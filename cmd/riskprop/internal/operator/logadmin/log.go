@@ -1,5 +1,5 @@
-// Package logadmin has the operator's commands: it creates, watches, checks, backs up, restores and
-// deletes a log.
+// Package logadmin implements the commands that create, watch, check, back up, restore and delete
+// logs.
 package logadmin
 
 import (
@@ -25,19 +25,19 @@ import (
 	"riskprop/schema"
 )
 
-// Operator names the operator's configuration.
+// Operator holds the --config flag of the operator's commands.
 type Operator struct {
 	Config string `required:"" placeholder:"FILE" help:"Configuration of the operator."`
 }
 
-// Settings are the options of the commands that create the log.
+// Settings holds the flags shared by "log create" and "log watch".
 type Settings struct {
 	Operator
 	Quota    gigabytes     `placeholder:"GB" help:"Storage per member on each open log, in GB, such as 10 or 0.25 (default: unchanged; a new log inherits the quota of the invitation's latest log, or gets 1 GB)."`
 	Patience time.Duration `default:"30s" help:"How long to wait for servers that are starting."`
 }
 
-// gigabytes is a flag that says so when it refuses a unit.
+// gigabytes is a numeric flag whose parse error explains that it expects a plain number of GB.
 type gigabytes float64
 
 func (g *gigabytes) UnmarshalText(text []byte) error {
@@ -58,20 +58,20 @@ func (c *Settings) Validate() error {
 	return nil
 }
 
-// CreateOptions are those of the command log create.
+// CreateOptions holds the flags of the "log create" command.
 type CreateOptions struct {
 	Settings
 	Earlier
 	ui.Format
 }
 
-// WatchOptions are those of the command log watch.
+// WatchOptions holds the flags of the "log watch" command.
 type WatchOptions struct {
 	Settings
 	ui.LogOptions
 }
 
-// Run creates what is missing of the logs, and corrects what differs from the operator's
+// Run creates missing logs and streams, and updates their settings to match the operator's
 // configuration and the consortium.
 func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, logger, c.Config, func(s *site) error {
@@ -92,7 +92,7 @@ func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	})
 }
 
-// Run does what log create does, and then watches the log until ctx ends.
+// Run creates or updates the logs, then watches them until ctx is done.
 func (c WatchOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, u.LogWith(logger, c.LogOptions), c.Config, func(s *site) error {
 		if err := c.connect(ctx, s); err != nil {
@@ -118,43 +118,45 @@ func (s *site) checkServer() {
 	}
 }
 
-// site is the configuration of a party, with the consortium and the log that it names, and
-// where a command reports about them.
+// site holds the state of one invocation: the party's configuration, consortium and log, the server
+// connection, and the output.
 type site struct {
 	*ui.UI
 	logger zerolog.Logger
 
-	file       string // the configuration
+	file       string // configuration file path
 	party      *config.Party
 	consortium *config.Consortium
 	earlier    []*config.Consortium // from --earlier
 	log        jet.LogConfig
 	report     report
 
-	connection  *jet.Conn // of the operator, between dial and done
-	handle      *jet.Log  // over that connection
+	connection  *jet.Conn // operator's connection, opened by dial and closed by done
+	handle      *jet.Log  // log client that uses connection
 	planner     *logspec.Planner
 	credentials jet.Credentials
 	done        func()
 }
 
-// report is what --json writes.
+// report is the --json output.
 type report struct {
 	Log      string       `json:"log"`
-	Result   string       `json:"result"` // what was done, or "damaged", or "failed"
+	Result   string       `json:"result"` // action taken, "damaged" or "failed"
 	Error    string       `json:"error,omitempty"`
-	Held     string       `json:"held,omitempty"`   // the month for which the log or its expired backups stay
+	Held     string       `json:"held,omitempty"`   // month whose hold prevented deleting the log or its backups
 	Backup   string       `json:"backup,omitempty"` // the folder that was written or read
 	Streams  []streamSize `json:"streams,omitempty"`
-	Problems []string     `json:"problems,omitempty"` // the first maxProblems
+	Problems []string     `json:"problems,omitempty"` // at most maxProblems entries
 
 	Finished bool `json:"finished,omitempty"`
 	overall
 }
 
-// overall is the part of a report that is about all logs.
+// overall holds the report fields that span all logs.
 type overall struct {
-	Logs     []report `json:"logs,omitempty"` // if there are several; the rest is then about the current one
+	// Logs has one report per log if there are several. The enclosing report then describes the
+	// current log.
+	Logs     []report `json:"logs,omitempty"`
 	Missing  []string `json:"missing_logs,omitempty"`
 	NoBackup []string `json:"logs_without_backup,omitempty"`
 	Orphans  []string `json:"backups_without_log,omitempty"`
@@ -169,7 +171,7 @@ func (r *report) fail(err error) {
 	}
 }
 
-// streamSize says how much a stream has.
+// streamSize is a stream's message count and size.
 type streamSize struct {
 	Name     string `json:"name"`
 	Messages uint64 `json:"messages"`
@@ -190,7 +192,7 @@ func loadSite(u *ui.UI, logger zerolog.Logger, file string) (*site, error) {
 		log: logspec.Describe(p, consortium), report: report{Log: p.Log}, done: func() {}}, nil
 }
 
-// onSite runs a command on the site of a configuration, and reports the result.
+// onSite loads the configuration in file, runs command and reports the result.
 func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) error) error {
 	s, err := loadSite(u, logger, file)
 	if err != nil {
@@ -202,8 +204,8 @@ func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) er
 	return cmp.Or(err, u.Report(s.report))
 }
 
-// dial connects with a configuration that must be the operator's, until done is called. It waits
-// for servers that cannot be reached.
+// dial connects as the operator, retrying unreachable servers for up to timeout. It rejects any
+// other party's configuration. Call s.done to disconnect.
 func (s *site) dial(ctx context.Context, patience time.Duration) error {
 	p := s.party
 	if p.Name != s.consortium.Operator.Name {
@@ -223,12 +225,12 @@ func (s *site) dial(ctx context.Context, patience time.Duration) error {
 	}
 	s.done = func() {
 		s.connection.Close()
-		id.Wipe() // it signs whenever the connection is made anew
+		id.Wipe() // kept until now to authenticate reconnections
 	}
 	return s.openHandle(ctx)
 }
 
-// openHandle creates the handle and the planner for the site's present consortium.
+// openHandle creates s.handle and s.planner for the current consortium.
 func (s *site) openHandle(ctx context.Context) error {
 	handle, err := jet.New(ctx, s.connection, jet.Config{
 		Stream: s.party.Log, Party: s.party.Name, Operator: true, Owner: s.owner(), RetryFor: s.log.RetryFor,
@@ -240,9 +242,9 @@ func (s *site) openHandle(ctx context.Context) error {
 	return nil
 }
 
-// prepare prepares the log and says what it has done. Lost streams are an error unless repair is
-// set. A recreated stream may or may not have found its records on disk, so then the whole log is
-// checked, also by later repairs.
+// prepare creates or updates the log and prints the outcome. Lost streams are an error unless
+// repair is set. A recreated stream may not recover its records from disk, so prepare then checks
+// the whole log. Later repairs recheck for such losses.
 func (s *site) prepare(ctx context.Context, repair bool) error {
 	log := s.log
 	states, err := jet.Check(ctx, s.connection, log)
@@ -271,7 +273,8 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 			return fmt.Errorf("%s has already written %s: --quota must be larger", s.Member, human.Size(int64(s.Bytes)))
 		}
 	}
-	// A single server may hold damaged metadata of a stream that works, which Prepare replaces.
+	// On a standalone server, even a working stream may have damaged metadata, which Prepare
+	// rewrites.
 	if did != "Found" || (repair && !jet.InCluster(s.connection)) {
 		log.NewQuota = quotaOf(log, states)
 		if err := jet.Prepare(ctx, s.connection, log); err != nil {
@@ -281,7 +284,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	states, err = jet.Check(ctx, s.connection, log)
 	behind := func(state jet.StreamState) bool { return state.Behind > 0 }
 	for try := 0; did != "Found" && err == nil && slices.ContainsFunc(states, behind) && try < 10; try++ {
-		time.Sleep(200 * time.Millisecond) // new replicas take a moment to report, which is worth no warning
+		time.Sleep(200 * time.Millisecond) // let new replicas catch up, to avoid a spurious warning
 		states, err = jet.Check(ctx, s.connection, log)
 	}
 	warnOfStreams(s.UI, states)
@@ -305,7 +308,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 			return fmt.Errorf("lost streams were recreated, but their records could not be verified: %w", err)
 		}
 	}
-	if repair && !lost { // an earlier call may have recreated a stream without its records
+	if repair && !lost { // an earlier invocation may have recreated a stream without its records
 		if _, err := jet.Follow(ctx, s.connection, log); errors.Is(err, jet.ErrIncomplete) {
 			return fmt.Errorf("%w: the settings are correct, but %w", ErrDamaged, err)
 		}
@@ -326,8 +329,8 @@ func sizesOf(states []jet.StreamState) (sizes []streamSize) {
 	return sizes
 }
 
-// partsReplaced reports whether a member's parts were recreated after it had written heads, and
-// have no record from before.
+// partsReplaced reports whether a member's parts stream was recreated after the member wrote heads,
+// without recovering any older records.
 func partsReplaced(log jet.LogConfig, states []jet.StreamState) bool {
 	for i := 1; i < len(states); i++ {
 		heads, parts := states[i-1], states[i]
@@ -340,8 +343,8 @@ func partsReplaced(log jet.LogConfig, states []jet.StreamState) bool {
 	return false
 }
 
-// quotaOf returns the quota for new streams: the largest that a member has, where 0 is none, or the
-// inherited one on a new log.
+// quotaOf returns the quota for new streams: the largest member quota (0 means unlimited), or the
+// inherited quota if the log is new.
 func quotaOf(log jet.LogConfig, states []jet.StreamState) int64 {
 	if quota, known := logspec.Quota(log.Name, states); known {
 		return quota

@@ -13,15 +13,15 @@ import (
 	"riskprop/party/human"
 )
 
-// several reports whether the configuration stands for more than one fixed log.
+// several reports whether the configuration names multiple logs, or one log with an end month.
 func (s *site) several() bool { return logspec.Several(s.party, time.Now()) }
 
-// plan returns the logs of the configuration, oldest first.
+// plan returns the desired state of each configured log, oldest first.
 func (s *site) plan(ctx context.Context) ([]logspec.Log, error) {
 	return s.planner.Plan(ctx, s.party, s.consortium, time.Now())
 }
 
-// on returns a copy of the site for one of its logs, with a report of its own.
+// forLog returns a copy of s that operates on log and has a fresh report.
 func (s *site) on(log logspec.Log) *site {
 	other := *s
 	other.log = log.LogConfig
@@ -31,8 +31,8 @@ func (s *site) on(log logspec.Log) *site {
 	return &other
 }
 
-// each runs a command on some logs, and gathers their reports. A failure stops no other log. If the
-// site is connected, each refuses the logs of other consortia.
+// each runs command on every log, continuing after failures, and collects the reports. If s is
+// connected, logs owned by other consortia are rejected.
 func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site, logspec.Log) error) error {
 	var errs []error
 	several := s.several()
@@ -58,7 +58,7 @@ func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site,
 		s.report.Logs = append(s.report.Logs, one.report)
 		switch {
 		case errors.Is(err, jet.ErrOtherOwner):
-			if !errors.Is(errors.Join(errs...), jet.ErrOtherOwner) { // one remedy covers all logs
+			if !errors.Is(errors.Join(errs...), jet.ErrOtherOwner) { // report once, since the same remedy applies to all logs
 				errs = append(errs, err)
 			}
 		case err != nil:
@@ -71,7 +71,7 @@ func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site,
 	return errors.Join(errs...)
 }
 
-// live returns the logs that exist or must exist. It fails if the current month's is retired.
+// live returns the logs that exist or must exist, plus an error if the current log is retired.
 func (s *site) live(plan []logspec.Log) (logs []logspec.Log, err error) {
 	for _, log := range plan {
 		if log.Live() {
@@ -89,8 +89,8 @@ func (s *site) errRetired(log string) error {
 		"or move that file away if all members want this one back", log, s.party.HeadsFile(log))
 }
 
-// expected returns the logs that exist, and those whose absence is a failure. It warns of the others
-// that the servers lack.
+// expected returns the logs that exist or should already exist. It warns about missing logs that
+// are upcoming or were skipped.
 func (s *site) expected(ctx context.Context) ([]logspec.Log, error) {
 	plan, err := s.plan(ctx)
 	if err != nil {
@@ -115,8 +115,8 @@ func (s *site) expected(ctx context.Context) ([]logspec.Log, error) {
 	return slices.DeleteFunc(logs, func(log logspec.Log) bool { return log.Ahead && log.Stored == nil }), err
 }
 
-// byNeed puts finished logs first and new ones last, since these may need the room that the others
-// give back.
+// inApplyOrder returns logs with finished ones first and new ones last, because new logs may need
+// the storage that finished logs release.
 func byNeed(logs []logspec.Log) []logspec.Log {
 	rank := func(log logspec.Log) int {
 		switch {
@@ -132,7 +132,7 @@ func byNeed(logs []logspec.Log) []logspec.Log {
 	return logs
 }
 
-// apply gives a live log what its state requires.
+// apply creates, updates or shrinks log according to its planned state.
 func (s *site) apply(ctx context.Context, log logspec.Log, repair bool) error {
 	if log.State == logspec.Finished {
 		return s.finish(ctx, log, repair)
@@ -152,7 +152,7 @@ func (s *site) apply(ctx context.Context, log logspec.Log, repair bool) error {
 	return err
 }
 
-// finish makes a finished log give back its unused reservation, and lets new parties read it.
+// finish releases a finished log's unused storage reservation, and lets new parties read the log.
 func (s *site) finish(ctx context.Context, log logspec.Log, repair bool) error {
 	s.log.Quota = 0
 	s.report.Finished = true

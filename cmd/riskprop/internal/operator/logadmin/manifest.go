@@ -20,7 +20,7 @@ import (
 	"riskprop/party/human"
 )
 
-// ErrDamaged means that a log or a backup does not hold.
+// ErrDamaged indicates that a log or backup failed an integrity check.
 var ErrDamaged = errors.New("damaged")
 
 const (
@@ -28,11 +28,11 @@ const (
 	manifestVersion = 1
 	maxManifest     = 1 << 20 // in bytes
 
-	// backupTime is the time in the name of a backup's folder. Later ones come later.
+	// backupTime is the timestamp layout in backup folder names. It sorts chronologically.
 	backupTime = "20060102T150405.000Z"
 )
 
-// manifest says what is in a backup. It is not trusted, no more than the files.
+// manifest lists a backup's contents. Like the snapshot files, it is untrusted.
 type manifest struct {
 	Version int           `json:"version"`
 	Log     string        `json:"log"`
@@ -40,19 +40,18 @@ type manifest struct {
 	Streams []savedStream `json:"streams"` // in the order in which they were saved
 }
 
-// savedStream is a file with the snapshot of a stream.
+// savedStream describes a stream's snapshot file.
 type savedStream struct {
 	Name     string `json:"name"`
 	Bytes    int64  `json:"bytes"`
 	SHA256   string `json:"sha256"`
 	Messages uint64 `json:"messages"`
-	Quota    int64  `json:"quota"` // of the stream, in bytes, or -1
+	Quota    int64  `json:"quota"` // stream size limit in bytes; -1 means unlimited
 }
 
-// file returns the name of the file.
 func (s savedStream) file() string { return s.Name + ".snapshot" }
 
-// size returns the size of all files.
+// size returns the total snapshot size in bytes.
 func (m *manifest) size() (sum int64) {
 	for _, s := range m.Streams {
 		sum += s.Bytes
@@ -67,7 +66,8 @@ type backup struct {
 	ui     *ui.UI
 }
 
-// openBackup opens a backup of a log, or the latest one in a folder if it continues the others.
+// openBackup opens the backup at path. Given a folder of backups, it opens the latest, which must
+// contain the earlier backups' heads.
 func (s *site) openBackup(ctx context.Context, path string) (*backup, error) {
 	if !isBackup(path) {
 		all, err := backups(path, s.log.Name)
@@ -98,9 +98,9 @@ func (s *site) readBackup(path string) (*backup, error) {
 	return b, nil
 }
 
-func (b *backup) close() { _ = b.folder.Close() } // it was only read
+func (b *backup) close() { _ = b.folder.Close() } // read-only, so a close error loses no data
 
-// readManifest reads the manifest, and checks that it is one of a log.
+// readManifest reads and validates the manifest, which must describe the named log.
 func (b *backup) readManifest(log string) error {
 	file, err := b.open(manifestFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -109,7 +109,7 @@ func (b *backup) readManifest(log string) error {
 	if err != nil {
 		return err
 	}
-	defer file.Close() // it is only read
+	defer file.Close() // read-only, so a close error loses no data
 	text, err := io.ReadAll(io.LimitReader(file, maxManifest+1))
 	if err != nil {
 		return err
@@ -153,11 +153,11 @@ func (b *backup) open(name string) (*os.File, error) {
 	return b.folder.Open(name)
 }
 
-// inspect reads the whole backup, and has every stream inspected.
+// inspect passes every stream in the backup to x.
 func (b *backup) inspect(ctx context.Context, x *inspector) error {
 	x.ui.Say("Reading %s (%s) and verifying the members' signatures. This may take a while.",
 		b.folder.Name(), human.Size(b.size()))
-	x.files, _ = fs.Glob(b.folder.FS(), "*") // the pattern is valid
+	x.files, _ = fs.Glob(b.folder.FS(), "*") // cannot fail: the pattern is valid
 	for _, s := range b.Streams {
 		err := x.inspect(s.Name, func(each func(bus.Record) error) (jet.Contents, error) {
 			return b.read(ctx, s, each)
@@ -169,8 +169,8 @@ func (b *backup) inspect(ctx context.Context, x *inspector) error {
 	return nil
 }
 
-// read reads a file of the backup, and calls each for every record in it. It checks that the file is
-// what the manifest says.
+// read passes every record in snapshot s to each, then checks the file's size, hash and message
+// count against the manifest.
 func (b *backup) read(ctx context.Context, s savedStream, each func(bus.Record) error) (jet.Contents, error) {
 	file, err := b.open(s.file())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -179,7 +179,7 @@ func (b *backup) read(ctx context.Context, s savedStream, each func(bus.Record) 
 	if err != nil {
 		return jet.Contents{}, err
 	}
-	defer file.Close() // it is only read
+	defer file.Close() // read-only, so a close error loses no data
 	digest := sha256.New()
 	in := &meter{w: digest, progress: func(n int64) {
 		b.ui.Show("  checking %s: %s of %s …", s.Name, human.Size(n), human.Size(s.Bytes))
@@ -201,7 +201,7 @@ func (b *backup) read(ctx context.Context, s savedStream, each func(bus.Record) 
 	return contents, err
 }
 
-// states returns the streams with their quotas.
+// states returns the saved streams and their quotas as jet.StreamState values.
 func (m *manifest) states() (list []jet.StreamState) {
 	for _, s := range m.Streams {
 		member := strings.TrimPrefix(s.Name, jet.PartsStream(m.Log, ""))

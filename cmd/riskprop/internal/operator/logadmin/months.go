@@ -11,11 +11,11 @@ import (
 	"riskprop/party/month"
 )
 
-// monthsEvery is the time between two looks at the months.
+// monthsInterval is the refresh interval of the per-month metrics.
 const monthsEvery = 30 * time.Second
 
-// openMonths has the months that a watch serves. They keep their last state while the log or the
-// invitation cannot be read.
+// openMonths caches the month statuses that "log watch" exports as metrics. It keeps the last
+// values while the log or invitation is unreadable.
 type openMonths struct{ latest atomic.Pointer[[]month.View] }
 
 func (o *openMonths) views() []month.View {
@@ -25,7 +25,7 @@ func (o *openMonths) views() []month.View {
 	return nil
 }
 
-// follow reads the months now and at every tick, until ctx ends.
+// follow refreshes the month statuses immediately and on every tick until ctx is done.
 func (o *openMonths) follow(ctx context.Context, s *site, ticks <-chan time.Time) {
 	boards := monitor.NewBoards(s.handle, s.log.Name)
 	defer boards.Close()

@@ -13,12 +13,12 @@ import (
 	"riskprop/party/config"
 )
 
-// Earlier names the consortiums whose sessions are on the log beside those of the present one.
+// Earlier holds the --earlier flag, which names previous consortia with sessions on the same log.
 type Earlier struct {
 	Files []string `name:"earlier" sep:"none" placeholder:"FILE" help:"File of an earlier consortium that also used the log. Can be repeated."`
 }
 
-// load reads the files into a site that has not connected yet.
+// load adds the earlier consortia to s. Call it before connecting.
 func (e Earlier) load(s *site) error {
 	for _, file := range e.Files {
 		earlier, err := config.Load(file, config.ParseConsortium)
@@ -30,17 +30,17 @@ func (e Earlier) load(s *site) error {
 	return nil
 }
 
-// consortia returns the site's consortium, and then those of --earlier.
+// consortia returns the current consortium followed by any given with --earlier.
 func (s *site) consortia() []*config.Consortium {
 	return append([]*config.Consortium{s.consortium}, s.earlier...)
 }
 
 func (s *site) owner() *jet.Owner { return client.Owner(s.consortia()...) }
 
-// checkUsable returns an error unless the consortium may use the site's log. If another consortium
-// uses the log too, it warns, and keeps the site from recording an owner.
+// checkUsable returns an error unless the consortium may use the log. If another consortium also
+// uses it, checkUsable warns and clears s.log.Owner so that no owner is recorded.
 func (s *site) checkUsable(ctx context.Context) error {
-	if s.handle == nil { // only backups are read
+	if s.handle == nil { // offline: the command only reads backups
 		return nil
 	}
 	err := s.handle.Sibling(s.log.Name).CheckOwner(ctx)
@@ -52,16 +52,16 @@ func (s *site) checkUsable(ctx context.Context) error {
 	return err
 }
 
-// claim records the owner, with any new keys, on a prepared log. The log works without that, so a
-// failure is only a warning.
+// claim records the owner, including any new keys, on an existing log. The log works without an
+// owner, so failure is only a warning.
 func (s *site) claim(ctx context.Context) {
 	if err := jet.Claim(ctx, s.connection, s.log); err != nil && ctx.Err() == nil {
 		s.Warn("cannot record the owner of the log %s: %v", s.log.Name, err)
 	}
 }
 
-// ownerFile is the file of a backup that has the log's recorded owner. It is not part of the
-// manifest, in which earlier releases accept no new key.
+// ownerFile stores the log's owner in a backup. It is separate from the manifest because earlier
+// releases reject unknown manifest fields.
 const ownerFile = "owner.json"
 
 // saveOwner writes the ownerFile into a backup's folder, if the log is in a shared account.
@@ -80,8 +80,8 @@ func (s *site) saveOwner(ctx context.Context, folder string) error {
 	return disk.Create(filepath.Join(folder, ownerFile), append(text, '\n'), disk.Secret)
 }
 
-// readOwner returns the contents of the ownerFile. If that is missing or damaged it returns nil, and
-// the backup's signatures decide.
+// readOwner returns the contents of ownerFile, or nil if it is missing or damaged. Ownership is
+// then inferred from the backup's signatures.
 func (b *backup) readOwner() (owner map[string]string) {
 	file, err := b.open(ownerFile)
 	if err != nil {

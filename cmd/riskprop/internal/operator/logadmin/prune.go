@@ -15,12 +15,12 @@ import (
 	"riskprop/party/human"
 )
 
-// errDiverged means that one backup has a record that a later one lacks.
+// errDiverged indicates that a backup's record is missing or different in a later copy of the log.
 var errDiverged = errors.New("the log was lost or rolled back")
 
-// history compares the backups of a log. A log only grows, so each backup must contain every record
-// of the earlier ones, at the same position. Counts cannot show that: a new log can outgrow a lost
-// one.
+// history compares the backups of a log. A log is append-only, so each backup must contain every
+// record of the earlier ones at the same position. Comparing counts is insufficient, because a
+// replacement log can outgrow a lost one.
 type history struct {
 	*site
 	headsOnly bool // skip the parts, which are nearly all of the data
@@ -29,7 +29,7 @@ type history struct {
 // recordID is a digest of a record's stream, position, subject and data.
 type recordID [sha256.Size]byte
 
-// walk calls each for the records of a backup.
+// walk calls each with the ID of every record that h selects from the backup in folder.
 func (h history) walk(ctx context.Context, folder string, each func(recordID) error) error {
 	return h.records(ctx, folder, func(stream string, r bus.Record) error {
 		return each(sha256.Sum256(fmt.Appendf(nil, "%s %d %s %x", stream, r.Seq, r.Subject, sha256.Sum256(r.Data))))
@@ -54,8 +54,8 @@ func (h history) records(ctx context.Context, folder string, each func(stream st
 	return nil
 }
 
-// compare returns the result for each earlier backup: nil if latest contains it, errDiverged if it
-// does not, or the reason why it is unreadable.
+// compare returns one result per earlier backup: nil if latest contains its records, errDiverged if
+// not, or the error from reading it.
 func (h history) compare(ctx context.Context, latest string, earlier []string) ([]error, error) {
 	if len(earlier) == 0 {
 		return nil, nil
@@ -76,13 +76,13 @@ func (h history) compare(ctx context.Context, latest string, earlier []string) (
 	return results, ctx.Err()
 }
 
-// siblings returns the other backups next to one, the oldest first.
+// siblings returns the log's other backups in folder's parent directory, oldest first.
 func (s *site) siblings(folder string) ([]string, error) {
 	all, err := backups(filepath.Dir(folder), s.log.Name)
 	return slices.DeleteFunc(all, func(other string) bool { return other == folder }), err
 }
 
-// checkLatest fails if a backup next to latest has a head that latest lacks.
+// checkLatest returns an error if a sibling backup has a head that is missing from latest.
 func (s *site) checkLatest(ctx context.Context, latest string) error {
 	earlier, err := s.siblings(latest)
 	if err != nil {
@@ -105,8 +105,9 @@ func (s *site) checkLatest(ctx context.Context, latest string) error {
 	return nil
 }
 
-// prune deletes all but the last keep backups, provided that latest contains them and the log has
-// no held month. Each is first renamed to trash, so that an interruption leaves no partial backup.
+// prune deletes old backups so that keep remain. It spares those with records missing from latest,
+// and deletes nothing if the log covers a month on hold. Each is renamed before deletion, so an
+// interruption leaves no partial backup.
 func (s *site) prune(ctx context.Context, latest, trash string, keep int) error {
 	expired, err := s.siblings(latest)
 	if err != nil {
@@ -143,7 +144,7 @@ func (s *site) prune(ctx context.Context, latest, trash string, keep int) error 
 	return kept
 }
 
-// remove deletes a backup. Anything else in its folder remains, under a name that is no backup's.
+// remove deletes the backup in folder. Unrelated files are preserved in folder + ".kept".
 func (s *site) remove(folder, trash string) error {
 	b, err := s.readBackup(folder)
 	if err != nil {
@@ -162,7 +163,7 @@ func (s *site) remove(folder, trash string) error {
 		return err
 	}
 	if !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !slices.Contains(own, e.Name()) }) {
-		_ = os.Remove(trash) // it is still there, and empty, unless a new backup was made in it
+		_ = os.Remove(trash) // the empty staging folder still exists if no new backup was written
 		return errors.Join(os.Rename(folder, trash), os.RemoveAll(trash))
 	}
 	rest := folder + ".kept"

@@ -21,8 +21,8 @@ import (
 	"riskprop/schema"
 )
 
-// releaseLogs saves the heads of the logs whose months are all forgotten. A member then writes its
-// consent on each such log, where the operator's copy of the heads preserves it.
+// releaseLogs saves the heads of each log whose months are all forgotten. A member then appends its
+// consent to deletion, which survives in the operator's saved copy of the heads.
 func (f *forgetting) releaseLogs(ctx context.Context) error {
 	logs := f.candidates()
 	if logs == nil {
@@ -71,7 +71,7 @@ func (f *forgetting) release(ctx context.Context, id *config.Identity, live *jet
 		fate.Result, fate.Month = fateKept, found.kept
 		return err
 	}
-	if f.isAuditor() { // a bank cannot forget an open month
+	if f.isAuditor() { // banks need no check: they cannot forget an open month
 		fate.Open = logspec.OpenMonths(ctx, f.party.Invitation, log, live, time.Now())
 	}
 	if fate.Open != nil {
@@ -83,7 +83,7 @@ func (f *forgetting) release(ctx context.Context, id *config.Identity, live *jet
 	}
 	fate.Result = fateSaved
 	writes := slices.Contains(log.Members, id.Name)
-	if writes { // a replaced log may be older than the member
+	if writes { // the member may have joined after the log was replaced
 		writes, err = live.Answers(ctx, []string{id.Name})
 	}
 	if !writes {
@@ -116,15 +116,15 @@ func (f *forgetting) saveHeads(ctx context.Context, live *jet.Log, fate *logFate
 	return nil
 }
 
-// firstHeads is what the signed first heads on a log say about its deletion.
+// firstHeads holds the facts from a log's signed first-round heads that affect its deletion.
 type firstHeads struct {
-	released []string // the members that have consented, and begun no session since
-	kept     string   // a kept month with a session
-	hasKey   bool     // there is a key generation
+	released []string // members that consented to deletion and have not started a session since
+	kept     string   // a retained month that has a session on the log, or ""
+	hasKey   bool     // the log contains a key generation
 }
 
-// readFirstHeads reads the consents of all banks, and the sessions of some. A session that names no
-// month counts for the one in which it began.
+// readFirstHeads scans log for every member's consent to deletion, and for sessions joined by the
+// given banks. A session without a month is assigned to the month in which it began.
 func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, banks []string,
 	months config.Forgotten,
 ) (found firstHeads, err error) {
@@ -154,7 +154,7 @@ func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, ban
 	return found, err
 }
 
-// coveredMonth returns the month of the session that a member begins in a slot, or "".
+// coveredMonth returns the month covered by slot's session, or "" if it is unknown.
 func (s *site) coveredMonth(
 	ctx context.Context, log bus.Log, slot schema.Slot, rosters []*schema.Roster,
 ) (string, error) {

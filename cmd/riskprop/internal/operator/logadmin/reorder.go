@@ -12,15 +12,16 @@ import (
 	"riskprop/schema"
 )
 
-// reorderAdvice is the repair of a common stream that is out of order.
+// reorderAdvice explains how to repair an out-of-order common stream.
 const reorderAdvice = "nothing is lost: stop the parties and run riskprop log backup, then stop the servers, " +
 	"move their stores to a safe place, start the servers and run riskprop log restore, which reorders the heads"
 
-// restorable returns the streams from which to restore a log. It rebuilds the common stream if that
-// is out of order or lacks heads, which the servers would take member by member.
+// restorable returns the snapshots to restore. It rebuilds the common stream if it is out of order
+// or incomplete, because the servers would copy missing heads member by member, not in causal
+// order.
 func (b *backup) restorable(ctx context.Context, rosters []*schema.Roster) ([]jet.Saved, error) {
 	var saved []jet.Saved
-	var heads [][]bus.Record // the common stream first
+	var heads [][]bus.Record // heads per stream, starting with the common stream
 	for _, s := range b.Streams {
 		saved = append(saved, jet.Saved{Name: s.Name, Open: func() (io.ReadCloser, error) { return b.open(s.file()) }})
 		if strings.HasPrefix(s.Name, jet.PartsStream(b.Log, "")) {

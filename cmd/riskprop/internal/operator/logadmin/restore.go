@@ -17,7 +17,7 @@ import (
 	"riskprop/party/human"
 )
 
-// RestoreOptions are those of the command log restore.
+// RestoreOptions holds the flags of the "log restore" command.
 type RestoreOptions struct {
 	Operator
 	From    flags.Folder `required:"" placeholder:"DIR" help:"Backup to restore. Given a folder of backups, restore the latest of each log."`
@@ -26,8 +26,8 @@ type RestoreOptions struct {
 	ui.Format
 }
 
-// Run makes logs again from their backups, on servers that have no records under those names. It
-// writes nothing of a log before its whole backup was checked as by log check.
+// Run restores logs from backups. A log must be absent or empty on the servers. Its whole backup is
+// verified, as in "log check", before any of it is written.
 func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, logger, o.Config, func(s *site) error {
 		if err := o.Earlier.load(s); err != nil {
@@ -63,16 +63,17 @@ func (o RestoreOptions) connect(ctx context.Context, s *site) ([]logspec.Log, er
 	return s.backedUp(string(o.From), plan)
 }
 
-// restoreAll restores the oldest log first, and skips those that have all records of their backups.
+// restoreAll restores logs oldest first, skipping those that already contain their backup's
+// records.
 func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 	logs, err := o.connect(ctx, s)
 	if err != nil {
 		return err
 	}
 	named := isBackup(string(o.From))
-	var quota int64 // the largest from the latest used log on
+	var quota int64 // largest quota among the latest non-empty log and its successors
 	var restored, newer bool
-	var foreign error // a backup in the folder is another consortium's
+	var foreign error // set once a backup turns out to belong to another consortium
 	err = s.each(ctx, logs, func(s *site, log logspec.Log) error {
 		if log.Replaced && log.Stored == nil && !named {
 			s.report.Result = "skipped"
@@ -80,7 +81,9 @@ func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 				"specify its backup with --from", log.Name)
 			return nil
 		}
-		if foreign != nil { // an empty backup beside it may show no owner
+		// After finding another consortium's backup, reject the rest too: an empty backup may not
+		// reveal its owner.
+		if foreign != nil {
 			return foreign
 		}
 		b, err := s.openBackup(ctx, string(o.From))
@@ -114,13 +117,14 @@ func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 	return errors.Join(err, s.raiseUnused(ctx, quota))
 }
 
-// contains reports whether a complete log has the heads of a backup, and at least as many records.
+// contains reports whether the stored log is complete, has the heads in b, and has at least as many
+// records in each member stream.
 func (s *site) contains(ctx context.Context, stored *jet.Stored, b *backup) bool {
 	if stored == nil || stored.Err != nil {
 		return false
 	}
 	log := s.handle.Sibling(b.Log)
-	for _, saved := range b.Streams[1:] { // a restore may rebuild the common stream
+	for _, saved := range b.Streams[1:] { // skip the common stream, which a restore may rebuild
 		if stored.Stream(saved.Name).Messages < saved.Messages {
 			return false
 		}
@@ -128,7 +132,7 @@ func (s *site) contains(ctx context.Context, stored *jet.Stored, b *backup) bool
 			continue
 		}
 		_, err := b.read(ctx, saved, func(r bus.Record) error {
-			if bus.CheckRecord(r.Subject, r.Data) != nil { // no reader gets it
+			if bus.CheckRecord(r.Subject, r.Data) != nil { // readers ignore invalid records
 				return nil
 			}
 			data, err := log.Get(ctx, r.Subject)
@@ -144,8 +148,8 @@ func (s *site) contains(ctx context.Context, stored *jet.Stored, b *backup) bool
 	return true
 }
 
-// raiseUnused gives a quota to the empty logs that have less. They may have been created after the
-// loss, when there was no log to inherit from.
+// raiseUnused raises the limit of empty logs to quota. They may have been created after a data
+// loss, with no log to inherit a quota from.
 func (s *site) raiseUnused(ctx context.Context, quota int64) error {
 	plan, err := s.plan(ctx)
 	for _, log := range plan {
@@ -171,7 +175,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 	if err := jet.CheckSnapshots(s.connection); err != nil {
 		return unchanged(err)
 	}
-	if err := jet.CheckUnused(ctx, s.connection, s.log); err != nil { // before a large backup is read
+	if err := jet.CheckUnused(ctx, s.connection, s.log); err != nil { // fail early, before reading a large backup
 		return unchanged(err)
 	}
 	if err := b.inspect(ctx, x); errors.Is(err, ErrDamaged) {
@@ -182,7 +186,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 	if err := x.conclude("the backup " + b.folder.Name()); err != nil && x.problems > x.harmless && !o.Damaged {
 		return fmt.Errorf(
 			"nothing was restored: %w: use an earlier backup, or restore this one anyway with --damaged", err)
-	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // the restore repairs the harmless ones
+	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // restoring repairs harmless problems
 		s.Warn("restoring anyway: %v", err)
 	}
 	saved, err := b.restorable(ctx, x.rosters)
@@ -190,7 +194,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 		return fmt.Errorf("nothing was restored: %w", err)
 	}
 	saved[0].Owner = b.readOwner()
-	states, _ := jet.Check(ctx, s.connection, s.log) // of an empty log, if there is one
+	states, _ := jet.Check(ctx, s.connection, s.log) // an empty log may already exist and have quotas
 	s.log.NewQuota = quotaOf(s.log, append(states, b.states()...))
 	err = jet.Restore(ctx, s.connection, s.log, saved, func(name string, n int64) {
 		s.Show("  restoring %s: %s …", name, human.Size(n))
@@ -203,7 +207,8 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 	if errors.Is(err, jet.ErrInUse) {
 		return unchanged(err)
 	}
-	if err != nil { // not wrapped: an interrupt would be reported as if nothing had been written
+	// Do not wrap err, or the CLI would report an interrupt as if nothing had been written.
+	if err != nil {
 		err = s.addStorageLimits(ctx, err)
 		return fmt.Errorf("the log %s was not fully restored: run this command again: %v", s.log.Name, err)
 	}
@@ -211,7 +216,8 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 	if err := s.prepare(ctx, false); err != nil || (!log.Past && !log.Replaced) {
 		return err
 	}
-	plan, err := s.plan(ctx) // the next log may need the room that this one gives back
+	// Shrink this log now if it is finished, because the next one may need the storage.
+	plan, err := s.plan(ctx)
 	for _, restored := range plan {
 		if restored.Name == log.Name && restored.State == logspec.Finished {
 			return s.finish(ctx, restored, false)
@@ -220,7 +226,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 	return err
 }
 
-// unchanged adds what to do to an error before anything was written.
+// unchanged wraps err to say that nothing was changed, adding advice if the log is in use.
 func unchanged(err error) error {
 	if errors.Is(err, jet.ErrInUse) {
 		err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice())

@@ -22,7 +22,7 @@ import (
 	"riskprop/schema"
 )
 
-// RetireOptions are those of the command retire.
+// RetireOptions holds the flags of the "log retire" command.
 type RetireOptions struct {
 	Config string `required:"" placeholder:"FILE" help:"Configuration of a member or the operator. It must name the current log."`
 	Log    string `arg:"" help:"Name of the log to retire."`
@@ -30,8 +30,8 @@ type RetireOptions struct {
 	ui.Format
 }
 
-// Run writes a member's consent to the deletion of an old log on the present one, or deletes the
-// old log for the operator if all members have consented.
+// Run retires an old log. For a member, it records consent on the current log. For the operator, it
+// deletes the old log if all members have consented.
 func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, logger, c.Config, func(s *site) error {
 		if c.Log == s.log.Name {
@@ -58,7 +58,7 @@ func consentTo(log string) (session string, note schema.Note) {
 	return "retire-" + log, schema.Note{Topic: schema.NoteRetire, Name: log}
 }
 
-// consent writes a member's consent.
+// consent records the member's agreement to delete the log named old.
 func (s *site) consent(ctx context.Context, old string) error {
 	p := s.party
 	id, err := s.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
@@ -70,7 +70,8 @@ func (s *site) consent(ctx context.Context, old string) error {
 		return fmt.Errorf("%s is not a member: only members consent to the deletion of a log", p.Name)
 	}
 	session, note := consentTo(old)
-	slot, data, err := client.Note(id, s.consortium.Roster(), session, note.Text()) // for an operator of any release
+	// Use a text note, which the operator can read with any release.
+	slot, data, err := client.Note(id, s.consortium.Roster(), session, note.Text())
 	if err != nil {
 		return err
 	}
@@ -79,7 +80,8 @@ func (s *site) consent(ctx context.Context, old string) error {
 		return err
 	}
 	defer done()
-	if err := log.Sibling(old).CheckOwner(ctx); errors.Is(err, jet.ErrOtherOwner) { // the operator checks again
+	// Ignore other errors, because the operator repeats this check before deleting.
+	if err := log.Sibling(old).CheckOwner(ctx); errors.Is(err, jet.ErrOtherOwner) {
 		return err
 	}
 	if err := s.checkNotHeld(ctx, log, old); err != nil {
@@ -96,7 +98,7 @@ func (s *site) consent(ctx context.Context, old string) error {
 	return nil
 }
 
-// deleteLog deletes a log for the operator.
+// deleteLog deletes the log named old if all members have consented.
 func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 	if err := s.dial(ctx, 0); err != nil {
 		return err
@@ -156,7 +158,8 @@ func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 	return nil
 }
 
-// keepHeads saves the heads of a complete log for the register, which needs an invitation.
+// keepHeads saves the named log's heads for the register. It does nothing if the log is incomplete
+// or there is no invitation.
 func (s *site) keepHeads(ctx context.Context, name string) error {
 	stored, err := s.handle.Logs(ctx)
 	if log := stored[name]; err != nil || log.Err != nil || log.Members == nil || s.party.Invitation == nil {

@@ -9,14 +9,14 @@ import (
 	"riskprop/party/human"
 )
 
-// sayCapacity prints the quota and the replicas of a log that exists.
+// sayCapacity prints an existing log's per-member quota and replica count.
 func sayCapacity(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 	if quota := quotaOf(log, states); quota > 0 {
 		u.Say("Each member can store %s, on %s.", human.Size(quota), human.Count(states[0].Replicas, "server"))
 	}
 }
 
-// warnOfStreams warns of streams that are nearly full, or not on all servers.
+// warnOfStreams warns about streams that are nearly full or have missing or lagging replicas.
 func warnOfStreams(u *ui.UI, states []jet.StreamState) {
 	behind := 0
 	for _, s := range states {
@@ -37,7 +37,7 @@ func warnOfStreams(u *ui.UI, states []jet.StreamState) {
 	}
 }
 
-// describe says how much each member has written, and who leads the log.
+// describe prints each member's storage usage, and the common stream's replica count and leader.
 func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 	byName := make(map[string]jet.StreamState)
 	for _, s := range states {
@@ -52,7 +52,7 @@ func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 	}
 }
 
-// filled says how much a stream has of what it may have.
+// formatUsage formats a stream's message count, size and quota.
 func filled(s jet.StreamState) string {
 	text := fmt.Sprintf("%d, %s", s.Messages, human.Size(int64(s.Bytes)))
 	if s.Quota > 0 {

@@ -10,16 +10,15 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/logspec"
 )
 
-// surveyEvery is the time between two surveys.
 const surveyEvery = time.Minute
 
-// survey measures what an operator has to provide for in time: room on the log, all of its replicas,
-// and valid certificates. What does not answer keeps its last value.
+// healthScan holds early-warning metrics for the operator: storage usage, replica lag and
+// certificate expiry. A gauge keeps its last value while its source is unreachable.
 type survey struct {
 	stored, quota, behind, ends *prometheus.GaugeVec
 }
 
-// gauges returns a gauge with labels.
+// gauges creates a GaugeVec with the given labels.
 func gauges(name, help string, labels ...string) *prometheus.GaugeVec {
 	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
 }
@@ -35,7 +34,7 @@ func newSurvey() *survey {
 	}
 }
 
-// repeat makes a survey every minute, until ctx ends.
+// repeat refreshes the metrics every scanInterval until ctx is done.
 func (s *survey) repeat(ctx context.Context, of *site, plan func() []logspec.Log) {
 	ticks := time.Tick(surveyEvery)
 	for {
@@ -48,14 +47,14 @@ func (s *survey) repeat(ctx context.Context, of *site, plan func() []logspec.Log
 	}
 }
 
-// take makes a survey.
+// refresh queries the servers and updates the metrics.
 func (s *survey) take(ctx context.Context, of *site, plan []logspec.Log) {
 	for _, server := range of.party.Servers {
 		if end, err := jet.CertificateEnd(ctx, server, of.credentials); err == nil {
 			s.ends.WithLabelValues(server).Set(float64(end.Unix()))
 		}
 	}
-	connection, err := jet.Dial(ctx, of.party.Servers, of.credentials) // the watch reports what is wrong
+	connection, err := jet.Dial(ctx, of.party.Servers, of.credentials) // the watcher reports outages
 	if err != nil {
 		return
 	}
@@ -75,7 +74,8 @@ func (s *survey) take(ctx context.Context, of *site, plan []logspec.Log) {
 	}
 }
 
-// measure notes the states of streams. A finished log is full by design, so it has no quota here.
+// measure updates the per-stream gauges. It omits the quota of a finished log, which is full by
+// design.
 func (s *survey) measure(log logspec.Log, states []jet.StreamState) {
 	for _, state := range states {
 		s.stored.WithLabelValues(log.Name, state.Name, state.Member).Set(float64(state.Bytes))

@@ -18,10 +18,10 @@ import (
 	"riskprop/party/human"
 )
 
-// late is how long heads may be missing before that is reported.
+// lagThreshold is how long heads may be missing from the common stream before the watcher warns.
 const late = 3 * time.Second
 
-// watcher reports what jet.Watch finds.
+// watcher turns jet.Watch results into messages and metrics.
 type watcher struct {
 	ui      *ui.UI
 	missing *prometheus.GaugeVec
@@ -33,13 +33,13 @@ type watcher struct {
 	logs map[string]*watched
 }
 
-// watched is what a watcher has reported of a log.
+// watched is a watcher's per-log state, used to avoid repeating messages.
 type watched struct {
-	prefix   string               // of its messages
-	since    map[string]time.Time // by member: when heads were first found missing
+	prefix   string               // prepended to messages about this log
+	since    map[string]time.Time // when each member's heads were first found missing
 	reported map[string]bool
 	failed   bool
-	lost     bool // a loss was reported since the log last answered
+	lost     bool // data loss was reported since the last successful check
 }
 
 func newWatcher(u *ui.UI) *watcher {
@@ -55,8 +55,8 @@ func newWatcher(u *ui.UI) *watcher {
 	}
 }
 
-// watch prepares and watches the logs until ctx ends, which is not an error. If the configuration
-// has an address for metrics, it serves them.
+// watch prepares and watches the logs until ctx is done, then returns nil. It serves metrics if an
+// address is configured.
 func (s *site) watch(ctx context.Context) error {
 	k := newKeeper(s)
 	failed := k.pass(ctx)
@@ -65,7 +65,9 @@ func (s *site) watch(ctx context.Context) error {
 		return failed
 	}
 	if failed == nil {
-		k.log.Quota = 0 // later logs inherit, also what log create sets meanwhile
+		// Apply --quota only once. Later logs inherit their quota, including any change made by
+		// "log create".
+		k.log.Quota = 0
 	}
 	s.report = k.report
 	w := k.watcher
@@ -100,11 +102,10 @@ func (s *site) watch(ctx context.Context) error {
 	return nil
 }
 
-// patrolEvery is the time between two rounds of patrol.
 const patrolEvery = 5 * time.Minute
 
-// patrol warns of what stops all members: a full account, or a damaged replica of the common
-// stream. Outages are left to the watcher.
+// patrol periodically warns about conditions that block all members: a full NATS account or a
+// damaged replica of the common stream. The watcher reports outages.
 func (s *site) patrol(ctx context.Context, plan func() []logspec.Log) {
 	for {
 		var full error
@@ -130,14 +131,14 @@ func (s *site) patrol(ctx context.Context, plan func() []logspec.Log) {
 	}
 }
 
-// registryOf returns the series of a watch and its surveys.
+// registryOf returns a registry containing the metrics of w and s.
 func registryOf(w *watcher, s *survey) *prometheus.Registry {
 	registry := service.NewRegistry()
 	registry.MustRegister(w.missing, w.mended, w.answers, w.refuses, s.stored, s.quota, s.behind, s.ends)
 	return registry
 }
 
-// add prepares for reports about a log. If there are several, its messages begin with its name.
+// add starts tracking log. If several is set, messages are prefixed with the log's name.
 func (w *watcher) add(log string, several bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -147,7 +148,7 @@ func (w *watcher) add(log string, several bool) {
 	}
 }
 
-// forget drops a log that is not watched any more.
+// forget removes the watcher's state and metrics for log.
 func (w *watcher) forget(log string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -155,7 +156,8 @@ func (w *watcher) forget(log string) {
 	w.missing.DeletePartialMatch(prometheus.Labels{"log": log})
 }
 
-// report says what has changed since the last report. With an error, it has what could be seen.
+// report updates the metrics and prints changes since the previous call. If err is non-nil,
+// progress may be incomplete.
 func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress, mended bool, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -185,7 +187,8 @@ func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress,
 	}
 }
 
-// compare reports that heads of a member are missing for some time, or that they are there.
+// reportLag warns once a member's heads have been missing for lagThreshold, and reports when they
+// arrive.
 func (w *watcher) compare(l *watched, now time.Time, name string, missing uint64) {
 	since, known := l.since[name]
 	switch {

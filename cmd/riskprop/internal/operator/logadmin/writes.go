@@ -7,13 +7,15 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/monitor"
 )
 
-// writesEvery is the time between two looks at a server's monitoring, and the limit for one.
+// writesInterval is both the polling interval and the request timeout for a server's monitoring
+// endpoint.
 const writesEvery = 5 * time.Second
 
-// watchWrites reports until ctx ends whether the server with this monitoring refuses writes.
+// watchWrites polls the monitoring endpoint at address until ctx is done, reporting when the server
+// starts or stops refusing writes.
 func (w *watcher) watchWrites(ctx context.Context, address string) {
 	refuses := w.refuses.WithLabelValues(address)
-	var blind, refused bool // as last reported
+	var blind, refused bool // last reported state, to avoid repeating warnings
 	for ticks := time.Tick(writesEvery); ; {
 		limited, cancel := context.WithTimeout(ctx, writesEvery)
 		s, err := monitor.Read(limited, address)

@@ -1,4 +1,4 @@
-// Package server runs one of the servers that hold the log, or that of a bank's workers.
+// Package server runs a NATS server for the log or for a bank's workers.
 package server
 
 import (
@@ -22,15 +22,15 @@ import (
 	"riskprop/party/config"
 )
 
-// Options are those of the command server.
+// Options holds the flags of the "server" command.
 type Options struct {
 	ui.LogOptions
 	Config configFile `xor:"port" placeholder:"FILE" help:"Server configuration from server-config or worker-config. SIGHUP reloads it and the certificates. Without it, a trial server listens on 127.0.0.1 and needs no login."`
 	Port   uint16     `xor:"port" help:"Port of a server without --config (default: 4222)."`
 }
 
-// configFile is a flag that refuses an empty path: a variable that is not set must not start a
-// server without a login.
+// configFile is a flag that rejects an empty path, so that an unset shell variable cannot start a
+// server without authentication.
 type configFile string
 
 func (f *configFile) UnmarshalText(text []byte) error {
@@ -41,8 +41,8 @@ func (f *configFile) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Run runs a server until ctx ends, which is not an error. At SIGHUP the server reads its
-// configuration and its certificates again. If they will not do, it goes on with those that it has.
+// Run runs a server until ctx is done, then returns nil. With --config, SIGHUP reloads the
+// configuration and certificates. If that fails, the previous ones stay in effect.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	logger = u.LogWith(logger, o.LogOptions)
 	if o.Config == "" {
@@ -53,8 +53,8 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 
 const defaultPort = 4222
 
-// serveTrials runs a server without a configuration. Its store is in the user's cache, so that a
-// trial goes on after a restart in any folder.
+// serveTrials runs a server without a configuration. It stores data in the user's cache directory,
+// so a trial can resume from any working directory.
 func serveTrials(ctx context.Context, u *ui.UI, logger zerolog.Logger, port int) error {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -91,10 +91,10 @@ func serve(ctx context.Context, u *ui.UI, logger zerolog.Logger, file string) er
 		return err
 	}
 	defer server.Shutdown()
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1)) // as it was before
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1)) // restore the current limit on return
 	if server.HasStore() {
 		limitMemory(server.Accounts())
-	} else if os.Getenv("GOGC") == "" { // with so small a heap, every few jobs would start a collection
+	} else if os.Getenv("GOGC") == "" { // a worker server's small heap would trigger GC every few jobs
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
 	}
 	reload := make(chan os.Signal, 1)
@@ -124,17 +124,17 @@ func serve(ctx context.Context, u *ui.UI, logger zerolog.Logger, file string) er
 	}
 }
 
-// limitMemory makes the garbage collector keep this process below a size that grows with the
-// consortium, unless GOMEMLIMIT is set. Most of the memory is blocks of the log that were in use a
-// short time ago. Without a limit, the collector would let them pile up as the log grows.
+// limitMemory sets a soft memory limit that scales with the consortium's size, unless GOMEMLIMIT is
+// set. Most memory holds recently used log blocks, which the garbage collector would otherwise let
+// accumulate as the log grows.
 func limitMemory(accounts int) {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(cost.Server(accounts))
 	}
 }
 
-// check checks the certificates that a server's configuration names, and that nobody else can read its
-// secrets.
+// check validates the certificates named in the configuration file, and verifies that other users
+// cannot read its secrets.
 func check(u *ui.UI, file string) error {
 	warnings, err := natsserver.CheckCertificates(file, time.Now())
 	u.WarnEach(warnings)
