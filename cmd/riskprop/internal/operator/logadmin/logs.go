@@ -58,7 +58,8 @@ func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site,
 		s.report.Logs = append(s.report.Logs, one.report)
 		switch {
 		case errors.Is(err, jet.ErrOtherOwner):
-			if !errors.Is(errors.Join(errs...), jet.ErrOtherOwner) { // report once, since the same remedy applies to all logs
+			// Report this error once, since the same remedy applies to all logs.
+			if !errors.Is(errors.Join(errs...), jet.ErrOtherOwner) {
 				errs = append(errs, err)
 			}
 		case err != nil:
