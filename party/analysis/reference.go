@@ -18,8 +18,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// code returns five letters that stand for a set of names in this bank's month. The key is the
-// digest of the data, which no other bank has. Consonants spell no word, number, date or formula.
+// code hashes purpose, the run's month and a set of names to five letters. The HMAC key is the data
+// digest, which no other bank knows. Using only consonants keeps the code from being read as a
+// word, number, date or formula.
 func (r *Result) code(purpose string, names ...string) string {
 	const letters = "BCDFGHJKLMNPQRSTVWXZ"
 	mac := hmac.New(sha256.New, []byte(r.Run.Data.Digest))
@@ -33,17 +34,18 @@ func (r *Result) code(purpose string, names ...string) string {
 	return string(code)
 }
 
-// stem returns the first group of the reference of a case that an alert leads.
+// stem returns the first half of the reference of a case whose top-ranked alert is id.
 func (r *Result) stem(id string) string { return r.code("alert", id) }
 
-// scope is what a request about a case names.
+// caseScope lists the alerts of a case and the counterparties to ask other banks about.
 type scope struct {
 	alerts []string
 	asked  []ledger.Endpoint
 }
 
-// reference names a case. Its stem, from the alert that ranks first, finds the case again after it
-// has changed. Its second group covers all alerts. Neither depends on an outcome.
+// reference returns the identifier of the case made up of alerts. Its first half derives from the
+// top-ranked alert, so a changed case can still be found. Its second half derives from all the
+// alerts. Neither depends on outcomes.
 func (r *Result) reference(alerts []string) string {
 	rank := func(id string) int {
 		if at, found := r.ledger.Index(id); found {
@@ -55,8 +57,8 @@ func (r *Result) reference(alerts []string) string {
 	return r.stem(first) + "-" + r.code("case", alerts...)
 }
 
-// readScopes returns those of the cases in a cases.csv, by number. References are derived from
-// them, so that an edited or foreign file cannot give one to other accounts.
+// readScopes parses a cases.csv into scopes, keyed by case number. References are recomputed from
+// the scopes, so an edited or unrelated file cannot attach a reference to different alerts.
 func (r *Result) readScopes(path string, text []byte, all bool) (map[int]scope, error) {
 	scopes := make(map[int]scope)
 	err := eachMember(path, text, func(m listedMember) error {
@@ -97,7 +99,7 @@ func eachMember(path string, text []byte, do func(listedMember) error) error {
 	})
 }
 
-// findCase returns the number of the case that has a reference.
+// findCase returns the number of the case with the given reference.
 func (r *Result) findCase(scopes map[int]scope, reference string) (int, error) {
 	reference = strings.ToUpper(strings.TrimSpace(reference))
 	stem, _, _ := strings.Cut(reference, "-")
@@ -116,7 +118,7 @@ func (r *Result) findCase(scopes map[int]scope, reference string) (int, error) {
 	return 0, err
 }
 
-// describe names a case with the accounts that its requests can disclose.
+// describe formats a case's reference and the accounts that its requests may disclose.
 func (r *Result) describe(s scope) string {
 	var names []string
 	for _, id := range without(s.alerts, r.cleared) {
@@ -131,7 +133,7 @@ func (r *Result) describe(s scope) string {
 	return r.reference(s.alerts) + ", with " + human.List(names)
 }
 
-// CaseOf returns the reference of the case in which a cases.csv has an account as an alert, or "".
+// CaseOf returns the reference of the case in casesFile that lists id as an alert, or "".
 func (r *Result) CaseOf(casesFile, id string) (string, error) {
 	text, err := disk.ReadText(casesFile)
 	if err != nil {
@@ -159,7 +161,7 @@ func (r *Result) requestCommand(c *Case) string {
 func (r *Result) reportCommand() string {
 	command := "riskprop report " + r.runFlags()
 	if r.ReportFolder != "" {
-		command += " --out NEW-FOLDER" // report refuses to overwrite this one
+		command += " --out NEW-FOLDER" // the command refuses to overwrite the existing report
 	}
 	return command
 }
@@ -174,8 +176,8 @@ func (r *Result) runFlags() string {
 
 func (r *Result) dataFolder() string { return cmp.Or(r.Folder, filepath.Join("data", r.Run.Bank)) }
 
-// configFlag returns the flag that names a configuration from any folder. It is empty for the one
-// that commands find by themselves in the current folder.
+// configFlag returns a -c flag with the absolute path of file. It returns "" for ./config.yaml,
+// which commands load by default.
 func configFlag(file string) string {
 	path, err := filepath.Abs(file)
 	if file == "" || filepath.Clean(file) == "config.yaml" || err != nil {

@@ -13,17 +13,18 @@ import (
 	"riskprop/party/parallel"
 )
 
-// What the page lists of a case, so that its size does not depend on the data.
+// Limits on each case's lists, which keep the page size independent of the data.
 const (
 	listedContacts = drawnContacts
 	listedPayments = 30
-	listedLinks    = 80 // only on a page that is shortened
+	listedLinks    = 80 // applies only if the page exceeds maxHTML
 
-	// maxHTML is the size at which these lists are shortened, as long ids can make necessary.
+	// maxHTML is the page size in bytes above which the lists are shortened. Long ids can cause
+	// this.
 	maxHTML = 4_900_000
 )
 
-// reportView is what the page shows.
+// reportView is the template data for report.html.
 type reportView struct {
 	*Result
 	Selection selection
@@ -32,41 +33,42 @@ type reportView struct {
 	Cases     []caseView
 	Leads     []*lead
 	Table     []Entry
-	Open      int     // cases with an open alert
-	In, Out   float64 // of the open cases
+	Open      int     // number of cases with an open alert
+	In, Out   float64 // total received and paid in the open cases
 }
 
-// caseView is a case, cut to what the page has room for.
+// caseView is a case with its lists truncated for display.
 type caseView struct {
 	*Case
-	Contacts          []Contact    // those in the graph, then by [caseView.order]
-	MoreContacts      int          // counterparties that are not listed
-	Reported          []string     // the reported customers that the alerts deal with, the largest sum first
-	ReportedSum       float64      // of the payments with them
-	Gain              int          // the most places by which the other banks have raised an alert
-	Gainer            string       // the id of that alert
-	Links             []linkView   // the largest first
-	Payments          []cases.Flow // single ones, in the order of time
-	MoreLinks, Rows   int          // links that are not listed; all rows of the case
+	Contacts          []Contact    // contacts in the graph first, then sorted by [caseView.order]
+	MoreContacts      int          // number of counterparties omitted from Contacts
+	Reported          []string     // reported customers linked to the alerts, largest amount first
+	ReportedSum       float64      // total of the payments with those customers
+	Gain              int          // most places that any alert has gained; see [Result.gain]
+	Gainer            string       // id of the alert with that gain
+	Links             []linkView   // largest amount first
+	Payments          []cases.Flow // largest individual payments, in chronological order
+	MoreLinks, Rows   int          // number of omitted links; total number of payment rows
 	From, Through, To string       // see [Case.Route]
 	Grouping          string
 	Shortfall         string
 
-	drawn int // contacts
+	drawn int // number of contacts drawn in the graph
 }
 
-// linkView is the money between an alert and a reported customer or another alert.
+// linkView is the money flow between an alert and a reported customer or another alert.
 type linkView struct {
 	cases.Flow
 	Payer, Payee *Entry
 }
 
-// Anchor is the name of a place in the case. Ids of accounts cannot be names.
+// Anchor returns the HTML id of item i in a section of the case. Account ids are unsuitable as HTML
+// ids.
 func (c caseView) Anchor(what string, i int) string {
 	return fmt.Sprintf("%s-%s-%d", c.Reference, what, i+1)
 }
 
-// Turnover is the largest amount in or out, of the case or of one of its alerts.
+// Turnover returns the largest total received or paid by the case or any of its alerts.
 func (c caseView) Turnover() float64 {
 	most := max(c.Money.In.Amount, c.Money.Out.Amount)
 	for _, a := range c.Alerts {
@@ -75,7 +77,7 @@ func (c caseView) Turnover() float64 {
 	return most
 }
 
-// views returns the cases with their lists shortened by a factor.
+// views returns a view of each case, with the list limits divided by divisor.
 func (r *Result) views(shorten int) []caseView {
 	all := r.Cases()
 	return parallel.Map(len(all), 1, func(i, _ int) caseView { return r.view(&all[i], shorten) })
@@ -116,7 +118,8 @@ func (r *Result) view(c *Case, shorten int) caseView {
 	return v
 }
 
-// listContacts lists the counterparties of the graph, and further ones up to a limit.
+// listContacts fills c.Contacts with about limit counterparties, starting with the ones in the
+// graph.
 func (c *caseView) listContacts(limit int) {
 	c.drawn = min(len(c.boxes), limit)
 	drawn := slices.Clone(c.boxes[:c.drawn])
@@ -150,8 +153,8 @@ func (c *caseView) listReported() {
 	}
 }
 
-// order ranks contacts: reported customers, those that join the alerts, large ones, other alerts,
-// accounts to ask about, and the rest.
+// order returns the sort key of p. Reported customers come first, then contacts that connect
+// alerts, contacts with large amounts, other alerts, accounts to ask about, and the rest.
 func (c caseView) order(p Contact) int {
 	large := p.Payer.Flow.Amount > c.Money.In.Amount/10 || p.Payee.Flow.Amount > c.Money.Out.Amount/10
 	return slices.Index([]bool{p.reported(), p.Joins(), large, p.Own.linked(), p.Ask, true}, true)
@@ -183,7 +186,8 @@ func (r *Result) earlierReport(e Entry) string {
 	return r.earlierOutcome(e.ID)
 }
 
-// reportedEarlier returns those of some alerts that have an earlier report, with their cases.
+// reportedEarlier returns the alerts that were reported in an earlier month, with their case
+// numbers set.
 func (r *Result) reportedEarlier(alerts []Entry) (list []Entry) {
 	for _, a := range alerts {
 		if e := r.work().entries[a.ID]; r.earlierReport(e) != "" {
@@ -193,7 +197,7 @@ func (r *Result) reportedEarlier(alerts []Entry) (list []Entry) {
 	return list
 }
 
-// outsider says why a bank has not taken part. It is empty if it has.
+// outsider returns the reason why bank did not take part in the run, or "" if it did.
 func (r Run) outsider(bank string) string {
 	switch {
 	case slices.Contains(r.Banks, bank):

@@ -24,26 +24,28 @@ import (
 //go:embed request.html
 var requestText string
 
-// requestColumns are those of a request's CSV file. A reader needs the first five.
+// requestColumns are the columns of a request's CSV file. The first five are required when reading.
 var requestColumns = []string{
 	"id_source", "bank_source", "id_destination", "bank_destination", "amount",
 	"currency", "count", "when", "asked_bank",
 }
 
-// request is all that leaves the bank. Its page and its CSV file are made of nothing else.
+// request holds everything disclosed when asking another bank about its accounts. The HTML and CSV
+// files use no other data.
 type request struct {
 	From, To, Currency string
-	Payments           map[string][]cases.Flow // by the id of the asked account, in the order of time
+	Payments           map[string][]cases.Flow // keyed by the account asked about; in chronological order
 }
 
-// Unaddressed reports whether the data do not name the asked bank.
+// Unaddressed reports whether the recipient bank is unknown.
 func (q request) Unaddressed() bool { return isUnknown(q.To) }
 
 func isUnknown(bank string) bool { return bank == config.OutsideBank || tabular.IsPlaceholder(bank) }
 
 type endpoints map[ledger.Endpoint]bool
 
-// Requests is [Result.RequestsFor] with the numbers of the cases, which change at each rebuild.
+// Requests is like [Result.RequestsFor] but takes case numbers, which can change whenever the
+// report is rebuilt.
 func (r *Result) Requests(casesFile string, numbers []int, all bool) ([]disk.File, error) {
 	var names []string
 	for _, number := range numbers {
@@ -53,13 +55,15 @@ func (r *Result) Requests(casesFile string, numbers []int, all bool) ([]disk.Fil
 	return files, err
 }
 
-// RequestsFor returns a page and a CSV file for each bank that some cases ask. They list the
-// payments between the alerts of a case that are not cleared, and its accounts with ask or, with
-// all, each of its counterparties at another bank. Each account at an unknown bank gets a request
-// of its own. The cases are those in a cases.csv of this result, named by [Case.Reference] or by
-// number. Each name gets a note with the accounts, which may have changed since it was copied.
+// RequestsFor returns an HTML page and a CSV file for each bank to be asked about the named cases.
+// They list the payments between a case's uncleared alerts and its accounts marked "ask" or, if all
+// is set, all its counterparties at other banks. Each account at an unknown bank gets a separate
+// request.
+//
+// Each name is a [Case.Reference] or a case number in casesFile, this result's cases.csv. The notes
+// list each case's accounts, which may have changed since the user copied the name.
 func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []disk.File, notes []string, _ error) {
-	text, unread := disk.ReadText(casesFile) // once, since a rebuild may replace it
+	text, unread := disk.ReadText(casesFile) // read once, since a rebuild may replace the file
 	scopes, err := r.readScopes(casesFile, text, all)
 	if err := cmp.Or(unread, err); err != nil {
 		return nil, nil, fmt.Errorf("%w: run riskprop report to regenerate the cases", err)
@@ -86,17 +90,18 @@ func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []di
 	return files, notes, err
 }
 
-// cleared reports whether an outcome keeps an account out of all requests.
+// cleared reports whether account id is cleared, and so excluded from requests. Clearances for
+// earlier months are ignored.
 func (r *Result) cleared(id string) bool {
 	return r.Labels.Outcomes[id] == ledger.Cleared && r.earlierOutcome(id) == ""
 }
 
-// requests returns the files, given the accounts to ask about by alert.
+// requests builds the request files. asked maps each alert to the accounts to ask about.
 func (r *Result) requests(asked map[uint32]endpoints) ([]disk.File, error) {
 	b := r.book()
-	requests := make(map[ledger.Endpoint]request) // by bank, and by account if that is unknown
+	requests := make(map[ledger.Endpoint]request) // one per bank, or per account if the bank is unknown
 	for _, row := range b.of(slices.Collect(maps.Keys(asked))...) {
-		alert := min(row.From, row.To) // own accounts have the lower numbers
+		alert := min(row.From, row.To) // this bank's accounts are numbered first
 		other := b.Endpoints[otherSide(row, alert)]
 		if !asked[alert][other] {
 			continue
@@ -117,7 +122,7 @@ func (r *Result) requests(asked map[uint32]endpoints) ([]disk.File, error) {
 	var files []disk.File
 	unaddressed := 0
 	for _, to := range slices.SortedFunc(maps.Keys(requests), ledger.Endpoint.Compare) {
-		q, name := requests[to], r.Run.Bank+"-to-"+url.QueryEscape(to.Bank) // a non-member can have any name
+		q, name := requests[to], r.Run.Bank+"-to-"+url.QueryEscape(to.Bank) // escaped, since non-member bank names are arbitrary
 		if q.Unaddressed() {
 			unaddressed++
 			name = fmt.Sprintf("%s-unaddressed-%d", r.Run.Bank, unaddressed)
@@ -129,7 +134,8 @@ func (r *Result) requests(asked map[uint32]endpoints) ([]disk.File, error) {
 	return files, nil
 }
 
-// readAsked returns the accounts to ask about, by alert of some cases in a cases.csv.
+// readAsked parses a cases.csv and maps each uncleared alert in the selected cases to the accounts
+// to ask about.
 func (r *Result) readAsked(
 	path string, text []byte, names []string, numbers []int, all bool,
 ) (map[uint32]endpoints, error) {

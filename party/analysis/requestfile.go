@@ -19,10 +19,11 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// maxRequest is the size of the largest request that is read, in bytes.
+// maxRequest is the size limit for a request file, in bytes.
 const maxRequest = 8 << 20
 
-// readRequest returns the rows of a request, without their days, and the accounts that they name.
+// readRequest parses a request file. It returns the payments, with their day field unset, and the
+// account asked about for each payer-payee pair.
 func (r *Result) readRequest(path string) ([]booking, map[pair]*Asked, error) {
 	text, err := config.ReadFile(path, maxRequest)
 	if err != nil {
@@ -74,7 +75,7 @@ func parseBooking(table *tabular.Reader, cells []string) (booking, error) {
 	if count, err := tabular.ParseScore(cells[6]); err == nil {
 		b.count = max(1, count)
 	}
-	if serial, _ := strconv.Atoi(b.when); serial > 30_000 && serial < 80_000 { // a date cell without its format
+	if serial, _ := strconv.Atoi(b.when); serial > 30_000 && serial < 80_000 { // spreadsheet serial date
 		b.when = time.Date(1899, time.December, 30+serial, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
 	}
 	n, err := table.Number(tabular.Column(table.Header, "amount"))
@@ -85,7 +86,8 @@ func parseBooking(table *tabular.Reader, cells []string) (booking, error) {
 	return b, nil
 }
 
-// readMargin returns the payments of some pairs that the bank has booked just outside its data.
+// readMargin returns the payments booked just before or after the run's periods, for the pairs in
+// asked.
 func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (rows []booking, err error) {
 	for _, name := range []string{config.AdjacentFile, config.MarginFile} {
 		path := filepath.Join(r.Folder, name)
@@ -95,10 +97,10 @@ func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (r
 		} else if err != nil {
 			return nil, err
 		}
-		repeats := name == config.MarginFile && r.book().periods // a period's margin lies in other periods
+		repeats := name == config.MarginFile && r.book().periods // margins may duplicate other periods' rows
 		columns := slices.Concat(requestColumns[:7], []string{"date"})
 		err = eachRowOf(path, text, columns, 5, func(table *tabular.Reader, cells []string) error {
-			b, err := parseBooking(table, cells) // a margin needs no amounts
+			b, err := parseBooking(table, cells) // margin files may omit amounts; such rows are skipped
 			b.margin = true
 			if err == nil && asked[b.pair] != nil && !(repeats && booked[b.pair] != nil) {
 				rows = append(rows, b.dated())
@@ -110,14 +112,15 @@ func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (r
 	return nil, nil
 }
 
-// hasCoarseMargin reports whether prepare has seen days outside the month, and kept only margin.csv,
-// as release 0.3.0 does. That has one sum for a pair, and none if the month has the pair too.
+// hasCoarseMargin reports whether prepare saw payments outside the month but wrote only margin.csv,
+// as release 0.3.0 does. That file has one total per pair and omits pairs that also occur within
+// the month.
 func (r *Result) hasCoarseMargin() bool {
 	_, err := os.Stat(filepath.Join(r.Folder, config.AdjacentFile))
 	return err != nil && r.totals().Rows.Outside > 0
 }
 
-// dated returns a booking with its day, if its date has the ISO form.
+// dated returns b with day computed from its ISO date, or NaN if the date does not parse.
 func (b booking) dated() booking {
 	b.day = math.NaN()
 	if date, err := time.Parse(time.DateOnly, b.when); err == nil {
@@ -126,8 +129,8 @@ func (b booking) dated() booking {
 	return b
 }
 
-// readings returns the rows with their days, in each layout that fits the most dates. There are
-// several if the order of day and month is ambiguous.
+// dateInterpretations returns a dated copy of rows, using the layout that parses the most dates. It
+// returns several copies if the order of day and month is ambiguous.
 func readings(rows []booking) (all [][]booking) {
 	most := 0
 	for _, layout := range []string{"DD.MM.YYYY", "DD/MM/YYYY", "MM/DD/YYYY", "DD-MM-YYYY", "MM-DD-YYYY",

@@ -10,9 +10,9 @@ import (
 	"riskprop/party/internal/prose"
 )
 
-// Route says in a few words where the money of a case comes from, where it passes and where it
-// goes. The words for a side cover all of its amount, and are empty if it has no payments. They
-// hold ids as they are.
+// Route summarizes where the money of a case comes from, which accounts it passes through and where
+// it goes. from and to each cover the full amount, and are empty if there are no such payments.
+// Account ids are not escaped.
 func (c *Case) Route() (from, through, to string) {
 	through = c.Alerts[0].ID
 	if len(c.Alerts) > 1 {
@@ -23,12 +23,13 @@ func (c *Case) Route() (from, through, to string) {
 		side(slices.Concat(m.Payees, m.MinorPayees), m.Out.Amount, "cash", m.Withdrawn())
 }
 
-// side names the parts of a total, each but the last with its share: cash, unnamed accounts, the
-// main counterparties if they have half of the total, and all others.
+// describeSide breaks down the total received or paid into cash, unnamed accounts, the main
+// counterparties (if they make up at least half) and the rest. Every item but the last shows its
+// percentage.
 func side(all []cases.Party, total float64, cashName string, cash float64) string {
 	var names, shares []string
 	add := func(name string, amount float64) {
-		if amount > 5e-5+1e-12*total { // less is an error of rounding
+		if amount > 5e-5+1e-12*total { // ignore rounding errors
 			names = append(names, name)
 			shares = append(shares, strings.Replace(prose.Percent(amount/total), "100", "> 99", 1))
 		}
@@ -59,7 +60,7 @@ func amountOf(parties []cases.Party) (sum float64) {
 	return sum
 }
 
-// nameOf names one account, and counts several.
+// describeParties returns the id and bank of a single account, or a count if there are several.
 func nameOf(parties []cases.Party) string {
 	if len(parties) == 1 {
 		return parties[0].ID + " at " + parties[0].Bank
@@ -71,7 +72,7 @@ func nameOf(parties []cases.Party) string {
 	return accountsAt(banks)
 }
 
-// accountsAt counts some accounts, given the bank of each.
+// accountsAt returns a phrase such as "5 accounts at 3 banks", given each account's bank.
 func accountsAt(banks []string) string {
 	accounts := prose.Count(len(banks), "account")
 	slices.Sort(banks)

@@ -20,7 +20,7 @@ import (
 	"riskprop/schema"
 )
 
-// The files that a bank gets beside scores.csv.
+// Names of the files written alongside scores.csv.
 const (
 	RunFile    = "run.json"
 	ReportFile = "report.html"
@@ -28,40 +28,43 @@ const (
 	GraphFile  = "cases.graphml"
 )
 
-// Run is the content of run.json: from what the scores beside it were computed, and how. Scores are
-// only comparable with those of a run with the same parameters.
+// Run is the content of run.json, which records the inputs and parameters behind scores.csv. Scores
+// are comparable only between runs with the same parameters.
 type Run struct {
 	Software   string            `json:"software"`
 	Bank       string            `json:"bank"`
-	Session    string            `json:"session,omitempty"`    // none if the bank has computed alone
-	Consortium string            `json:"consortium,omitempty"` // its fingerprint
-	Banks      []string          `json:"banks"`                // whose payments count, this one included
-	Delta      []float64         `json:"delta"`                // of each iteration of a period
+	Session    string            `json:"session,omitempty"`    // empty if the bank computed alone
+	Consortium string            `json:"consortium,omitempty"` // consortium fingerprint
+	Banks      []string          `json:"banks"`                // banks in the run, including this one
+	Delta      []float64         `json:"delta"`                // damping for each iteration of a period
 	Periods    int               `json:"periods"`
 	Rules      Rules             `json:"rules"`
-	Parameters map[string]string `json:"parameters,omitempty"` // all that the members have signed
+	Parameters map[string]string `json:"parameters,omitempty"` // all parameters signed by the members
 	Data       Data              `json:"data"`
 	LeftOut    LeftOut           `json:"left_out"`
-	Withheld   int               `json:"withheld"` // scores that were not opened, since they could reveal foreign ones
+	// Withheld counts the scores left encrypted because they could reveal other banks' scores.
+	Withheld int `json:"withheld"`
 
 	Protocol int     `json:"protocol,omitempty"`
 	Matching []Match `json:"matching,omitempty"`
-	// Unconfirmed is income that the paying bank does not list, as indexes of the ledger's edges.
-	// It counts with a score of 0. The neighbourhood method has outgoing edges here too.
+	// Unconfirmed holds the ledger indexes of incoming edges that the paying bank does not list.
+	// They are included with a score of 0. With the neighbourhood method, it also holds outgoing
+	// edges.
 	Unconfirmed []int `json:"unconfirmed_income,omitempty"`
 
-	Method    string  `json:"method,omitempty"`     // empty for flow
+	Method    string  `json:"method,omitempty"`     // empty for the flow method
 	Noise     float64 `json:"noise,omitempty"`      // σ of the noise on the scores from other banks
-	OpenShare float64 `json:"open_share,omitempty"` // 0: all accounts
-	Opened    int     `json:"opened,omitempty"`     // accounts with a joint score, with neighbourhood or AlertShare
+	OpenShare float64 `json:"open_share,omitempty"` // fraction of scores to open; 0 means all
+	Opened    int     `json:"opened,omitempty"`     // number of joint scores (neighbourhood or AlertShare only)
 
-	AlertShare float64 `json:"alert_share,omitempty"` // of the accounts that can have a joint score; 0: no such limit
+	// AlertShare is the largest fraction of accounts that may get a joint score, or 0 for no limit.
+	AlertShare float64 `json:"alert_share,omitempty"`
 
-	Transcript string `json:"transcript,omitempty"` // hash of the session's heads, as an audit shows it
+	Transcript string `json:"transcript,omitempty"` // hash over the session's heads, as shown by an audit
 
-	SupersededBy string `json:"superseded_by,omitempty"` // the session that has repeated the month: see Supersede
+	SupersededBy string `json:"superseded_by,omitempty"` // session that reran the month; see Supersede
 
-	Absent []string `json:"absent,omitempty"` // members without which the month has run
+	Absent []string `json:"absent,omitempty"` // members that did not take part this month
 	Local  *Local   `json:"local,omitempty"`  // nil unless this is a local report
 
 	DataFolder string `json:"data_folder,omitempty"` // relative to the run's folder, with slashes
@@ -73,12 +76,12 @@ func (r Run) marshal() []byte { return marshal(r) }
 func marshal[T Run | frozen | Earned](content T) []byte {
 	text, err := json.MarshalIndent(content, "", "  ")
 	if err != nil {
-		panic("analysis: " + err.Error()) // numbers and texts can be encoded
+		panic("analysis: " + err.Error()) // finite numbers and strings always encode
 	}
 	return append(text, '\n')
 }
 
-// Rules are [ledger.Rules].
+// Rules is the JSON form of [ledger.Rules].
 type Rules struct {
 	OwnFunds  bool     `json:"own_funds"`
 	LeaveOut  []string `json:"leave_out"`
@@ -93,7 +96,7 @@ type Rules struct {
 	HubLimit      uint32       `json:"hub_limit,omitempty"`
 }
 
-// outside says what payments from banks that do not take part do.
+// outsideTreatment describes how payments from non-participating banks are treated.
 func (r Rules) outside() string {
 	if r.Outside {
 		return "are included with a score of 0"
@@ -101,35 +104,35 @@ func (r Rules) outside() string {
 	return "are excluded"
 }
 
-// kinds returns the kinds of payments that do not count.
+// excludedKinds lists the payment kinds excluded from scoring, or returns "none".
 func (r Rules) kinds() string { return cmp.Or(strings.Join(r.LeaveOut, ", "), "none") }
 
-// Data describes the bank's data, as far as they count.
+// Data summarizes the bank's data as used in the run.
 type Data struct {
-	Digest   string `json:"digest"` // of the content; it does not depend on how the files are written
+	Digest   string `json:"digest"` // content hash, independent of file formatting
 	Accounts int    `json:"accounts"`
-	Payments int    `json:"payments"` // with the same source, destination and period they are one
+	Payments int    `json:"payments"` // number of distinct (source, destination, period) triples
 
-	Private int `json:"private_scores,omitempty"` // accounts of whose initial score a part stayed in the bank
+	Private int `json:"private_scores,omitempty"` // number of accounts with a partly private initial score
 }
 
-// LeftOut says which rows of the data did not count, and why.
+// LeftOut counts the input rows excluded from scoring, by reason.
 type LeftOut struct {
-	Unscored    int    `json:"accounts_without_score"`     // that have paid others
-	Kinds       int    `json:"payments_of_left_out_kinds"` // see Rules
-	FromOutside int    `json:"payments_from_other_banks"`  // that do not take part; 0 if they count by the Rules
-	ToOutside   int    `json:"payments_to_other_banks"`    // that do not take part
+	Unscored    int    `json:"accounts_without_score"`     // paying accounts that have no score
+	Kinds       int    `json:"payments_of_left_out_kinds"` // payments excluded by Rules.LeaveOut
+	FromOutside int    `json:"payments_from_other_banks"`  // from non-participants; 0 if Rules.Outside is set
+	ToOutside   int    `json:"payments_to_other_banks"`    // payments to non-participants
 	Peers       []Peer `json:"payments_not_agreed,omitempty"`
 
-	// Dropped is income that the paying bank leaves out or, in protocol 4, does not list alike, as
-	// indexes of the ledger's edges. The bank's own data do not tell that. The neighbourhood method
-	// has outgoing edges here too.
+	// Dropped holds the ledger indexes of incoming edges that the paying bank excludes or, in
+	// protocol 4, lists differently. It cannot be derived from this bank's data. With the
+	// neighbourhood method, it also holds outgoing edges.
 	Dropped []int `json:"income_not_agreed,omitempty"`
 
-	Small int `json:"edges_below_min_amount,omitempty"` // by the bank's own amounts
+	Small int `json:"edges_below_min_amount,omitempty"` // edges below MinAmount in this bank's data
 }
 
-// Peer counts the payments with a bank that lists some of them differently.
+// Peer counts the matching and mismatching payments with a bank whose records differ from ours.
 type Peer struct {
 	Bank          string `json:"bank"`
 	Agreed        int    `json:"agreed"`
@@ -169,10 +172,9 @@ func (r *Run) setMatching(l *ledger.Ledger, m ledger.Matching) {
 	}
 }
 
-// deltas returns the δ of each iteration in words. A session rounds them to binary fractions, which
-// is not seen here.
+// deltas formats the δ of each iteration, hiding the session's rounding to binary fractions.
 func (r Run) deltas() string {
-	if r.AlertShare > 0 { // its fractions are too short for nine digits
+	if r.AlertShare > 0 { // δ has fewer bits here, so nine digits would show the rounding
 		return cmp.Or(r.Parameters["delta"], "none")
 	}
 	list := make([]string, len(r.Delta))
@@ -182,7 +184,8 @@ func (r Run) deltas() string {
 	return cmp.Or(strings.Join(list, " "), "none")
 }
 
-// NotOpened returns the number of accounts that open_share or alert_share has kept closed.
+// NotOpened returns the number of accounts whose joint score was not released because of open_share
+// or alert_share.
 func (r Run) NotOpened() int {
 	if r.OpenShare+r.AlertShare == 0 {
 		return 0
@@ -190,7 +193,7 @@ func (r Run) NotOpened() int {
 	return r.Data.Accounts - r.Opened - r.Withheld
 }
 
-// openShare returns OpenShare or AlertShare in words.
+// openShare formats OpenShare or AlertShare as a percentage.
 func (r Run) openShare() string { return fmt.Sprintf("%.6g %%", 100*(r.OpenShare+r.AlertShare)) }
 
 // minSources returns the session's min_sources, or 0 if it has none.
@@ -199,7 +202,7 @@ func (r Run) minSources() int {
 	return k
 }
 
-// exceptions says why alert_share can keep an account closed that ranks first jointly.
+// exceptions explains why alert_share may not release a score despite a high joint rank.
 func (r Run) exceptions() string {
 	text := "with ties at the cut-off broken at random"
 	if k := r.minSources(); k > 0 {
@@ -212,48 +215,50 @@ func (r Run) exceptions() string {
 // hasBasis reports whether scores.csv has the column basis.
 func (r Run) hasBasis() bool { return r.Rules.Neighbourhood || r.AlertShare > 0 }
 
-// floor returns the lowest score: that of an account without any risk in or around it.
+// floor returns the lowest score, which an account gets if neither it nor its neighbours have any
+// risk.
 func (r Run) floor() float64 { return ledger.Rules(r.Rules).Score(ledger.Account{}, 0).Final }
 
-// Result is what a bank gets from a run.
+// Result holds one bank's output from a run.
 type Result struct {
 	Run      Run
 	Accounts []Account     // sorted by rank, then id; withheld scores come last
 	Labels   ledger.Labels // see ReadLabels
 	Limits   Limits
-	Folder   string // of the bank's data, for any reasons.csv; Read sets it
+	Folder   string // data folder, which may contain reasons.csv; set by Read
 
-	// For the commands on the page: the folder of the run, which Read sets, that of the report if
-	// it is another, and the bank's configuration if they are not run in its folder.
+	// Paths used in the commands that the report prints. Read sets RunFolder. ReportFolder is
+	// needed if it differs from RunFolder, and Config if commands run outside the configuration
+	// file's folder.
 	RunFolder, ReportFolder, Config string
 
-	ledger    *ledger.Ledger                // compact; its Payments are never nil
-	network   *network                      // of the ledger
+	ledger    *ledger.Ledger                // in compact form; Payments is never nil
+	network   *network                      // graph built from ledger
 	previous  *previous                     // nil unless Follow was called
 	unmatched func(folder string) disk.File // nil unless the result is from Joint
-	own       storedRun                     // without its run; see Freeze
+	own       storedRun                     // stored state of this run; see Freeze
 	history   []storedRun                   // see ReadHistory
 
-	withheldRanks []int // the ranks alone of the accounts whose scores are withheld, ascending
+	withheldRanks []int // sorted RankAlone values of the accounts with withheld scores
 
-	// Each of these computes its value once.
+	// Computed on first use and cached.
 	book func() *book
 	work func() *casework
 
 	factCache *factCache // shared by the explainers of this result
 }
 
-// Currency returns that of the amounts, as the transactions or prepare have named it, or "".
+// Currency returns the currency given in the transactions or recorded by prepare, or "" if unknown.
 func (r *Result) Currency() string {
 	return cmp.Or(r.ledger.Payments.Currency, config.PreparedCurrency(r.Folder))
 }
 
-// endpoint returns an account of the bank.
+// endpoint returns the endpoint for account id at this bank.
 func (r *Result) endpoint(id string) ledger.Endpoint {
 	return ledger.Endpoint{Bank: r.Run.Bank, ID: id}
 }
 
-// newResult works out what the scores of a bank mean. It completes the description of the run.
+// newResult ranks and analyses a bank's scores, and fills in the remaining fields of run.
 func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	run.Software = config.Build()
 	run.Bank = l.Bank
@@ -300,8 +305,8 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	return r
 }
 
-// Joint returns the result of a session for a bank, given the scores of all accounts of its ledger.
-// For complete amounts and cases, read the ledger with [ledger.Rules.Itemize].
+// Joint builds a bank's result from a session. scores must cover every account in l. For complete
+// amounts and cases, read the ledger with [ledger.Rules.Itemize].
 func Joint(m schema.PropagateManifest, banks []string, l *ledger.Ledger, matching ledger.Matching,
 	scores []ledger.Score) *Result {
 	run := newRun(m, banks)
@@ -311,9 +316,9 @@ func Joint(m schema.PropagateManifest, banks []string, l *ledger.Ledger, matchin
 	return r
 }
 
-// Alone returns what a bank sees without the others, whose accounts count with a score of 0. Delta
-// has the damping of each iteration of a period. The neighbourhood method ignores it, and needs a
-// ledger that passes [ledger.Ledger.CheckPeriods].
+// Alone returns the result that a bank can compute by itself, treating other banks' scores as 0.
+// delta holds the damping for each iteration of a period. The neighbourhood method ignores delta
+// and requires l to pass [ledger.Ledger.CheckPeriods].
 func Alone(l *ledger.Ledger, banks []string, delta []float64) *Result {
 	return Run{Banks: banks, Delta: delta, Periods: l.Periods()}.resultAlone(l)
 }
@@ -326,39 +331,36 @@ func (r Run) resultAlone(l *ledger.Ledger) *Result {
 	return newResult(r, l, scores)
 }
 
-// Paths returns the paths of the files of a result in a folder.
-// It is exported for riskprop's own commands.
+// Paths returns the paths of the result files in folder.
 func Paths(folder string) []string {
 	return append([]string{filepath.Join(folder, config.ScoresFile), filepath.Join(folder, RunFile)},
 		ReportPaths(folder)...)
 }
 
-// ReportPaths returns those of them that follow from the others and from the bank's data.
-// It is exported for riskprop's own commands.
+// ReportPaths returns the subset of [Paths] that can be regenerated from the other files and the
+// bank's data.
 func ReportPaths(folder string) []string {
 	return []string{filepath.Join(folder, ReportFile), filepath.Join(folder, CasesFile),
 		filepath.Join(folder, GraphFile), filepath.Join(folder, earnedFile)}
 }
 
-// JointPaths is like Paths for a run with other banks, which also writes unmatched.csv.
-// It is exported for riskprop's own commands.
+// JointPaths is like Paths but adds unmatched.csv, which a joint run also writes.
 func JointPaths(folder string) []string {
 	return append(Paths(folder), filepath.Join(folder, UnmatchedFile))
 }
 
-// Size returns how many bytes the files of a result take, or a bit more.
-// It is exported for riskprop's own commands.
+// Size returns a generous estimate of the total size of the result files, in bytes.
 func Size(accounts int) int64 {
 	return 100_000 + 400*int64(min(accounts, DefaultTop)) + 20_000*int64(head(accounts)) + 250*int64(accounts)
 }
 
-// Write writes the files of [Paths] and, for a joint run, unmatched.csv into a folder, for the
-// owner alone. They replace files of the same names, once all are complete.
+// Write writes the files listed by [Paths], plus unmatched.csv for a joint run, to dir with
+// owner-only permissions. Existing files are replaced only after all new ones are complete.
 func (r *Result) Write(dir string) error {
 	return disk.Output{Dir: dir, Private: true}.Write(r.Files("")...)
 }
 
-// Files returns the result as files in a folder.
+// Files returns the result's output files, with paths under folder. It does not write them.
 func (r *Result) Files(folder string) []disk.File {
 	paths := Paths(folder)
 	paths[0] = filepath.Join(folder, r.Run.FileName(config.ScoresFile))
@@ -366,7 +368,8 @@ func (r *Result) Files(folder string) []disk.File {
 	run := r.Run
 	run.DataFolder = relativePath(r.RunFolder, r.Folder)
 	list := []disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: run.marshal()}}
-	if r.own.state == stateRecorded { // before the cases, which show that it is too late to freeze
+	// Write the frozen alerts before the cases: once the cases exist, Freeze does nothing.
+	if r.own.state == stateRecorded {
 		path := filepath.Join(folder, r.Run.FileName(FrozenFile))
 		list = append(list, disk.File{Path: path, Data: marshal(r.own.frozen)})
 	}
@@ -377,7 +380,7 @@ func (r *Result) Files(folder string) []disk.File {
 	return list
 }
 
-// ReportFiles returns the files of [ReportPaths].
+// ReportFiles is like [Result.Files] but returns only the files listed by [ReportPaths].
 func (r *Result) ReportFiles(folder string) []disk.File {
 	path := func(name string) string { return filepath.Join(folder, r.Run.FileName(name)) }
 	return []disk.File{{Path: path(ReportFile), Data: r.html()},

@@ -11,7 +11,7 @@ import (
 	"riskprop/party/parallel"
 )
 
-// decimals are those of a score in scores.csv.
+// decimals is the number of decimal places for scores in scores.csv.
 const decimals = 12
 
 // column is a column of scores.csv.
@@ -20,7 +20,7 @@ type column struct {
 	cell func(*Account) string
 }
 
-// firstColumns are those of both methods.
+// firstColumns are the leading columns for both scoring methods.
 var firstColumns = []column{
 	{"id", func(a *Account) string { return ledger.Escape(a.ID) }},
 	{"initial_score", func(a *Account) string { return number(a.Initial, decimals) }},
@@ -43,7 +43,7 @@ var firstColumns = []column{
 	{"list", func(a *Account) string { return string(a.List) }},
 }
 
-// amountColumns come last with both methods.
+// amountColumns are the trailing columns for both scoring methods.
 var amountColumns = []column{
 	{"amount_in", func(a *Account) string { return a.In.String() }},
 	{"amount_out", func(a *Account) string { return a.Out.String() }},
@@ -53,7 +53,7 @@ var flowColumns = slices.Concat(firstColumns, amountColumns)
 
 var basisColumn = column{"basis", func(a *Account) string { return string(a.Basis()) }}
 
-// limitedColumns are those of the method flow with alert_share.
+// alertShareColumns are the columns for the flow method with alert_share.
 var limitedColumns = slices.Concat(firstColumns, []column{basisColumn}, amountColumns)
 
 var neighbourhoodColumns = slices.Concat(firstColumns, []column{
@@ -64,7 +64,7 @@ var neighbourhoodColumns = slices.Concat(firstColumns, []column{
 
 func number(x float64, decimals int) string { return strconv.FormatFloat(x, 'f', decimals, 64) }
 
-// unlessWithheld returns the cell of a number that would tell a withheld score.
+// unlessWithheld formats x, or returns "" if a's score is withheld, since x would reveal it.
 func (a *Account) unlessWithheld(x float64, decimals int) string {
 	if a.Withheld {
 		return ""
@@ -82,10 +82,10 @@ func (a Account) columns() []column {
 	return flowColumns
 }
 
-// Columns returns the columns that scores.csv has with either method; see [Account.Header].
+// Columns returns the scores.csv columns common to both methods; see [Account.Header].
 func Columns() []string { return Account{}.Header() }
 
-// Header returns the names of the values in [Account.Row]: the header of its scores.csv.
+// Header returns the scores.csv column names that correspond to [Account.Row].
 func (a Account) Header() []string {
 	var names []string
 	for _, c := range a.columns() {
@@ -94,7 +94,7 @@ func (a Account) Header() []string {
 	return names
 }
 
-// Row returns the line of the account in scores.csv. What would tell a withheld score is empty.
+// Row returns the account's row in scores.csv. Cells that would reveal a withheld score are empty.
 func (a Account) Row() []string { return a.appendRow(nil) }
 
 func (a *Account) appendRow(row []string) []string {

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	namedSenders = 2   // the largest number of payers, or payees, that a fact names instead of counting
-	nearlyAll    = 0.9 // the share of a sum from which it also names one of many
+	namedSenders = 2   // most payers or payees to list by name; larger groups are counted
+	nearlyAll    = 0.9 // an account above this share of the total is named even in a larger group
 )
 
-// sendersFact states the payments that can have brought risk to a from other banks, or from its own.
-// It covers all of them, because the largest need not be the risky one. It returns the zero value
-// if there are none.
+// sendersFact describes the payments that may have carried risk to a: from other banks if foreign
+// is set, otherwise from this bank. It covers all of them, because the largest need not be the
+// risky one. It returns the zero value if there are none.
 func (x explainer) sendersFact(a Account, foreign bool) fact {
 	b, all := x.book(), x.senders(a, foreign)
 	if len(all) == 0 {
@@ -45,7 +45,7 @@ func (x explainer) sendersFact(a Account, foreign bool) fact {
 	return f
 }
 
-// sumFact returns the rows and the claim of a's payments with others.
+// sumFact returns a fact that summarizes a's payments with the accounts in others.
 func (x explainer) sumFact(a Account, others endpoints) fact {
 	if len(others) == 1 {
 		return x.dealings(a, others, x.name(slices.Collect(maps.Keys(others))[0]))
@@ -55,7 +55,7 @@ func (x explainer) sumFact(a Account, others endpoints) fact {
 	return f
 }
 
-// sum returns the amount of the rows that f cites, in both directions.
+// sum returns the total of f's payments, incoming and outgoing.
 func (f fact) sum() (amount float64) {
 	for _, row := range f.rows {
 		amount += row.Amount
@@ -63,15 +63,17 @@ func (f fact) sum() (amount float64) {
 	return amount
 }
 
-// isPetty reports whether the payments of f are too small a part of a's turnover to be a reason.
+// isPetty reports whether the payments in f are too small, relative to a's turnover, to explain an
+// alert.
 func isPetty(a Account, f fact) bool { return f.sum() <= petty*a.Turnover() }
 
-// senders returns the accounts at other banks, or at a's own, whose scores are part of a's.
+// senders returns the accounts that contribute to a's score: at other banks if foreign is set,
+// otherwise at this bank.
 func (x explainer) senders(a Account, foreign bool) endpoints {
 	all := make(endpoints)
 	for t := range x.network.ties(int(a.number)) {
 		isForeign := t.other >= len(x.ledger.Accounts)
-		counts := a.Local || a.Withheld || !x.network.isUnconfirmed(t.edge) // alone, nothing is confirmed
+		counts := a.Local || a.Withheld || !x.network.isUnconfirmed(t.edge) // local scores need no confirmation
 		if isForeign == foreign && counts {
 			all[x.origin(a, t.edge)] = true
 		}
@@ -79,7 +81,7 @@ func (x explainer) senders(a Account, foreign bool) endpoints {
 	return all
 }
 
-// itemize says from whom a received money in rows, and to whom it paid, the larger sum first.
+// itemize describes the money that a received and paid in rows, starting with the larger total.
 func (x explainer) itemize(a Account, rows []ledger.Payment) string {
 	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)
 	balance := 0.0
@@ -105,7 +107,7 @@ func (x explainer) itemize(a Account, rows []ledger.Payment) string {
 	return strings.Join(clauses, ", and ")
 }
 
-// amountsWith lists the amounts of a few accounts, or gives the sum and the number of many.
+// amountsWith lists the amount for each account or, if there are many, their total and count.
 func (x explainer) amountsWith(preposition string, amounts map[ledger.Endpoint]float64) string {
 	accounts := slices.SortedFunc(maps.Keys(amounts), ledger.Endpoint.Compare)
 	var items, banks []string

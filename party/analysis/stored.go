@@ -21,7 +21,7 @@ import (
 	"riskprop/party/parallel"
 )
 
-// findScores returns the path of scores.csv, given that or its folder.
+// findScores returns the path of scores.csv. path may name the file or its folder.
 func findScores(path string) string {
 	if filepath.Ext(path) == ".csv" {
 		return path
@@ -30,18 +30,17 @@ func findScores(path string) string {
 	return filepath.Join(path, run.FileName(config.ScoresFile))
 }
 
-// Folder returns the folder of a run, given that or its scores.csv.
+// Folder returns a run's folder. path may name the folder or its scores.csv.
 func Folder(path string) string { return filepath.Dir(findScores(path)) }
 
-// Read reads a result again, from the folder of the bank's data as they were in the run, and from
-// scores.csv or its folder. run.json must be beside it. MONTH in data stands for the run's month.
-// Labels are not read: see [Result.ReadLabels].
+// Read loads a stored result. data is the bank's data folder, unchanged since the run; MONTH in it
+// expands to the run's month. scoresFile is scores.csv or its folder, which must also contain
+// run.json. Labels are not read: see [Result.ReadLabels].
 func Read(data, scoresFile string) (*Result, error) {
 	return ReadWith(cache.Reader{}, data, scoresFile)
 }
 
-// ReadWith is [Read] with a reader for the data, whose Dir it sets.
-// It is exported for riskprop's own commands.
+// ReadWith is like [Read] but loads the data through reader, overriding reader.Dir.
 func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	scoresFile = findScores(scoresFile)
 	run, err := readRun(filepath.Dir(scoresFile))
@@ -85,7 +84,8 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	return r, nil
 }
 
-// readData returns the ledger of the run in dir, and the folder of its data with MONTH filled in.
+// readData loads the ledger for the run in dir and verifies its digest. It also returns the data
+// folder with MONTH expanded.
 func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, string, error) {
 	folder := store.Bank{Data: data}
 	data, err := folder.SessionData(store.Month(run.month()), run.Session)
@@ -100,7 +100,7 @@ func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, s
 	run.Rules.Absent = run.Absent
 	reader.Dir = cache.Dir(data)
 	l, err := reader.Ledger(input, ledger.Rules(run.Rules).Itemized().Compacted(), run.Bank, run.Banks)
-	if err == nil && l.CheckPeriods() != nil { // the demo adds up the periods of the built-in example
+	if err == nil && l.CheckPeriods() != nil { // the demo merges the built-in example's periods into one
 		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)
 	}
 	if err != nil {
@@ -114,19 +114,19 @@ func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, s
 	return l, data, nil
 }
 
-// capacityOf returns the number of open alerts with which monthly has last built the report of a
-// folder of data, or 0.
+// capacityOf returns the open-alert limit that the monthly command last used for the data folder,
+// or 0.
 func capacityOf(data string) int {
-	record, _ := store.PeekRecord(data) // only monthly writes one, and reports damage
+	record, _ := store.PeekRecord(data) // optional; the monthly command writes it and reports corruption
 	return max(record.Alerts, 0)
 }
 
-// checkedColumns are those of scores.csv that must follow from the data and the run. The digest
-// covers neither the payments to non-members nor the file beside run.json.
+// checkedColumns are the scores.csv columns that are verified against the data and run.json. The
+// data digest is not enough: it covers neither payments to non-members nor scores.csv itself.
 var checkedColumns = [...]string{"part_self", "foreign_payers", "main_payer_share", "amount_in", "amount_out"}
 
-// check is the value that such a column must have. The tolerance is for a spreadsheet that has saved
-// fewer decimals.
+// columnCheck is the expected value of a checked column. The tolerance allows for rounding by a
+// spreadsheet.
 type check struct{ due, tolerance float64 }
 
 func (a *Account) checks() [len(checkedColumns)]check {
@@ -136,15 +136,15 @@ func (a *Account) checks() [len(checkedColumns)]check {
 
 func (c check) fails(x float64) bool { return math.Abs(x-c.due) > max(c.tolerance, 1e-5*x) }
 
-// checkColumns returns an error for the first wrong value in these columns.
+// checkColumns returns an error for the first wrong value in the file's checkedColumns.
 func (r *Result) checkColumns(path string) error {
 	return eachRow(path, append([]string{"id"}, checkedColumns[:]...), 1, func(cells []string) error {
 		at, found := r.ledger.Index(cells[0])
-		if !found { // a total
+		if !found { // skip a totals row
 			return nil
 		}
 		for i, c := range r.book().accounts[at].checks() {
-			if n, err := tabular.ParseNumber(cells[1+i], 0); err == nil { // no ambiguous number
+			if n, err := tabular.ParseNumber(cells[1+i], 0); err == nil { // skip ambiguous or invalid numbers
 				if x, _ := strconv.ParseFloat(n.String(), 64); c.fails(x) {
 					return fmt.Errorf("%s of account %s is %s, but %s and %s give %s: use files from the same run",
 						checkedColumns[i], ledger.Quote(cells[0]), ledger.Quote(cells[1+i]),
@@ -156,7 +156,7 @@ func (r *Result) checkColumns(path string) error {
 	})
 }
 
-// ReadScores reads the results of one bank.
+// ReadScores reads a bank's scores.csv.
 func ReadScores(path string) ([]ledger.Score, error) {
 	text, err := disk.ReadText(path)
 	if err != nil {
@@ -181,7 +181,7 @@ func readStored(path string) (Run, []ledger.Score, error) {
 
 // checkBasis returns an error if the columns g and basis were removed or changed.
 func checkBasis(run Run, scores []ledger.Score) error {
-	const tolerance = 0.001 // for a spreadsheet that has saved four decimals
+	const tolerance = 0.001 // a spreadsheet may have rounded to four decimals
 	joint := 0
 	for _, s := range scores {
 		due := ledger.Rules(run.Rules).Score(ledger.Account{Score: s.Initial}, s.G)
@@ -200,7 +200,7 @@ func checkBasis(run Run, scores []ledger.Score) error {
 	return nil
 }
 
-// checkAccounts returns an error unless the scores are those of exactly the ledger's accounts.
+// checkAccounts verifies that scores has the same accounts and initial scores as l.
 func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
 	for i, s := range scores {
 		at, known := indexOf(l, s.ID, i)
@@ -208,7 +208,7 @@ func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
 			return fmt.Errorf("the run has no account %s; a spreadsheet may have dropped leading zeros",
 				ledger.Quote(s.ID))
 		}
-		if math.Abs(s.Initial-l.Accounts[at].Score) > 0.0051 { // a spreadsheet may have saved two decimals
+		if math.Abs(s.Initial-l.Accounts[at].Score) > 0.0051 { // a spreadsheet may have rounded to two decimals
 			return fmt.Errorf("account %s has the initial score %v, but the run used %v",
 				ledger.Quote(s.ID), s.Initial, l.Accounts[at].Score)
 		}
@@ -220,7 +220,7 @@ func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
 	return nil
 }
 
-// readRun reads the description of the run in a folder.
+// readRun reads and validates run.json in dir.
 func readRun(dir string) (Run, error) {
 	var run Run
 	path := filepath.Join(dir, RunFile)
@@ -240,9 +240,9 @@ func readRun(dir string) (Run, error) {
 	return run, nil
 }
 
-// eachRow calls do with the cells of some columns, for each row of a result's file. The first
-// column has the ids. Those after the required ones may be missing, and are empty then. An error
-// of do gets the file and the line.
+// eachRow calls do for each row of a CSV file, passing the cells of the named columns. columns[0]
+// is the id column. columns[required:] are optional and yield empty cells if missing. Errors from
+// do are prefixed with the path and line.
 func eachRow(path string, columns []string, required int, do func(cells []string) error) error {
 	text, err := disk.ReadText(path)
 	if err != nil {
@@ -251,7 +251,7 @@ func eachRow(path string, columns []string, required int, do func(cells []string
 	return eachRowOf(path, text, columns, required, func(_ *tabular.Reader, cells []string) error { return do(cells) })
 }
 
-// eachRowOf is [eachRow] for a file that has been read.
+// eachRowOf is like [eachRow] but takes the file's contents in text.
 func eachRowOf(path string, text []byte, columns []string, required int,
 	do func(*tabular.Reader, []string) error) error {
 	rows, err := tabular.NewReader(path, bytes.NewReader(text),

@@ -11,9 +11,9 @@ import (
 // ranked returns the number of accounts that have a rank.
 func (r *Result) ranked() int { return len(r.Accounts) - r.Run.Withheld }
 
-// placeAlone is the rank alone among the accounts that have a rank, or else every withheld score
-// would look like a gain for those below it. It is the last one if the account has a score only
-// with the others: the rank that all scores of 0 share can be high.
+// placeAlone returns a.RankAlone without counting withheld accounts, which would otherwise make
+// every account below them appear to gain a place. An account that has risk only in the joint
+// result is placed last, because the rank shared by all zero scores can be misleadingly high.
 func (r *Result) placeAlone(a Account) int {
 	if !r.Run.hasRisk(a.Alone()) && r.Run.hasRisk(a.Final) {
 		return r.ranked()
@@ -27,7 +27,7 @@ func (a Account) raised() bool {
 	return !a.Withheld && !a.Local && a.Final-a.Alone() > alertExactness*a.Final
 }
 
-// gain returns the number of places by which they have raised it in the ranking.
+// gain returns the number of places by which other banks' data raised a in the ranking.
 func (r *Result) gain(a Account) int {
 	if !a.raised() {
 		return 0
@@ -35,8 +35,8 @@ func (r *Result) gain(a Account) int {
 	return max(0, r.placeAlone(a)-a.Rank)
 }
 
-// Story says what the bank would not have seen alone, by the example of the account with the
-// greatest difference. It is empty if there is none.
+// Story illustrates the benefit of the joint run by describing the alert that gained the most
+// places, among the top ten open alerts on the [New] list. It returns "" if none gained.
 func (r *Result) Story() string {
 	var first []Account
 	for _, a := range r.work().Alerts {
@@ -53,7 +53,7 @@ func (r *Result) Story() string {
 	return human.Printable(first[0].ID) + " " + r.explainer().ranks(first[0])
 }
 
-// ranks says how an account ranks with the others, and how without.
+// ranks describes how a ranks with and without the other banks' data.
 func (x explainer) ranks(a Account) string {
 	opened := x.ranked()
 	joint, alone := ordinal(a.Rank, opened), ordinal(x.placeAlone(a), opened)
@@ -70,7 +70,7 @@ func (x explainer) ranks(a Account) string {
 	return fmt.Sprintf("falls from %s to %s of %d when the banks work together", alone, joint, opened)
 }
 
-// ordinal returns a rank in words: 1st, 2nd and so on, and last.
+// ordinal formats rank as "1st", "2nd" and so on, or as "last".
 func ordinal(rank, all int) string {
 	ending := "th"
 	switch {

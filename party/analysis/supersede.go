@@ -10,9 +10,9 @@ import (
 	"riskprop/schema"
 )
 
-// Supersede marks the results in dir as superseded by those of the session by, in run.json and at
-// the top of report.html. An empty by removes the mark. It writes only the files that change, so a
-// second call completes one that was killed. Results that were deleted are no error.
+// Supersede marks the results in dir as superseded, in run.json and at the top of report.html. by
+// names the newer session; if empty, the mark is removed. Only changed files are written, so a
+// second call completes an interrupted one. Missing files are not an error.
 func Supersede(dir, by string) error {
 	if err := schema.ValidateSession(by); err != nil && by != "" {
 		return err
@@ -34,6 +34,6 @@ func Supersede(dir, by string) error {
 	if marked := htmlreport.SetSuperseded(page, by); !bytes.Equal(marked, page) {
 		files = append(files, disk.File{Path: ReportFile, Data: marked})
 	}
-	_ = disk.Sweep(dir) // nothing may ever be written here again
+	_ = disk.Sweep(dir) // remove stale temporary files now, as this may be the last write to dir
 	return out.Write(files...)
 }

@@ -11,56 +11,56 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Account is what a bank can say about one of its accounts after a propagation.
+// Account holds the score, rank and payment statistics of one account after a propagation.
 type Account struct {
 	ledger.Score
-	Rank       int     // from 1, the highest score; equal scores have equal ranks. 0: the score is withheld
-	RankAlone  int     // where the scores of all other banks are 0, so by what this bank knows alone
-	Percentile float64 // of the bank's scores that are lower, in percent
+	Rank       int     // 1 for the highest score; ties share a rank; 0 if the score is withheld
+	RankAlone  int     // rank from this bank's data alone, with other banks' scores set to 0
+	Percentile float64 // percentage of the bank's scores that are lower
 
-	// What the score consists of. The parts add up to it.
-	Self       float64 // what has stayed of the account's initial score
-	OwnBank    float64 // what other accounts of the bank have passed on, without leaving the bank
-	OtherBanks float64 // the rest: what came from other banks
+	// Components of the score, which add up to Final.
+	Self       float64 // retained from the account's initial score
+	OwnBank    float64 // received from other accounts along paths within this bank
+	OtherBanks float64 // remainder, attributed to other banks
 
-	Income        float64 // in all periods
-	OwnFunds      float64 // the part of it that did not come from others, from 0 to 1
+	Income        float64 // total income over all periods
+	OwnFunds      float64 // fraction of Income that has no payer, from 0 to 1
 	Unconfirmed   float64 // income that the paying banks do not list
 	ForeignPayers int     // accounts at other banks that have paid the account
-	MainBank      string  // of the account that has paid most; empty if nobody has paid
-	MainShare     float64 // of that account in all income, from 0 to 1
+	MainBank      string  // bank of the largest payer; empty if there are no payers
+	MainShare     float64 // largest payer's fraction of Income, from 0 to 1
 	List          List
 
-	// ForeignSources are the accounts at other banks that send it their scores: its ForeignPayers
-	// and, with the neighbourhood method, its payees.
+	// ForeignSources counts the accounts at other banks that contribute to this score: the
+	// ForeignPayers and, with the neighbourhood method, the payees.
 	ForeignSources int
 
-	// All that it received, own funds included, and paid: with all banks, and of all kinds.
+	// Totals received (including own funds) and paid, across all banks and payment kinds.
 	In, Out fixed.Amount
 
-	number        uint32  // its index in the ledger
-	neighbourhood bool    // the method
-	limited       bool    // by alert_share
-	aloneRest     float64 // by which the score alone exceeds Self and OwnBank
+	number        uint32  // index in the ledger
+	neighbourhood bool    // whether the run used the neighbourhood method
+	limited       bool    // whether the run used alert_share
+	aloneRest     float64 // local baseline score minus Self and OwnBank
 }
 
-// List is one of the two lists in which an analyst works.
+// List identifies one of an analyst's two work lists.
 type List string
 
-// The lists. An account is new if its score has at least doubled. Otherwise it is known: it was
-// already there to be seen before the propagation.
+// An account is New if propagation at least doubled its score. Otherwise it is Known: its risk was
+// already visible.
 const (
 	Known List = "known"
 	New   List = "new"
 )
 
-// Rise is what the propagation has added to the score.
+// Rise returns the change in score caused by the propagation.
 func (a Account) Rise() float64 { return a.Final - a.Initial }
 
-// Alone is the score where those of all other banks are 0.
+// Alone returns the account's score with all other banks' scores set to 0.
 func (a Account) Alone() float64 { return a.Self + a.OwnBank + a.aloneRest }
 
-// Priority is what the neighbourhood method ranks by; see [ledger.Priority].
+// Priority returns the ranking key of the neighbourhood method; see [ledger.Priority].
 func (a Account) Priority() float64 { return ledger.Priority(a.Initial, a.G) }
 
 // table returns the accounts of a bank, sorted by rank, then id. Accounts with a withheld score
@@ -104,16 +104,16 @@ func table(n *network, scores []ledger.Score, run Run) []Account {
 	return list
 }
 
-// stride is the number of accounts or edges that a processor takes at a time.
+// stride is the number of accounts or edges per batch in parallel loops.
 const stride = 1 << 10
 
-// place says where a score belongs.
+// place holds the position and rank of a score.
 type place struct {
-	account, row int // in the ledger, and in the table
+	account, row int // indexes into the ledger's accounts and the result table
 	rank, lower  int // see [ranking.of]; 0 if the score is withheld
 }
 
-// placesOf returns the places of scores, and how many have a rank.
+// placesOf returns the place of each score and the number of ranked scores.
 func placesOf(l *ledger.Ledger, scores []ledger.Score) (places []place, ranked int) {
 	joint := openRanking(scores)
 	places = make([]place, len(scores))
@@ -127,7 +127,7 @@ func placesOf(l *ledger.Ledger, scores []ledger.Score) (places []place, ranked i
 		byID[i] = i
 	})
 	slices.SortFunc(byID, func(a, b int) int { return places[a].account - places[b].account })
-	taken := make([]int, len(joint)+1) // by the first row of a rank; withheld scores come last
+	taken := make([]int, len(joint)+1) // rows assigned so far per rank; withheld scores come last
 	for _, i := range byID {
 		first := cmp.Or(places[i].rank, len(joint)+1) - 1
 		places[i].row = first + taken[first]
@@ -136,7 +136,7 @@ func placesOf(l *ledger.Ledger, scores []ledger.Score) (places []place, ranked i
 	return places, len(joint)
 }
 
-// indexOf is [ledger.Ledger.Index], without a search if the account is at the likely index.
+// indexOf is like [ledger.Ledger.Index] but tries the index hint before searching.
 func indexOf(l *ledger.Ledger, id string, likely int) (int, bool) {
 	if likely < len(l.Accounts) && l.Accounts[likely].ID == id {
 		return likely, true
@@ -144,10 +144,10 @@ func indexOf(l *ledger.Ledger, id string, likely int) (int, bool) {
 	return l.Index(id)
 }
 
-// list returns that of an account whose score is not withheld.
+// list classifies a as New or Known. Its score must not be withheld.
 func (a *Account) list() List {
 	before := a.Initial
-	if a.neighbourhood { // which lifts even a score of 0 a little
+	if a.neighbourhood { // this method slightly raises even a score of 0
 		before = max(before, a.Self)
 	}
 	if a.Rise() > 0 && a.Final >= 2*before {
@@ -156,9 +156,9 @@ func (a *Account) list() List {
 	return Known
 }
 
-// split divides the score into its parts, given what has stayed in the account, and what its bank
-// alone can explain. Encryption rounds, so that a rest of less than exactness is none.
-// With alert_share it rounds more.
+// split sets the score's components, given the account's own contribution (self) and the whole
+// bank's (alone). A remainder below exactness is treated as rounding error from the encrypted
+// computation. With alert_share the tolerance is larger.
 func (a *Account) split(self, alone float64) {
 	a.Self = self
 	a.OwnBank = round(alone - self)
@@ -176,8 +176,9 @@ func (a *Account) split(self, alone float64) {
 	}
 }
 
-// confine corrects the parts where the score is not above what the own bank explains, as noise
-// can cause: they are filled in order, so that none is negative. A local score has no foreign part.
+// clampParts corrects the components when the score does not exceed this bank's contribution, which
+// noise can cause. It fills Self, then OwnBank, so that none is negative. It also zeroes OtherBanks
+// for a local score.
 func (a *Account) confine(self, inside float64) {
 	if a.Withheld || (!a.Local && a.Final >= inside+exactness) {
 		return
@@ -190,7 +191,7 @@ func (a *Account) confine(self, inside float64) {
 	a.OwnBank = round(a.Final - a.Self)
 }
 
-// paid fills in who has paid the account.
+// setIncome fills in a's income and payer statistics.
 func (a *Account) paid(n *network, in income) {
 	a.Income = in.total
 	a.OwnFunds = in.own / in.total
@@ -206,15 +207,15 @@ func (a *Account) paid(n *network, in income) {
 	}
 }
 
-// exactness is the difference up to which two scores are equal. The encrypted computation differs
-// less from the plain one.
+// exactness is the tolerance for comparing scores. Encrypted and plaintext results differ by less
+// than this.
 const exactness = 1e-9
 
-// alertExactness is the same for a score that alert_share releases, which has fewer bits.
+// alertExactness is the tolerance for scores released under alert_share, which have fewer bits.
 const alertExactness = 1e-5
 
-// ranking ranks scores.
-type ranking []float64 // ascending
+// ranking is a sorted list of quantized scores, used to look up ranks.
+type ranking []float64 // in ascending order
 
 func newRanking(scores []float64) ranking {
 	r := make(ranking, len(scores))
@@ -225,7 +226,7 @@ func newRanking(scores []float64) ranking {
 	return r
 }
 
-// openRanking ranks the scores that are not withheld, as scores.csv has them.
+// openRanking ranks the scores that are not withheld, rounded as in scores.csv.
 func openRanking(scores []ledger.Score) ranking {
 	open := make([]float64, 0, len(scores))
 	for _, s := range scores {
@@ -237,7 +238,7 @@ func openRanking(scores []ledger.Score) ranking {
 	return newRanking(open)
 }
 
-// of returns the rank of a score, from 1, and how many scores are lower.
+// of returns the 1-based rank of score and the number of lower scores.
 func (r ranking) of(score float64) (rank, lower int) {
 	x := coarse(score)
 	lower, _ = slices.BinarySearch(r, x)
@@ -253,15 +254,16 @@ func coarse(x float64) float64 { return math.Round(x / exactness) }
 
 // round rounds to the decimals of scores.csv, so that the sums in the file are exact.
 func round(x float64) float64 {
-	// Below 4, the product is off by less than 0.001, which matters only near a tie.
+	// Fast path: for |x| < 4, the error in x*scale is below 0.001, which matters only near a
+	// rounding tie.
 	const scale = 1e12
 	if units := math.RoundToEven(x * scale); math.Abs(x) < 4 && math.Abs(x*scale-units) < 0.499 {
 		x = units / scale
 	} else {
-		x, _ = strconv.ParseFloat(number(x, decimals), 64) // which is a number
+		x, _ = strconv.ParseFloat(number(x, decimals), 64) // a formatted float always parses
 	}
 	if x == 0 {
-		return 0 // and not -0
+		return 0 // normalize -0
 	}
 	return x
 }

@@ -14,7 +14,7 @@ type preparedTotals struct {
 	Caveats []struct{ Message string }
 }
 
-// totals returns what prepare has recorded about the bank's data. The file is optional.
+// totals reads the optional totals.json that the prepare command writes.
 func (r *Result) totals() (totals preparedTotals) {
 	text, _ := disk.ReadText(filepath.Join(r.Folder, config.TotalsFile))
 	if err := json.Unmarshal(text, &totals); err != nil || r.Folder == "" {

@@ -10,10 +10,11 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Transfer is the sum of an account's payments from or to one counterparty, or a single row.
+// Transfer is either one payment row or the total of an account's payments from or to one
+// counterparty.
 type Transfer struct {
 	Kind   string   `json:"kind"` // "account", "own_funds", "withdrawal" or "unnamed"
-	Name   string   `json:"name"` // the id of an account, or words
+	Name   string   `json:"name"` // account id, or a description such as "cash"
 	Bank   string   `json:"bank,omitempty"`
 	Amount float64  `json:"amount"`
 	Count  int      `json:"count"`
@@ -26,8 +27,8 @@ type Transfer struct {
 	when cases.Span
 }
 
-// Transfers returns all that an account received and paid, whether it counts in a score or not,
-// the largest sum first.
+// Transfers returns the incoming and outgoing totals of account id per counterparty, largest first.
+// They include payments excluded from scoring.
 func (r *Result) Transfers(id string) (in, out []Transfer) {
 	in, out = []Transfer{}, []Transfer{}
 	at, found := r.ledger.Index(id)
@@ -44,7 +45,7 @@ func (r *Result) Transfers(id string) (in, out []Transfer) {
 	return in, out
 }
 
-// SinglePayments returns all rows of an account, in the order of time.
+// SinglePayments returns the individual payment rows of account id in chronological order.
 func (r *Result) SinglePayments(id string) []Transfer {
 	list := []Transfer{}
 	if at, found := r.ledger.Index(id); found {
@@ -55,7 +56,7 @@ func (r *Result) SinglePayments(id string) []Transfer {
 	return list
 }
 
-// transfer returns a flow as an account sees it.
+// transfer converts f to a Transfer from the perspective of account id.
 func (r *Result) transfer(id string, f cases.Flow) Transfer {
 	direction, other := "to", f.To
 	if f.To == r.endpoint(id) {
@@ -87,7 +88,7 @@ func (x explainer) explainPayments(a Account) string {
 	return text + "\n" + TransferTable(append(largest(in), largest(out)...))
 }
 
-// largest returns the first transfers of one direction, and the sum of the others.
+// largest keeps the first few transfers of a sorted list and merges the rest into one entry.
 func largest(list []Transfer) []Transfer {
 	shown := prose.Listed(len(list), 5)
 	if shown == len(list) {
@@ -101,8 +102,7 @@ func largest(list []Transfer) []Transfer {
 		Amount: rest.Amount, Count: rest.Count, Direction: list[0].Direction, when: rest.When})
 }
 
-// TransferTable returns transfers as text for a terminal.
-// It is exported for riskprop's own commands.
+// TransferTable formats list as a table for a terminal.
 func TransferTable(list []Transfer) string {
 	t := &human.Table{Left: []int{0, 1, 2, 5, 6}}
 	t.Add("", "counterparty", "bank", "amount", "payments", "when", "kind")
@@ -113,6 +113,5 @@ func TransferTable(list []Transfer) string {
 	return t.String()
 }
 
-// Payments returns all payments of the run's data. The caller must not change them.
-// It is exported for riskprop's own commands.
+// Payments returns all payments in the run's data. The caller must not modify them.
 func (r *Result) Payments() *ledger.Payments { return r.ledger.Payments }

@@ -7,7 +7,7 @@ import (
 	"riskprop/party/analysis/internal/htmlreport/layered"
 )
 
-const headLength = 9 // in pixels
+const headLength = 9 // arrowhead length in pixels
 
 // arrow is an edge of a [Graph].
 type arrow struct {
@@ -16,15 +16,15 @@ type arrow struct {
 	Title      string
 	Faded      bool
 
-	amount, time string // the lines of its label
+	amount, time string // first and second line of the label
 	route        []layered.Point
 	bend         float64 // see [bendOf]
 }
 
-// bendOf returns where an edge turns, as a share of its way. In a fan it turns near the hub, which
-// leaves a level stretch for its label at the other end.
+// bendOf returns where edge bends, as a fraction of its length. Edges that fan in or out bend near
+// their shared node, leaving a level stretch for the label at the other end.
 func bendOf(edge layered.Edge, all []layered.Edge) float64 {
-	excess := 0 // edges into its target, less those out of its source
+	excess := 0 // target's in-degree minus source's out-degree
 	for _, e := range all {
 		if e.To == edge.To {
 			excess++
@@ -36,7 +36,7 @@ func bendOf(edge layered.Edge, all []layered.Edge) float64 {
 	return 0.5 + 0.1*float64(min(max(excess, -3), 3))
 }
 
-// newArrow returns the curve along a route of [layered.Layout], and its head.
+// newArrow builds the SVG curve and arrowhead for a route from [layered.Layout].
 func newArrow(route []layered.Point, bend, width float64) arrow {
 	tip := route[len(route)-1]
 	base := tip.X - math.Copysign(headLength, tip.X-route[0].X)
@@ -56,7 +56,7 @@ func newArrow(route []layered.Point, bend, width float64) arrow {
 		Head: fmt.Sprintf("M%.0f %.0fL%.0f %.1fv%.1fz", tip.X, y, base, y-half, 2*half)}
 }
 
-// at returns the point of a piece of the arrow at the parameter t of its Bézier curve.
+// at evaluates the Bézier curve of the given route segment at parameter t.
 func (a arrow) at(piece int, t float64) layered.Point {
 	from, to := a.route[piece], a.route[piece+1]
 	return layered.Point{
@@ -65,7 +65,7 @@ func (a arrow) at(piece int, t float64) layered.Point {
 	}
 }
 
-// clearance returns about how far a point is from the arrow.
+// clearance returns the approximate distance from p to the arrow.
 func (a arrow) clearance(p layered.Point) float64 {
 	least := math.Inf(1)
 	for piece := range len(a.route) - 1 {

@@ -16,41 +16,41 @@ import (
 )
 
 const (
-	drawnArrows = 40   // at most, apart from the essential ones; see [Network.major]
-	frameWidth  = 1310 // five layers, which the page shows at nine tenths of their size
+	drawnArrows = 40   // arrow limit, which essential links may exceed; see [Network.majorLinks]
+	frameWidth  = 1310 // pixels; fits five layers, which the page shows at 90% scale
 )
 
-// Network is the accounts and payments of a case, before their layout.
+// Network holds the accounts and payments of a case, as input to [Draw].
 type Network struct {
 	Alerts         []*Node                   // drawn even without an arrow
-	Nodes          map[ledger.Endpoint]*Node // accounts may share a node; those without one are added up
+	Nodes          map[ledger.Endpoint]*Node // accounts may share a node; unlisted ones go into summary nodes
 	Flows          []cases.Flow
-	Turnover       float64 // of the case; summed flows that are small beside it are omitted
-	PaymentsAnchor string  // where the nodes of sums lead
+	Turnover       float64 // case turnover, used to omit relatively small summary flows
+	PaymentsAnchor string  // hyperlink target of summary nodes
 }
 
 // Graph is the money flow of a case, ready for SVG.
 type Graph struct {
 	Width, Height float64
-	Down          bool // it flows from top to bottom: X and Y are swapped in all points
+	Down          bool // top-to-bottom layout; X and Y are swapped in Nodes and Arrows
 	Nodes         []*Node
 	Arrows        []arrow
-	Omitted       float64 // the sum of the major flows for which there is no room
+	Omitted       float64 // total amount of the major flows dropped by the arrow limit
 	Labels        []label
 }
 
-// Node is a box in a graph: an account, or a sum of several.
+// Node is a box in a graph, representing one account or a group of accounts.
 type Node struct {
 	layered.Point
 	Class, Link  string
-	Name, Detail string // the two lines
-	Title        string // the name in full, if it is cut
-	Faded        bool   // its arrows are thin and pale, whatever their amounts
+	Name, Detail string // first and second line of text
+	Title        string // full name, if Name is abbreviated
+	Faded        bool   // draw the node's arrows thin and pale, regardless of amount
 
-	sum bool // the node stands for cash, or for an alert's further payers or payees
+	sum bool // whether this is a summary node, for cash or an alert's remaining payers or payees
 }
 
-// link is the money between two nodes.
+// link is the total money flow from one node to another.
 type link struct {
 	from, to *Node
 	cases.Flow
@@ -58,7 +58,7 @@ type link struct {
 
 func (l link) faded() bool { return l.from.Faded || l.to.Faded }
 
-// scale returns the largest amount among the links that are not faded, or 0.
+// maxAmount returns the largest amount among the links that are not faded, or 0.
 func scale(links []link) (amount float64) {
 	for _, l := range links {
 		if !l.faded() {
@@ -86,7 +86,7 @@ func Draw(network Network) Graph {
 	if layout.Width > frameWidth {
 		layout = layered.New(len(g.Nodes), edges)
 	}
-	g.Width, g.Height = layout.Width+4, math.Ceil(layout.Height)+4 // for the outlines
+	g.Width, g.Height = layout.Width+4, math.Ceil(layout.Height)+4 // padding for the node outlines
 	if down := layered.Down(len(g.Nodes), edges); layout.Width > max(frameWidth, down.Height) {
 		layout = down
 		g.Down = true
@@ -112,9 +112,10 @@ func Draw(network Network) Graph {
 	return g
 }
 
-// major returns the links to draw: those that are large or join two alerts. A maximum spanning
-// forest, which shows why each account belongs to the case, is essential. So is each alert's largest
-// link in each direction, unless it is small. Omitted is the sum of those for which there is no room.
+// majorLinks selects the links that are large or join two alerts, up to drawnArrows. Essential
+// links are exempt from that limit: a maximum spanning forest, which shows why each account belongs
+// to the case, and each alert's largest link in each direction, unless it is small. omitted is the
+// total amount dropped by the limit.
 func (network Network) major(links []link) (drawn []link, omitted float64) {
 	isAlert := func(n *Node) bool { return slices.Contains(network.Alerts, n) }
 	pays, receives := make(map[*Node]bool), make(map[*Node]bool)
@@ -149,10 +150,10 @@ func (network Network) major(links []link) (drawn []link, omitted float64) {
 	return drawn, omitted
 }
 
-// links adds up the flows between each pair of nodes, and returns the largest amount first.
+// links adds up the flows between each pair of nodes and sorts the totals, largest first.
 func (network Network) links() (links []link) {
 	type key struct {
-		from, to *Node // nil for a sum
+		from, to *Node // nil for a summary node
 		cash     bool
 	}
 	places := make(map[key]int)
@@ -175,8 +176,8 @@ func (network Network) links() (links []link) {
 	return links
 }
 
-// addSums creates the node for the end of a link that is no drawn account, but cash or other
-// counterparties.
+// addSummaryNode creates a node for the end of l, if any, that represents cash or counterparties
+// not drawn individually.
 func (l *link) addSums(anchor string) {
 	sum := func(name, detail string) *Node {
 		n := NewNode("sum", anchor, name, detail)
@@ -204,7 +205,8 @@ func NewNode(class, anchor, name, detail string) *Node {
 	return n
 }
 
-// abbreviate cuts a text to the width of a node. The ends of account numbers tell them apart.
+// abbreviate shortens text to fit a node. It removes the middle, since account numbers differ at
+// their ends.
 func abbreviate(text string) string {
 	if runes := []rune(text); len(runes) > 22 {
 		return string(runes[:8]) + "…" + string(runes[len(runes)-12:])
@@ -212,5 +214,5 @@ func abbreviate(text string) string {
 	return text
 }
 
-// Squeezed reports whether the name may be wider than its node, and is to be narrowed.
+// Squeezed reports whether the name may overflow its node and should be condensed.
 func (n *Node) Squeezed() bool { return utf8.RuneCountInString(n.Name) > 18 }

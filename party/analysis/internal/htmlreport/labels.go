@@ -13,11 +13,11 @@ import (
 
 const characterWidth, lineHeight = 7.2, 13 // in pixels
 
-// label is a line of text on an arrow. Its centre is in the coordinates of the page.
+// label is a line of text on an arrow. Point is its centre, in page coordinates.
 type label struct {
 	layered.Point
 	Text  string
-	Time  bool // it is the line below the amount
+	Time  bool // whether this is the date line below the amount
 	Faded bool
 }
 
@@ -26,8 +26,9 @@ func (l label) covers(other label) bool {
 	return math.Abs(l.Y-other.Y) < lineHeight && math.Abs(l.X-other.X) < characterWidth*float64(characters)/2
 }
 
-// placeLabels puts each label where its arrow is farthest from the others, preferably with room for
-// the time. It drops a line that would cover another, or could be taken for that of another arrow.
+// placeLabels puts each label where its arrow is farthest from the others, preferring spots that
+// also fit the date line. It drops lines that would overlap or could be mistaken for another
+// arrow's label.
 func placeLabels(arrows []arrow, down bool) (labels []label) {
 	const enough, least = 48, 7
 	for i, a := range arrows {
@@ -50,13 +51,14 @@ func placeLabels(arrows []arrow, down bool) (labels []label) {
 	return labels
 }
 
-// spot is a point of an arrow at which its label could be.
+// spot is a candidate position for an arrow's label.
 type spot struct {
 	layered.Point
-	margin float64 // to the nearest layer of boxes, or to the arrowheads before it
+	margin float64 // distance to the nearest layer of nodes or its arrowheads
 }
 
-// spots returns points in the first and the last gap that the arrow crosses, the central ones first.
+// spots returns candidate label positions on the arrow's first and last segments, most central
+// first.
 func (a arrow) spots() (list []spot) {
 	for _, piece := range slices.Compact([]int{0, len(a.route) - 2}) {
 		for _, t := range []float64{0.5, 0.65, 0.35, 0.78, 0.24, 0.85, 0.15, 0.9, 0.1} {
@@ -68,7 +70,7 @@ func (a arrow) spots() (list []spot) {
 	return list
 }
 
-// linesAt returns as many lines of the arrow's label as fit at a spot, beside the labels so far.
+// linesAt returns the lines of a's label that fit at p without overlapping the labels in placed.
 func (a arrow) linesAt(p spot, down bool, placed []label) (lines []label) {
 	if down {
 		p.X, p.Y = p.Y, p.X
@@ -90,7 +92,7 @@ func (a arrow) linesAt(p spot, down bool, placed []label) (lines []label) {
 // shortSpan abbreviates a span for an arrow, as in "8–9 Mar" or "days 3–97".
 func shortSpan(s cases.Span) string {
 	first, err := time.Parse(time.DateOnly, s.First())
-	last, _ := time.Parse(time.DateOnly, s.Last()) // it has the same form
+	last, _ := time.Parse(time.DateOnly, s.Last()) // same format as s.First
 	switch {
 	case err != nil:
 		return strings.Replace(s.String(), " to ", "–", 1)

@@ -12,8 +12,8 @@ import (
 	markup "golang.org/x/net/html"
 )
 
-// Two notices above the heading can change after a report was written, when the data from which to
-// render it again may be gone. Reports of released versions have these ids too.
+// HTML ids of the two notices above the heading. They are edited in place, because the data needed
+// to render the report again may be gone. Reports from released versions use the same ids.
 const (
 	supersededID  = "superseded"
 	localReasonID = "reason"
@@ -29,7 +29,7 @@ func supersededBanner(by string) template.HTML {
 	return template.HTML(fmt.Sprintf("\n"+banner, supersededID, html.EscapeString(human.Printable(by))))
 }
 
-// SetSuperseded returns a stored report with a banner that names the session by. An empty by
+// SetSuperseded returns page with a banner naming the superseding session, by. If by is empty, it
 // removes the banner.
 func SetSuperseded(page []byte, by string) []byte {
 	if banner, found := findElement(page, "p", supersededID); found {
@@ -43,8 +43,8 @@ func SetSuperseded(page []byte, by string) []byte {
 	return slices.Concat(page[:main.to], []byte(supersededBanner(by)), page[main.to:])
 }
 
-// SetLocalReason returns a stored local report with another reason why there is no joint result.
-// It reports false if the page states no reason.
+// SetLocalReason returns the local report in page with its explanation for the missing joint result
+// replaced by reason. It reports false if page has no such explanation.
 func SetLocalReason(page []byte, reason string) ([]byte, bool) {
 	old, found := findElement(page, "span", localReasonID)
 	if !found {
@@ -59,7 +59,7 @@ type extent struct{ from, to int }
 
 type element struct{ startTag, endTag extent }
 
-// findStartTag returns the first start tag with a name and, unless it is empty, an id.
+// findStartTag returns the first start tag with the given name and id. An empty id matches any.
 func findStartTag(page []byte, name, id string) (extent, bool) {
 	return findToken(page, 0, func(t markup.Token) bool {
 		return t.Type == markup.StartTagToken && t.Data == name &&
@@ -67,7 +67,8 @@ func findStartTag(page []byte, name, id string) (extent, bool) {
 	})
 }
 
-// findElement returns both tags of an element, which must contain no other of the same name.
+// findElement locates an element's start and end tags. Nested elements of the same name are not
+// supported.
 func findElement(page []byte, name, id string) (element, bool) {
 	start, found := findStartTag(page, name, id)
 	if !found {
@@ -79,8 +80,8 @@ func findElement(page []byte, name, id string) (element, bool) {
 	return element{start, end}, found
 }
 
-// findToken returns the first matching token after an offset. It stops at the heading, since
-// megabytes of cases and no notices follow.
+// findToken returns the first matching token from offset onwards. It stops at the <h1> heading,
+// since the notices precede it and megabytes of cases may follow.
 func findToken(page []byte, offset int, matches func(markup.Token) bool) (extent, bool) {
 	tokens := markup.NewTokenizer(bytes.NewReader(page[offset:]))
 	for tokens.Next() != markup.ErrorToken {

@@ -1,8 +1,9 @@
-// Package htmlreport renders the report for investigators, and edits the notices in a stored one.
+// Package htmlreport renders the report for investigators and edits the notices in stored reports.
 //
-// report.html is the page, case.html a single case, earned.html the section on what joining earned,
-// and decisions.html the recording of outcomes. graph.go draws the money flow of a case. The data
-// come from party/analysis/report.go, since they consist of that package's exported types.
+// The templates are report.html (the page), case.html (one case), earned.html (the benefit of joint
+// runs) and decisions.html (recording outcomes). graph.go draws the money flow of a case. The
+// template data are built in party/analysis/report.go, since they use that package's exported
+// types.
 package htmlreport
 
 import (
@@ -35,7 +36,7 @@ var (
 	decisionsScript string
 )
 
-// First returns the accounts that a case names of a longer list, such as those to ask a bank about.
+// First truncates ids to the few accounts that a case displays by name.
 func First(ids []string) []string { return ids[:prose.Listed(len(ids), 6)] }
 
 // Render returns the page. queries are the template functions that need the result of the run.

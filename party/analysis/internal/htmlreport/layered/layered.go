@@ -26,25 +26,25 @@ type Point struct{ X, Y float64 }
 // Layout is a drawing of a graph.
 type Layout struct {
 	Width, Height float64
-	Nodes         []Point // the top left corners
+	Nodes         []Point // top left corner of each node
 
 	// Routes has an even number of points for each edge, from its source to its target. Each pair
 	// spans the gap between two layers; between pairs, the edge passes a layer horizontally.
 	Routes [][]Point
 }
 
-// vertex is a node, or the place at which an edge passes a layer.
+// vertex is a node, or a dummy node where an edge crosses a layer.
 type vertex struct {
 	layer      int
-	y, height  float64      // y is that of the centre
-	x, width   float64      // x is that of the left side
-	neighbours [2][]*vertex // to the left and to the right, once for each edge
+	y, height  float64      // y is the vertical centre
+	x, width   float64      // x is the left edge
+	neighbours [2][]*vertex // left and right neighbours, one entry per edge
 }
 
 // New lays out a graph. Where edges form a cycle, the last one of them points to the left.
 func New(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeWidth, NodeHeight, 120) }
 
-// Wide is like New, with more room for labels between the layers.
+// Wide is like New but leaves wider gaps between the layers for labels.
 func Wide(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeWidth, NodeHeight, 210) }
 
 // Down lays out a graph from top to bottom. The caller swaps x and y, and width and height.
@@ -92,7 +92,7 @@ func lay(nodes int, edges []Edge, nodeWidth, nodeHeight, layerGap float64) Layou
 	return l
 }
 
-// acyclic returns the edges, with those reversed that would close a cycle of earlier ones.
+// acyclic returns a copy of edges, reversing each edge that would form a cycle with earlier ones.
 func acyclic(nodes int, edges []Edge) []Edge {
 	next, forward := make([][]int, nodes), slices.Clone(edges)
 	for i, e := range edges {
@@ -112,8 +112,8 @@ func acyclic(nodes int, edges []Edge) []Edge {
 	return forward
 }
 
-// assignLayers puts each node as far left as its sources allow, and then as near to its targets
-// as it can be, unless it has more sources than targets.
+// assignLayers puts each node as far left as its predecessors allow. It then moves nodes with more
+// outgoing than incoming edges as far right as their successors allow.
 func assignLayers(nodes int, edges []Edge) []int {
 	layers := make([]int, nodes)
 	for range nodes {
@@ -139,7 +139,8 @@ func assignLayers(nodes int, edges []Edge) []int {
 	return layers
 }
 
-// arrange sets the y of all vertices, from 0, and returns the height of the drawing.
+// arrange assigns each vertex its y coordinate, with the top at 0, and returns the drawing's
+// height.
 func arrange(layers [][]*vertex) float64 {
 	for sweep := range 2*sweeps + 2 {
 		order, sides := slices.All(layers), []int{0}
@@ -178,8 +179,8 @@ func arrange(layers [][]*vertex) float64 {
 	return bottom - top
 }
 
-// spread sorts a layer by y and moves its vertices apart, as little as possible in the sense of
-// least squares: those that overlap are pooled into a block around their mean.
+// spread sorts layer by y and separates its vertices, minimizing their squared displacement.
+// Overlapping vertices are pooled into a block around their mean.
 func spread(layer []*vertex) {
 	slices.SortStableFunc(layer, func(a, b *vertex) int { return cmp.Compare(a.y, b.y) })
 	type block struct{ sum, size float64 }
@@ -204,13 +205,14 @@ func spread(layer []*vertex) {
 	}
 }
 
-// route returns the points of the edges. Those at one side of a node are spread over it.
+// route returns the points along each edge. Edges that attach to the same side of a node are spaced
+// out along it.
 func route(chains [][]*vertex) [][]Point {
 	type side struct {
 		*vertex
 		right int
 	}
-	taken := make(map[[2]side]int) // by parallel edges
+	taken := make(map[[2]side]int) // ports already used by parallel edges
 	port := func(s side, other *vertex) Point {
 		all, above := s.neighbours[s.right], taken[[2]side{s, {vertex: other}}]
 		taken[[2]side{s, {vertex: other}}]++
