@@ -122,7 +122,8 @@ func (r *Result) requests(asked map[uint32]endpoints) ([]disk.File, error) {
 	var files []disk.File
 	unaddressed := 0
 	for _, to := range slices.SortedFunc(maps.Keys(requests), ledger.Endpoint.Compare) {
-		q, name := requests[to], r.Run.Bank+"-to-"+url.QueryEscape(to.Bank) // escaped, since non-member bank names are arbitrary
+		// Escape the bank name, since a non-member's name may contain any character.
+		q, name := requests[to], r.Run.Bank+"-to-"+url.QueryEscape(to.Bank)
 		if q.Unaddressed() {
 			unaddressed++
 			name = fmt.Sprintf("%s-unaddressed-%d", r.Run.Bank, unaddressed)
