@@ -13,23 +13,23 @@ import (
 	"riskprop/party/ledger"
 )
 
-// How many accounts the graph of a case draws. Further accounts are added up.
+// Limits on the accounts drawn in a case's graph. The remaining accounts are aggregated.
 const (
 	drawnAlerts   = 20
-	drawnContacts = 24 // and fewer in a case with many alerts
-	drawnLargest  = 8  // payers and payees that take turns with the other groups
-	usualContacts = 12 // beyond these, it draws only those that the case is about
+	drawnContacts = 24 // maximum counterparties; reduced in a case with many alerts
+	drawnLargest  = 8  // number of top payers and payees that get priority
+	usualContacts = 12 // minor counterparties fill the graph only up to this count
 )
 
-// Shares of a case's turnover that need no box.
+// Fractions of a case's turnover below which counterparties need not be drawn.
 const (
-	minorRest    = 0.1 // all remaining payers, or payees
+	minorRest    = 0.1 // for all remaining payers combined, and likewise payees
 	minorContact = 0.02
 )
 
-// chooseBoxes returns those of all counterparties that get a box in the graph. The groups that the
-// case is about take turns, so that none crowds out another. Room that is left goes by amount. The
-// largest of the counterparties in the headline always gets a box.
+// chooseBoxes selects the counterparties to draw in the case's graph. It picks round-robin from the
+// important groups, so that none crowds out another, then fills any free space by amount. The
+// largest counterparty in inHeadline is always included.
 func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 	byEndpoint := make(map[ledger.Endpoint]*Contact, len(all))
 	for i := range all {
@@ -82,7 +82,8 @@ func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 	return list
 }
 
-// largestParties returns the largest payers or payees, until the sum of the rest is negligible.
+// largestParties returns parties in descending order of amount, stopping once the rest total less
+// than negligible.
 func largestParties(parties []cases.Party, negligible float64) (list []ledger.Endpoint) {
 	slices.SortStableFunc(parties, func(a, b cases.Party) int { return cmp.Compare(b.Flow.Amount, a.Flow.Amount) })
 	rest := 0.0
@@ -99,8 +100,8 @@ func largestParties(parties []cases.Party, negligible float64) (list []ledger.En
 	return list
 }
 
-// interleave extends a list up to a length with the first account of each group, then the second of
-// each, and so on. It skips duplicates.
+// interleave appends the first account of each group to list, then the second, and so on, until
+// list has length elements. It skips duplicates.
 func interleave(list []ledger.Endpoint, length int, groups ...[]ledger.Endpoint) []ledger.Endpoint {
 	for i := range length {
 		for _, group := range groups {
@@ -112,7 +113,7 @@ func interleave(list []ledger.Endpoint, length int, groups ...[]ledger.Endpoint)
 	return list
 }
 
-// graph labels the accounts in the graph of a case. Package htmlreport draws it.
+// graph builds the labelled nodes of a case's graph and draws it with package htmlreport.
 func (r *Result) graph(c caseView) htmlreport.Graph {
 	var alerts []*htmlreport.Node
 	nodes := make(map[ledger.Endpoint]*htmlreport.Node)
@@ -161,7 +162,7 @@ func (r *Result) inBackground(c *Case, p Contact) bool {
 	return p.routine() || r.book().widelyUsedEndpoint(p.Endpoint)
 }
 
-// standing is the second line in the node of an own account.
+// rankAndStatus returns the second line of the account's graph label.
 func (e Entry) standing() string {
 	rank := fmt.Sprint("rank ", e.Rank)
 	if e.Withheld {

@@ -15,36 +15,43 @@ import (
 
 // Case is a group of alerts to be investigated together; see [cases.Find].
 type Case struct {
-	Number         int            // from 1, within this result
-	Reference      string         // such as KXQTM-RBDFH; it lasts as long as the case has the same alerts
-	Alerts         []Entry        // the open ones first, then by rank
-	Counterparties []Contact      // payers and payees that matter, then links and accounts to ask about
-	Money          cases.Case     // its field Alerts does not refer to the one above
+	Number    int     // position in this result, starting at 1
+	Reference string  // identifier such as KXQTM-RBDFH; stable while the alerts are unchanged
+	Alerts    []Entry // sorted with open alerts first, then by rank
+	// Counterparties lists the main payers and payees, then any others that are alerts, reported or
+	// worth an inquiry.
+	Counterparties []Contact
+	Money          cases.Case     // payment flows; Money.Alerts does not index Alerts above
 	Fact           string         // the reason for the first alert, such as "withdrew 9,000 in cash"
-	Reason         string         // why the alerts are together, and what has raised the score of the first
-	Ask            []Inquiry      // by bank
-	Statuses       map[Status]int // of the alerts
+	Reason         string         // why the alerts are grouped, and what raised the first alert's score
+	Ask            []Inquiry      // suggested inquiries, one per bank
+	Statuses       map[Status]int // number of alerts with each status
 
 	bank  string
-	again int       // alerts that were cleared earlier
-	ids   []string  // of the alerts
-	boxes []Contact // see [Case.chooseBoxes]
+	again int       // number of alerts reopened after an earlier clearance
+	ids   []string  // account ids of the alerts
+	boxes []Contact // counterparties drawn in the graph; see [Case.chooseBoxes]
 }
 
-// Contact is a counterparty of a case. Payer or Payee is zero if it has only the other role.
+// Contact is a counterparty of a case. Payer is zero if it only receives money from the case, and
+// Payee is zero if it only pays.
 type Contact struct {
 	ledger.Endpoint
 	Payer, Payee cases.Party
 	Own          *Entry // nil for an account at another bank, or without a score
-	Unconfirmed  bool   // its bank does not list some of the payments
-	Ask          bool   // the case is open, and it is a main payer or payee, or on the bank's list
-	AskRank      int    // its place on that list, from 1, if the case has a major part in that
+	Unconfirmed  bool   // whether its bank's data omits some of the payments
+	// Ask reports whether to ask the contact's bank about it: the case is open, and the contact is
+	// a main payer or payee or has an AskRank.
+	Ask bool
+	// AskRank is the contact's 1-based position in the bank-wide list of accounts to ask about. It
+	// is 0 unless the contact has substantial payments with this case.
+	AskRank int
 }
 
 // Common reports whether the contact is an employer, a shop or the like; see [cases.Party].
 func (c Contact) Common() bool { return c.inEachRole(c.Payer.Common, c.Payee.Common) }
 
-// routine reports whether the contact has like sums with other customers.
+// routine reports whether the contact trades similar amounts with other customers.
 func (c Contact) routine() bool { return c.inEachRole(c.Payer.Routine, c.Payee.Routine) }
 
 func (c Contact) reported() bool { return c.Own != nil && c.Own.Status == StatusReported }
@@ -54,31 +61,31 @@ func (c Contact) inEachRole(asPayer, asPayee bool) bool {
 	return (asPayer || c.Payer.Alerts == 0) && (asPayee || c.Payee.Alerts == 0)
 }
 
-// Joins reports whether the contact is one for which alerts are in the same case.
+// Joins reports whether the contact links several alerts into one case.
 func (c Contact) Joins() bool { return c.Payer.Joins || c.Payee.Joins }
 
-// Flow returns the payments of both directions.
+// Flow returns the contact's total payments to and from the case's alerts.
 func (c Contact) Flow() cases.Flow {
 	sum := c.Payer.Flow
 	sum.Add(c.Payee.Flow)
 	return sum
 }
 
-// Inquiry names the accounts of a case that another bank can say more about.
+// Inquiry lists the counterparties of a case to ask another bank about.
 type Inquiry struct {
 	Bank     string   `json:"bank"`
-	Member   bool     `json:"member"` // it took part in the run
+	Member   bool     `json:"member"` // whether Bank took part in the run
 	Accounts []string `json:"accounts"`
 }
 
-// Open returns the number of alerts without an outcome, or open again; see [Entry.ClearedEarlier].
+// Open returns the number of undecided or reopened alerts; see [Entry.ClearedEarlier].
 func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] + c.again }
 
-// Cases returns the cases: those with an open alert first, by its rank. The first call computes
-// them, so set Labels, Limits and Folder, and call [Result.Follow], before it.
+// Cases returns all cases, open ones first, ordered by the rank of their first alert. The result is
+// cached, so set Labels, Limits and Folder and call [Result.Follow] beforehand.
 func (r *Result) Cases() []Case { return r.work().cases }
 
-// OpenCases returns those of [Result.Cases] that have an open alert.
+// OpenCases returns the cases that have an open alert.
 func (r *Result) OpenCases() []Case {
 	all := r.Cases()
 	if decided := slices.IndexFunc(all, func(c Case) bool { return c.Open() == 0 }); decided >= 0 {
@@ -96,7 +103,7 @@ func (r *Result) Statuses() map[Status]int {
 	return counts
 }
 
-// Summary counts the cases and alerts in a sentence. It names no account.
+// Summary returns a line with the case and alert counts. It contains no account ids.
 func (r *Result) Summary() string {
 	open, s := len(r.OpenCases()), r.Statuses()
 	text := fmt.Sprintf("%s has %s. Alerts: %d new, %d repeated, %d reported, %d cleared.", human.Printable(r.Run.Bank),
@@ -107,7 +114,7 @@ func (r *Result) Summary() string {
 	return text
 }
 
-// Warnings name the lines of the data that the cases show only in part.
+// Warnings describes problems in the input files that leave the cases incomplete.
 func (r *Result) Warnings() []string {
 	r.factCache.prepareFacts()
 	if _, err := r.factCache.causes(); err != nil {
@@ -116,13 +123,13 @@ func (r *Result) Warnings() []string {
 	return r.ledger.Payments.Warnings
 }
 
-// casework is what the report and the exports show of a result.
+// casework holds the alerts and cases shown in the report and exports.
 type casework struct {
 	selection
 	cases   []Case
 	leads   []*lead
-	entries map[string]Entry    // the alerts, by id
-	grounds map[string]*grounds // likewise
+	entries map[string]Entry    // alerts by account id
+	grounds map[string]*grounds // explanations of the alerts, by account id
 }
 
 func newCasework(r *Result) *casework {
@@ -168,9 +175,9 @@ func (w *casework) entry(r *Result, a Account) Entry {
 	return r.entry(a)
 }
 
-// describe fills in the counterparties of the cases, and what follows from them.
+// describe fills in each case's counterparties, reasons, inquiries and graph boxes.
 func (w *casework) describe(r *Result) {
-	places := make(map[ledger.Endpoint]int) // of the leads, from 1
+	places := make(map[ledger.Endpoint]int) // 1-based positions in w.leads
 	for i, l := range w.leads {
 		places[l.Endpoint] = i + 1
 	}
@@ -216,7 +223,7 @@ func (w *casework) describe(r *Result) {
 	}
 }
 
-// own returns the entry of an account of the bank, and nil for any other.
+// own returns the entry for e, or nil if e is not one of this bank's accounts.
 func (w *casework) own(r *Result, e ledger.Endpoint) *Entry {
 	if e.Bank != r.Run.Bank {
 		return nil
@@ -228,7 +235,8 @@ func (w *casework) own(r *Result, e ledger.Endpoint) *Entry {
 	return new(w.entry(r, *r.book().accounts[at]))
 }
 
-// contacts merges the payers and payees of a case. The first ones matter in one of their roles.
+// contacts merges c's payers and payees into one list. The first numMain are main payers or payees;
+// the rest are minor.
 func contacts(c *cases.Case) (list []Contact, matter int) {
 	most := len(c.Payers) + len(c.Payees) + len(c.MinorPayers) + len(c.MinorPayees)
 	list = make([]Contact, 0, most)
@@ -252,7 +260,7 @@ func contacts(c *cases.Case) (list []Contact, matter int) {
 	return list, matter
 }
 
-// inquiries returns the counterparties to ask about, by bank.
+// inquiries groups the contacts marked Ask by bank.
 func (r *Result) inquiries(contacts []Contact) []Inquiry {
 	byBank := make(map[string][]string)
 	byRank := func(a, b Contact) int { return cmp.Or(a.AskRank, math.MaxInt) - cmp.Or(b.AskRank, math.MaxInt) }

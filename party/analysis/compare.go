@@ -15,22 +15,23 @@ import (
 	"riskprop/schema"
 )
 
-// Comparison says how two runs of a bank differ, and what that has done to the ranking.
+// Comparison describes how two runs of a bank differ in parameters, data and ranking.
 type Comparison struct {
 	Parameters []Difference `json:"parameters"`
 	Data       []Difference `json:"data"`
-	// Recounted is set if the data differ but the files may not: other payments count under other
-	// banks or rules.
+	// Recounted reports that the data differ but the input files may be identical, because
+	// different banks or rules select different payments.
 	Recounted bool `json:"recounted"`
-	Noisy     bool `json:"noisy,omitempty"`   // a run has noise, which moves ranks by itself
-	Limited   bool `json:"limited,omitempty"` // a run has alert_share, so most of its ranks are by the scores alone
+	Noisy     bool `json:"noisy,omitempty"`   // either run uses noise, which can itself change ranks
+	Limited   bool `json:"limited,omitempty"` // either run uses alert_share, so most of its ranks are local
 
-	Accounts int `json:"accounts"` // with a score in both runs
-	// Correlation is Spearman's, from -1 to 1; nil if no two of these accounts differ in a run.
+	Accounts int `json:"accounts"` // number of accounts scored in both runs
+	// Correlation is Spearman's rank correlation, from -1 to 1, or nil if all common accounts tie
+	// in either run.
 	Correlation *float64 `json:"rank_correlation"`
-	Top         int      `json:"top"`     // ranks that make the head of a ranking
-	Left        []Move   `json:"left"`    // accounts that are there only in the first run, by rank
-	Entered     []Move   `json:"entered"` // the same for the second run
+	Top         int      `json:"top"`     // number of top ranks compared for Left and Entered
+	Left        []Move   `json:"left"`    // accounts in the top ranks of the first run only, by rank
+	Entered     []Move   `json:"entered"` // accounts in the top ranks of the second run only, by rank
 }
 
 // Difference is a value that differs between two runs.
@@ -40,13 +41,14 @@ type Difference struct {
 	Second string `json:"second"`
 }
 
-// Move is an account with its rank in each of two runs; 0 where it has none.
+// Move holds an account's ranks in two runs. Rank 0 means unranked.
 type Move struct {
 	ID    string `json:"id"`
 	Ranks [2]int `json:"ranks"`
 }
 
-// Compare compares two runs of a bank: each a scores.csv with run.json beside it, or their folder.
+// Compare compares two runs of a bank. Each argument is a run's folder, or a scores.csv with
+// run.json beside it.
 func Compare(run1, run2 string) (*Comparison, error) {
 	var runs [2]Run
 	var scores [2][]ledger.Score
@@ -73,10 +75,10 @@ func Compare(run1, run2 string) (*Comparison, error) {
 	return c, nil
 }
 
-// alignIDs gives an IBAN in the second run the spelling that it has in the first. It refuses ids
-// that a spreadsheet has changed, which would count as different accounts.
+// alignIDs rewrites the second run's IBANs to match their spelling in the first. It rejects ids
+// mangled by a spreadsheet, which would be mistaken for different accounts.
 func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
-	var next [2]int // the ids come in ascending order
+	var next [2]int // cursor for each run; ids are looked up in ascending order
 	missing := func(run int, id string) bool {
 		for next[run] < len(scores[run]) && scores[run][next[run]].ID < id {
 			next[run]++
@@ -109,7 +111,7 @@ func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
 	return nil
 }
 
-// settings returns the parameters on which the scores depend, and which of them are opened.
+// settings returns the parameters that determine the scores and which scores are released.
 func (r Run) settings() map[string]string {
 	settings := map[string]string{
 		"delta":               r.deltas(),
@@ -133,7 +135,7 @@ func (r Run) settings() map[string]string {
 	return settings
 }
 
-// counting is what decides which payments count.
+// inclusionKey encodes the banks and rules that determine which payments are included.
 func (r Run) counting() string { return fmt.Sprint(r.Banks, ledger.Rules(r.Rules).WithHubLimit(0)) }
 
 // contents describes the data of a run.
@@ -146,7 +148,7 @@ func (r Run) contents() map[string]string {
 	}
 }
 
-// differences returns the values that differ, by name.
+// differences returns the entries that differ between a and b, sorted by name.
 func differences(a, b map[string]string) []Difference {
 	list := []Difference{}
 	for _, name := range slices.Sorted(maps.Keys(a)) {
@@ -157,7 +159,8 @@ func differences(a, b map[string]string) []Difference {
 	return list
 }
 
-// compareRanks says how similar two rankings are, and who has entered and left the head.
+// compareRanks computes the correlation of two rankings and the accounts that entered or left the
+// top.
 func compareRanks(runs [2]Run, scores [2][]ledger.Score) *Comparison {
 	all := moves(runs, scores)
 	both := slices.DeleteFunc(slices.Clone(all), func(m Move) bool { return m.Ranks[0] == 0 || m.Ranks[1] == 0 })
@@ -174,7 +177,7 @@ func compareRanks(runs [2]Run, scores [2][]ledger.Score) *Comparison {
 		Left: onlyIn(0), Entered: onlyIn(1)}
 }
 
-// moves returns the accounts of two runs that have a rank in one of them, sorted by id.
+// moves returns the accounts ranked in either run, sorted by id.
 func moves(runs [2]Run, scores [2][]ledger.Score) []Move {
 	byID := make(map[string]Move)
 	for run, list := range scores {
@@ -183,7 +186,9 @@ func moves(runs [2]Run, scores [2][]ledger.Score) []Move {
 			if m := byID[s.ID]; !s.Withheld {
 				m.ID = s.ID
 				m.Ranks[run], _ = ranking.of(s.Final)
-				if coarse(s.Final) == coarse(runs[run].floor()) { // the rank that these share can be in the head
+				// Rank risk-free accounts last, since their tied rank could otherwise be near the
+				// top.
+				if coarse(s.Final) == coarse(runs[run].floor()) {
 					m.Ranks[run] = len(ranking)
 				}
 				byID[s.ID] = m
@@ -202,7 +207,7 @@ func correlation(list []Move) *float64 {
 			given = append(given, float64(m.Ranks[run]))
 		}
 		sorted := slices.Sorted(slices.Values(given))
-		for _, rank := range given { // equal ranks share the mean of their places
+		for _, rank := range given { // tied accounts get the mean of their positions
 			from, _ := slices.BinarySearch(sorted, rank)
 			to, _ := slices.BinarySearch(sorted, rank+1)
 			ranks[run] = append(ranks[run], float64(from+to-1)/2)
@@ -215,5 +220,5 @@ func correlation(list []Move) *float64 {
 	return &rho
 }
 
-// compareID serves to search scores that are sorted by id.
+// compareID is the comparison function for binary searches of scores by id.
 func compareID(s ledger.Score, id string) int { return strings.Compare(s.ID, id) }

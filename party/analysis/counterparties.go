@@ -13,24 +13,25 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Counterparty is an account in the neighbourhood of another: it has paid that, or was paid by it.
+// Counterparty is a payer or payee of the account being explained.
 type Counterparty struct {
-	Kind        string  `json:"kind"` // "account", or "others" for a sum
-	Name        string  `json:"name"` // the id of an account, or words for a sum
+	Kind        string  `json:"kind"` // "account", or "others" for an aggregate
+	Name        string  `json:"name"` // account id, or a label for an aggregate
 	Bank        string  `json:"bank"`
-	Received    float64 `json:"received"`              // from it
-	Paid        float64 `json:"paid"`                  // to it
-	Weight      float64 `json:"weight"`                // the sum of the roots of both amounts
-	Share       float64 `json:"share"`                 // of all weights, from 0 to 1
-	Unconfirmed bool    `json:"unconfirmed,omitempty"` // its bank does not list the payments of a direction
+	Received    float64 `json:"received"`              // amount received from the counterparty
+	Paid        float64 `json:"paid"`                  // amount paid to the counterparty
+	Weight      float64 `json:"weight"`                // √Received + √Paid, summed for an aggregate
+	Share       float64 `json:"share"`                 // fraction of the total weight, from 0 to 1
+	Unconfirmed bool    `json:"unconfirmed,omitempty"` // its bank omits the payments in at least one direction
 
-	// Contribution is what an own account adds to g, from the scores that never leave the bank. What
-	// it passes on from other banks is not known. It is nil for an account at another bank.
+	// Contribution is how much the counterparty adds to the neighbourhood risk g through scores
+	// that never leave this bank. Any risk it relays from other banks is unknown. It is nil for an
+	// account at another bank.
 	Contribution *float64 `json:"contribution,omitempty"`
 }
 
-// Counterparties returns the neighbourhood of an account, the largest weight first. Where there
-// are several more than most, these are added up in one. It is nil for the method flow.
+// Counterparties returns the payers and payees of account id, largest weight first. Entries after
+// the first limit are merged into one if there are several. It returns nil for the flow method.
 func (r *Result) Counterparties(id string, most int) []Counterparty {
 	self, known := r.ledger.Index(id)
 	if !known || !r.ledger.Rules.Neighbourhood {
@@ -52,7 +53,8 @@ func (r *Result) Counterparties(id string, most int) []Counterparty {
 	return append(list[:shown:shown], others(list[shown:]))
 }
 
-// counterparties returns those of an account with their amounts and weights, the largest first.
+// counterparties returns account's payers and payees with their amounts and weights, largest weight
+// first.
 func (r *Result) counterparties(account int) []Counterparty {
 	all := make(map[ledger.Endpoint]Counterparty)
 	for t := range r.network.ties(account) {
@@ -73,7 +75,7 @@ func (r *Result) counterparties(account int) []Counterparty {
 	})
 }
 
-// others adds up counterparties.
+// sumCounterparties merges list into a single "others" entry.
 func others(list []Counterparty) Counterparty {
 	sum := Counterparty{Kind: "others", Name: fmt.Sprintf("%d more", len(list)), Bank: "various"}
 	for _, c := range list {
@@ -88,12 +90,12 @@ func others(list []Counterparty) Counterparty {
 	return sum
 }
 
-// priority returns that of an account with four significant digits, and without an exponent.
+// formatPriority formats a's priority with four significant digits and no exponent.
 func priority(a Account) string {
 	return number(a.Priority(), max(0, 3-int(math.Floor(math.Log10(a.Priority())))))
 }
 
-// contribution returns the cell of what a counterparty adds to g.
+// formatContribution formats c.Contribution for a table cell.
 func contribution(c Counterparty) string {
 	if c.Contribution == nil {
 		return human.Unknown
@@ -101,7 +103,8 @@ func contribution(c Counterparty) string {
 	return number(*c.Contribution, 4)
 }
 
-// explainNeighbourhood says who is around an account, and how much of g the bank can explain.
+// explainNeighbourhood lists a's counterparties and states how much of its neighbourhood risk g
+// arises within this bank.
 func (x explainer) explainNeighbourhood(a Account) string {
 	list := x.Counterparties(a.ID, 10)
 	if len(list) == 0 {

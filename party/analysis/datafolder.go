@@ -10,8 +10,8 @@ import (
 	"riskprop/party/internal/store"
 )
 
-// DataFolder returns the folder of the data that a stored run has used, for [Read]. It takes the
-// run's folder or its scores.csv.
+// DataFolder returns a stored run's input folder, for use with [Read]. The argument is the run's
+// folder or its scores.csv.
 func DataFolder(scores string) (string, error) {
 	dir := Folder(scores)
 	run, err := readRun(dir)

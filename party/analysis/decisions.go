@@ -9,12 +9,12 @@ import (
 	"riskprop/party/ledger"
 )
 
-// recording tells the page how to record a decision in the bank's labels.
+// recording holds the report's instructions for recording a decision in the labels file.
 type recording struct {
 	File    string
-	Monthly bool   // File is the bank's one file for all months, and lacks its folder
-	Month   string // of the payments, if it is known
-	Command string // rebuilds the report
+	Monthly bool   // whether File is the base name of a labels file shared by all months
+	Month   string // month of the payments, if known
+	Command string // command that rebuilds the report
 	ledger.JournalLayout
 
 	result *Result
@@ -22,15 +22,16 @@ type recording struct {
 
 func newRecording(r *Result) recording {
 	source := config.LabelsOf(r.dataFolder())
-	if source.Monthly { // a service may know the folder by another path than its users do
+	if source.Monthly { // a service and its users may see the folder under different paths
 		source.Path = filepath.Base(source.Path)
 	}
 	return recording{File: source.Path, Monthly: source.Monthly, Month: r.month(), Command: r.reportCommand(),
 		JournalLayout: r.Labels.Layout, result: r}
 }
 
-// Choices returns the line for each outcome that an alert can get, or nil if it needs none. The
-// lines are percent-encoded, since the page would replace an unprintable character in an id.
+// Choices maps each possible outcome of e to a line for the labels file, or returns nil if no
+// decision is needed. The lines are percent-encoded because the HTML page would replace unprintable
+// characters in an id.
 func (rec recording) Choices(e Entry) map[string]string {
 	if !e.due() && rec.result.earlierReport(e) == "" {
 		return nil
@@ -43,8 +44,9 @@ func (rec recording) Choices(e Entry) map[string]string {
 	return lines
 }
 
-// date returns the day of an account's largest payment in the month, or else the month. An outcome
-// for an earlier month would leave the alert open, even if the data begin then.
+// date returns the date to record with an outcome: the day of the account's largest payment in
+// rec.Month, or else the month itself. Earlier payments are ignored because an outcome for an
+// earlier month would leave the alert open.
 func (rec recording) date(id string) string {
 	if !rec.HasDates() {
 		return ""

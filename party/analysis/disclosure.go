@@ -8,8 +8,8 @@ import (
 	"riskprop/schema"
 )
 
-// DisclosureWarnings say what other banks can learn about the bank's customers in a session.
-// They name no account. Labels may be nil.
+// DisclosureWarnings describes what other banks could learn about this bank's customers in a
+// session. The warnings contain no account ids. labels may be nil.
 func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.PropagateManifest) (list []string) {
 	marked := marksReported(l.Accounts, labels, 1) || (l.HasPrivate() && marksReported(l.Accounts, labels, -1))
 	if m.OpenShare == 0 && marked {
@@ -31,9 +31,10 @@ func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.Pro
 	return list
 }
 
-// marksReported reports whether the sent scores, times sign, tell who is reported. They do if at
-// least half of the accounts that reach the median score of the reported ones are reported. If no
-// account is labelled so, they do if some have exactly 1, and no more than as many come half way.
+// revealsReported reports whether the scores sent to other banks, multiplied by sign, identify
+// reported accounts. They do if reported accounts make up at least half of the accounts at or above
+// their median score. If none is labelled reported, they do if scores of exactly 1 make up at least
+// half of the scores of 0.5 or more.
 func marksReported(accounts []ledger.Account, labels map[string]string, sign float64) bool {
 	var marked []float64
 	for _, a := range accounts {

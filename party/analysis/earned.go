@@ -13,7 +13,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// earnedFile has [Result.Earned], beside each report.
+// earnedFile stores [Result.Earned] next to each report.
 const earnedFile = "earned.json"
 
 // The values of [EarnedMonth.State].
@@ -24,17 +24,18 @@ const (
 	stateLocal      = "no joint result"
 )
 
-// Earned has the outcomes of the alerts of the joint and of the local ranking. It names no account.
-// docs/evaluation.md has the rules.
+// Earned compares the joint and local rankings by the outcomes of their alerts. It contains no
+// account ids. See docs/evaluation.md for the rules.
 type Earned struct {
-	Months []EarnedMonth `json:"months"` // the oldest first, up to that of the result
-	Total  Tallies       `json:"total"`  // each account counts once
+	Months []EarnedMonth `json:"months"` // oldest first, ending with the result's month
+	Total  Tallies       `json:"total"`  // totals over all months, counting each account once
 
-	// Previous is the folder of the previous run, relative to this run's, unless it is a neighbour.
+	// Previous is the previous run's folder, relative to this run's. It is empty if both are in the
+	// same results folder.
 	Previous string `json:"previous,omitempty"`
 }
 
-// EarnedMonth is a month of [Earned]. It has Tallies only if its State is "recorded".
+// EarnedMonth is one month of [Earned]. Tallies is nil unless State is "recorded".
 type EarnedMonth struct {
 	Month   string `json:"month,omitempty"`
 	Session string `json:"session,omitempty"`
@@ -42,7 +43,7 @@ type EarnedMonth struct {
 	*Tallies
 }
 
-// Tallies divide alerts by the rankings that have listed them.
+// Tallies groups alert counts by which rankings selected the alert.
 type Tallies struct {
 	Both      Tally `json:"both"`
 	JointOnly Tally `json:"joint_only"`
@@ -59,15 +60,15 @@ type Tally struct {
 // Sum returns the number of alerts.
 func (t Tally) Sum() int { return t.Reported + t.Cleared + t.Pending }
 
-// storedRun is what Earned needs from the folder of a run.
+// storedRun holds the data that Earned needs from a run's folder.
 type storedRun struct {
 	frozen
 	run     store.Run
 	state   string
-	written bool // it is too late to freeze its alerts
+	written bool // results or frozen alerts already exist, so Freeze does nothing
 }
 
-// in returns what identifies the run in a folder.
+// storedIn returns a store.Run that identifies r in the folder dir.
 func (r Run) in(dir string) store.Run {
 	run := store.Run{Dir: dir, Session: r.Session, Parameters: r.Parameters}
 	run.Data.Digest = r.Data.Digest
@@ -86,11 +87,11 @@ func readStoredRun(run store.Run) storedRun {
 
 func (s storedRun) month() string { return cmp.Or(string(s.run.Month()), s.Month) }
 
-// ReadHistory reads the frozen alerts in the result's folder, which need not exist, and those of the
-// bank's earlier runs: its neighbours, and the chain that begins with the run of [Result.Follow].
-// A damaged run is no error; [Result.Earned] shows it.
+// ReadHistory loads the frozen alerts from the result's folder dir, which need not exist, and from
+// the bank's earlier runs. It finds these in sibling folders and by following links back from the
+// run given to [Result.Follow]. A damaged run is not an error; [Result.Earned] flags it.
 func (r *Result) ReadHistory(dir string) {
-	dir, _ = filepath.Abs(dir) // after an error, no run is found
+	dir, _ = filepath.Abs(dir) // fails only if the working directory is unknown
 	r.own.run.Dir = dir
 	if old := store.ReadRun(dir); old.Err != nil || old.Data.Digest == r.Run.Data.Digest {
 		r.own = readStoredRun(r.Run.in(dir))
@@ -107,7 +108,7 @@ func (r *Result) ReadHistory(dir string) {
 		parents = append(parents, store.ScoresOf(at))
 	}
 	for _, parent := range slices.Compact(parents) {
-		neighbours, _ := store.AllRuns(parent) // a first run has none
+		neighbours, _ := store.AllRuns(parent) // the folder may not exist before the first run
 		runs = append(runs, neighbours...)
 	}
 	r.history = nil
@@ -123,22 +124,22 @@ func (r *Result) ReadHistory(dir string) {
 	}
 }
 
-// linkedRun returns the folder that a run's report has as [Earned.Previous], or "".
+// linkedRun returns the folder recorded as [Earned.Previous] by the run in dir, or "".
 func linkedRun(dir string) string {
 	var e Earned
-	text, _ := disk.ReadText(filepath.Join(dir, earnedFile)) // without it, the chain ends
+	text, _ := disk.ReadText(filepath.Join(dir, earnedFile)) // an unreadable file ends the chain of runs
 	if json.Unmarshal(text, &e) != nil || e.Previous == "" {
 		return ""
 	}
 	return filepath.Join(dir, e.Previous)
 }
 
-// Earned counts today's outcomes among the frozen alerts of this run and of those that
-// [Result.ReadHistory] has found.
+// Earned tallies the current outcomes of the frozen alerts in this run and the runs loaded by
+// [Result.ReadHistory].
 func (r *Result) Earned() Earned {
 	var e Earned
 	if at := r.previous.folder(); at != "" && store.ScoresOf(at) != store.ScoresOf(r.own.run.Dir) {
-		e.Previous, _ = filepath.Rel(r.own.run.Dir, at) // without a path, the chain ends
+		e.Previous, _ = filepath.Rel(r.own.run.Dir, at) // on error, no link is recorded
 	}
 	total := make(verdicts)
 	for _, runs := range r.runsByMonth() {
@@ -160,7 +161,7 @@ func (r *Result) Earned() Earned {
 	return e
 }
 
-// runsByMonth groups the runs. The first of a month supersedes the others.
+// runsByMonth groups the runs by month. The first run in each group supersedes the others.
 func (r *Result) runsByMonth() (months [][]storedRun) {
 	runs := slices.Clone(r.history)
 	slices.SortStableFunc(runs, func(a, b storedRun) int {
@@ -179,24 +180,24 @@ func (r *Result) runsByMonth() (months [][]storedRun) {
 	return months
 }
 
-// verdict is what has become of an alert.
+// verdict is the outcome attributed to an alert.
 type verdict struct {
 	outcome  int
-	distance float64 // in months, from the alert to the date of the outcome
+	distance float64 // months between the alert and the outcome's date
 	by       rankings
 }
 
-// The outcomes of a verdict. Over several months, an account has its highest.
+// Values of verdict.outcome. When months are merged, the highest value wins.
 const (
 	outcomePending = iota
 	outcomeCleared
 	outcomeReported
 )
 
-type verdicts map[string]verdict // by account
+type verdicts map[string]verdict // keyed by normalized account id
 
-// verdicts returns those of a month. A superseded run adds the alerts that were decided, since the
-// repeat no longer lists them.
+// verdicts returns the verdicts for one month's runs. Superseded runs (runs[1:]) contribute their
+// decided alerts, which the repeat run no longer lists.
 func (r *Result) verdicts(runs ...storedRun) verdicts {
 	all := make(verdicts)
 	for i, s := range runs {
@@ -212,11 +213,11 @@ func (r *Result) verdicts(runs ...storedRun) verdicts {
 	return all
 }
 
-// caseMonths is the number of months after an alert's whose payments its investigation may cover.
+// caseMonths is how many months of later payments an alert's investigation may cover.
 const caseMonths = 2
 
-// nearestOutcome returns the outcome that is nearest to a month, so that a later case does not
-// change an earlier one. Of equally near ones, a dated report counts, or else the last.
+// nearestOutcome returns the outcome dated closest to month, so that a later case does not change
+// an earlier verdict. Ties go to a dated report, or else to the last outcome.
 func nearestOutcome(outcomes []ledger.Outcome, month string) verdict {
 	v := verdict{distance: math.Inf(1)}
 	for _, o := range outcomes {
@@ -242,8 +243,8 @@ func monthNumber(month string) int {
 	return 12*(t.Year()-1) + int(t.Month()-1)
 }
 
-// merge adds a later month. An outcome belongs to the first of the months that are nearest to it,
-// so an alert does not change its group by waiting for an investigator.
+// merge adds a later month's verdicts. An outcome is credited to the nearest month, or the earliest
+// on a tie, so a delayed investigation does not move an alert to another tally.
 func (all verdicts) merge(month verdicts) {
 	for id, v := range month {
 		old, listed := all[id]
@@ -268,14 +269,14 @@ func (all verdicts) tally() (t Tallies) {
 	return t
 }
 
-// earnedView is Earned on the page.
+// earnedView is the template data for the report's [Earned] section.
 type earnedView struct {
 	Earned
-	Current *Tallies // of this month, if it is recorded
-	Longest int      // of the bars
-	Chance  bool     // can explain the difference in hit rates, by a binomial test at about 5 %
+	Current *Tallies // this month's tallies; nil if not recorded
+	Longest int      // length of the chart's longest bar, in alerts
+	Chance  bool     // whether the difference in hit rates could be chance (binomial test at about 5 %)
 
-	Unlisted []string // this run's pending local-only alerts that are in no case
+	Unlisted []string // this run's undecided local-only alerts that belong to no case
 }
 
 func (r *Result) earnedView() earnedView {

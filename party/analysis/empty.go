@@ -7,9 +7,8 @@ import (
 	"riskprop/party/config"
 )
 
-// WhyEmpty explains a result in which no account has any risk, so that nobody takes it for a clean
-// one. It returns "" for any other result, including that of a bank whose only risk came from
-// other banks.
+// WhyEmpty explains why no account has any risk, so that the result is not mistaken for an
+// all-clear. It returns "" if there is any risk, even if it all came from other banks.
 func (r *Result) WhyEmpty() string {
 	switch {
 	case slices.ContainsFunc(r.Accounts, func(a Account) bool { return r.Run.hasRisk(a.working()) }):

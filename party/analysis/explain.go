@@ -11,8 +11,8 @@ import (
 	"riskprop/schema"
 )
 
-// Find returns the account with an id. An IBAN may be written with spaces or in lower case,
-// and any id as scores.csv escapes it.
+// Find returns the account with the given id. It also accepts IBANs with spaces or in lower case,
+// and ids escaped as in scores.csv.
 func (r *Result) Find(id string) (Account, bool) {
 	for _, id := range []string{id, ledger.NormalizeID(id), ledger.Unescape(id)} {
 		if at := slices.IndexFunc(r.Accounts, func(a Account) bool { return a.ID == id }); at >= 0 {
@@ -22,7 +22,7 @@ func (r *Result) Find(id string) (Account, bool) {
 	return Account{}, false
 }
 
-// Explain says in words what has raised a score, and what the score consists of.
+// Explain describes what raised a's score and breaks the score down by source.
 func (r *Result) Explain(a Account) string {
 	x := r.explainer()
 	text := x.rankLine(a) + "\n" + x.mainSource(a) + "\n"
@@ -50,7 +50,7 @@ func (x explainer) rankLine(a Account) string {
 	return text + fmt.Sprintf(", %.4f after. It %s.\n", a.Final, x.ranks(a))
 }
 
-// explainScore gives the formula and the parts of a score, unless it is withheld.
+// explainScore breaks a's score down by source. It returns "" for a withheld score.
 func (x explainer) explainScore(a Account) (text string) {
 	if a.Withheld {
 		return ""
@@ -80,7 +80,7 @@ func (x explainer) explainScore(a Account) (text string) {
 	return text + "\n" + t.String()
 }
 
-// remarks say what limits the meaning of an account's score, and what it may reveal.
+// remarks returns caveats about interpreting a's score and about what it may reveal.
 func (x explainer) remarks(a Account) (list []string) {
 	if date := x.alert(a).ClearedEarlier; date != "" {
 		list = append(list, "It was cleared earlier ("+date+"), and has no outcome for this month.")
@@ -146,8 +146,8 @@ func (x explainer) explainIncome(a Account) string {
 	return t.String()
 }
 
-// Payers returns the sources of an account's income in each period, the largest payer first. Where
-// there are several more than most, these are added up in one.
+// Payers returns the sources of an account's income in each period, largest payer first. Payers
+// after the first limit are merged into one entry if there are several.
 func (r *Result) Payers(id string, most int) [][]Payer {
 	byPeriod := make([][]Payer, r.Run.Periods)
 	account, known := r.ledger.Index(id)
@@ -166,7 +166,7 @@ func (r *Result) Payers(id string, most int) [][]Payer {
 	return byPeriod
 }
 
-// apportion returns parts of a sum with four decimals, rounded so that they add up to it.
+// apportion formats parts with four decimals, rounding them so that they add up to sum.
 func apportion(sum float64, parts ...float64) []string {
 	const unit = 1e-4
 	left := math.Round(sum / unit)
@@ -175,7 +175,7 @@ func apportion(sum float64, parts ...float64) []string {
 		units[i] = math.Floor(part/unit + exactness)
 		left -= units[i]
 	}
-	for ; left > 0; left-- { // to the part that was rounded most
+	for ; left > 0; left-- { // give each leftover unit to the largest remainder
 		most := 0
 		for i := range parts {
 			if parts[i]/unit-units[i] > parts[most]/unit-units[most] {

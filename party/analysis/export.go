@@ -13,7 +13,7 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// The values of the column role in cases.csv.
+// Values of the role column in cases.csv.
 const (
 	roleAlert = "alert"
 	rolePayer = "payer"
@@ -21,7 +21,7 @@ const (
 	roleBoth  = "both"
 )
 
-// isAlert reads a role in cases.csv.
+// isAlert reports whether a role from cases.csv is "alert". Unknown roles are an error.
 func isAlert(role string) (bool, error) {
 	if !slices.Contains([]string{roleAlert, rolePayer, rolePayee, roleBoth}, strings.ToLower(role)) {
 		return false, fmt.Errorf("invalid role %s (expected alert, payer, payee or both)", ledger.Quote(role))
@@ -49,11 +49,11 @@ type Member struct {
 	Rank         int     `json:"rank,omitempty"`
 	PreviousRank int     `json:"previous_rank,omitempty"`
 	Score        float64 `json:"risk_score,omitempty"`
-	In           float64 `json:"amount_in"`  // of a counterparty: from the alerts of the case
-	Out          float64 `json:"amount_out"` // of a counterparty: to them
+	In           float64 `json:"amount_in"`  // amount received; for a counterparty, only from the case's alerts
+	Out          float64 `json:"amount_out"` // amount paid; for a counterparty, only to the case's alerts
 	First        string  `json:"first,omitempty"`
 	Last         string  `json:"last,omitempty"`
-	Ask          bool    `json:"ask"` // its bank; see [Inquiry]
+	Ask          bool    `json:"ask"` // whether to ask the account's bank; see [Inquiry]
 	Reason       string  `json:"reason,omitempty"`
 	AskRank      int     `json:"ask_rank,omitempty"`
 
@@ -80,7 +80,7 @@ func (r *Result) Members(c *Case) []Member {
 	}
 	for _, a := range c.Alerts {
 		g := r.work().grounds[a.ID]
-		if g == nil { // the caller has made the case
+		if g == nil { // c was constructed by the caller
 			g = r.explainer().grounds(a.Account)
 		}
 		add(roleAlert, r.endpoint(a.ID), &a, a.In.Float(), a.Out.Float(), g.when, 0, strings.Join(g.reasons, " "))
@@ -92,7 +92,7 @@ func (r *Result) Members(c *Case) []Member {
 	return list
 }
 
-// Note says what is special about a counterparty, or is empty.
+// Note describes anything notable about the counterparty, or returns "".
 func (c Contact) Note() string {
 	var notes []string
 	if c.Joins() {

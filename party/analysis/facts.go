@@ -17,16 +17,16 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// factKind is a kind of sentence about one of the [figures].
+// factKind is a sentence template for one of an account's [figures].
 type factKind struct {
 	behaviour string
-	topic     string // of which an account gets at most one fact
+	topic     string // at most one fact per topic is stated for an account
 	unit      string // a noun, "%", or empty for an amount
-	text      string // FIGURE and INCOME are filled in
+	text      string // template with the placeholders FIGURE and INCOME
 }
 
-// factKinds has what an investigator can write into a filing, the most telling kind first. A figure
-// counts only if it is high: a model may weigh few or small payments, but they prove nothing.
+// factKinds lists the facts that an investigator can cite in a filing, most informative first. Only
+// high figures are stated: a model may react to few or small payments, but they prove nothing.
 var factKinds = []factKind{
 	{behaviour.Quick, "passage", "%", "passed on FIGURE of INCOME within two days"},
 	{behaviour.Passed, "passage", "%", "passed on FIGURE of INCOME within seven days"},
@@ -48,28 +48,28 @@ var factKinds = []factKind{
 	{behaviour.Mutual, "both ways", "account", "both paid and was paid by FIGURE"},
 }
 
-// plainAmount reports whether the kind says only how much came in or went out.
+// isPlainAmount reports whether k merely states an amount received or paid.
 func (k factKind) plainAmount() bool { return k.topic == "in" || k.topic == "out" }
 
 // fact is a statement about an account's payments.
 type fact struct {
 	factKind
-	claim    string // for a heading: it has no subject
-	lead     string // precedes the claim in a heading, if that does not speak for itself
+	claim    string // phrase without a subject, used in headings
+	lead     string // optional heading prefix that gives the claim context
 	sentence string
-	rows     []ledger.Payment // those that the sentence cites
-	others   endpoints        // the counterparties, if the fact sums the payments with them
-	reported bool             // they are reported customers
-	strong   bool             // it has much of the account's money, or is a count far above the typical one
-	weighed  bool             // the model has raised the score for it
+	rows     []ledger.Payment // payments cited in the sentence
+	others   endpoints        // counterparties whose payments the fact totals, if any
+	reported bool             // whether those counterparties are reported customers
+	strong   bool             // the fact involves much of the account's money, or an unusually high count
+	weighed  bool             // whether this behaviour raised the model's score
 }
 
 const (
-	differs = 1.25 // the least factor between two shares or sums that are not alike
-	rare    = 0.1  // the largest share of accounts that go as far as an unusual fact
+	differs = 1.25 // minimum ratio at which two shares or sums are considered different
+	rare    = 0.1  // a figure is unusual if at most this fraction of accounts reach it
 )
 
-// bars returns the figure from which a fact is stated, and that from which it is strong.
+// thresholds returns the minimum values for a fact to be stated and to be considered strong.
 func (k factKind) bars(typical, income, turnover float64) (least, strong float64) {
 	switch k.unit {
 	case "%":
@@ -82,17 +82,19 @@ func (k factKind) bars(typical, income, turnover float64) (least, strong float64
 	return max(2*typical, 3), max(3*typical, 5)
 }
 
-// behaviourFacts returns the high figures of an account that the model has weighed or that are
-// rare, in the order of [factKinds], but with the larger of fan-in and fan-out first.
+// behaviourFacts returns facts about a's high figures that are rare or raised the model's score.
+// They follow the order of [factKinds], except that the stronger of fan-in and fan-out comes first.
 func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 	figures := x.book().figures(account, make(figures))
-	causes, _ := x.causes() // Warnings has the error
+	causes, _ := x.causes() // Result.Warnings reports the error
 	isRare := func(name string) bool {
 		all := x.distributions()[name]
 		below, _ := slices.BinarySearch(all, figures[name].value)
 		return float64(len(all)-below) <= rare*float64(len(all))
 	}
-	var stated, fanIn float64 // the largest sum in a fact so far; the payers, in multiples of a strong count
+	// stated is the largest amount mentioned so far; fanIn is the payer count divided by its
+	// threshold for a strong fact.
+	var stated, fanIn float64
 	for _, k := range factKinds {
 		f, all := figures[k.behaviour], x.distributions()[k.behaviour]
 		if all == nil || f.value == 0 {
@@ -101,7 +103,7 @@ func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 		typical := all[(len(all)-1)/2]
 		least, strong := k.bars(typical, a.In.Float(), a.Turnover())
 		weighed := slices.Contains(causes[a.ID], cause{strings.TrimSuffix(k.behaviour, "_period"), behaviour.High})
-		wages := k.unit == "%" && x.book().widelyUsed(f.rows[0].From) // spending them is ordinary
+		wages := k.unit == "%" && x.book().widelyUsed(f.rows[0].From) // spending wages quickly is normal
 		isStrong := f.value >= strong && !wages
 		unusual := isRare(k.behaviour) || (k.unit == "%" && isStrong && isRare(behaviour.In+behaviour.Sum))
 		knownTotal := k.plainAmount() && f.rows == nil && f.value <= differs*stated
@@ -133,7 +135,7 @@ func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 	return list
 }
 
-// cite returns the end of a fact's sentence, with the counterparties and times of its rows.
+// cite returns the end of a fact's sentence, giving the counterparties and times of rows.
 func (x explainer) cite(k factKind, account uint32, rows []ledger.Payment) string {
 	switch {
 	case k.unit == "%":
@@ -142,7 +144,7 @@ func (x explainer) cite(k factKind, account uint32, rows []ledger.Payment) strin
 			prose.Roughly(rows[1].Amount), x.leg(account, rows[1]))
 	case k.plainAmount() && rows != nil:
 		return ", " + x.leg(account, rows[0])
-	case len(rows) > 2 && !slices.ContainsFunc(rows, x.book().maybeSum): // cash, perhaps structured
+	case len(rows) > 2 && !slices.ContainsFunc(rows, x.book().maybeSum): // cash, possibly split to avoid detection
 		least, most := slices.MinFunc(rows, byAmount), slices.MaxFunc(rows, byAmount)
 		sizes := strings.Join(slices.Compact([]string{prose.Roughly(least.Amount), prose.Roughly(most.Amount)}), " to ")
 		return x.book().during(rows...) + ", in " + prose.Count(len(rows), "payment") + " of " + sizes
@@ -150,7 +152,7 @@ func (x explainer) cite(k factKind, account uint32, rows []ledger.Payment) strin
 	return x.book().during(rows...)
 }
 
-// leg says where a row of an account came from or went, and when.
+// leg describes where a payment came from or went to, and when.
 func (x explainer) leg(account uint32, row ledger.Payment) string {
 	f, when := x.book().flow(row), x.book().during(row)
 	switch {
@@ -164,7 +166,7 @@ func (x explainer) leg(account uint32, row ledger.Payment) string {
 	return "to " + x.name(f.To) + when
 }
 
-// name returns the id of an account, with its bank if that is another.
+// name formats e's id, adding the bank for an account held elsewhere.
 func (x explainer) name(e ledger.Endpoint) string {
 	switch {
 	case e.ID == "":
@@ -175,7 +177,7 @@ func (x explainer) name(e ledger.Endpoint) string {
 	return human.Printable(e.ID) + " at " + human.Printable(e.Bank)
 }
 
-// format returns a figure with and without its noun.
+// format formats x with (long) and without (short) its unit noun.
 func (k factKind) format(x float64) (long, short string) {
 	switch k.unit {
 	case "":
@@ -186,18 +188,18 @@ func (k factKind) format(x float64) (long, short string) {
 	return prose.Count(int(x), k.unit), prose.Roughly(x)
 }
 
-// cause is a behaviour at a level, for which a model has raised a score.
+// cause is a behaviour and its level, such as high, that raised a model's score.
 type cause struct{ behaviour, level string }
 
-// readCauses returns the causes of the initial scores by id, the strongest first, as far as
-// reasons.csv has them. Lines about another score than the run's are passed over.
+// readCauses reads the causes of the initial scores from reasons.csv, keyed by account id,
+// strongest first. It skips rows whose score differs from the run's.
 func (r *Result) readCauses() (map[string][]cause, error) {
 	if r.Folder == "" {
 		return nil, nil
 	}
 	path, causes := filepath.Join(r.Folder, config.ReasonsFile), make(map[string][]cause)
 	at, found := 0, false
-	shared := make(map[cause]cause) // a cell would keep its whole row in memory
+	shared := make(map[cause]cause) // intern causes, since each cell keeps its whole row in memory
 	err := eachRow(path, []string{"id", "score", "behaviour", "level"}, 4, func(cells []string) error {
 		score, err := tabular.ParseScore(cells[1])
 		if err != nil {

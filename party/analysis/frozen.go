@@ -14,23 +14,23 @@ import (
 	"riskprop/party/parallel"
 )
 
-// FrozenFile has the alerts of a run as they were when its results were first written.
+// FrozenFile stores a snapshot of a run's alerts, taken when its results were first written.
 const FrozenFile = "alerts.json"
 
-// frozen is the content of a [FrozenFile]. That of a local report lists no alerts.
+// frozen is the content of a [FrozenFile]. For a local report it lists no alerts.
 type frozen struct {
 	Version int      `json:"version"`
-	Data    string   `json:"data"` // the digest in run.json
+	Data    string   `json:"data"` // data digest from run.json
 	Month   string   `json:"month,omitempty"`
-	Joint   []string `json:"joint,omitempty"` // the open alerts, by rank
-	Local   []string `json:"local,omitempty"` // as many open accounts, by rank alone
+	Joint   []string `json:"joint,omitempty"` // open alerts, in joint rank order
+	Local   []string `json:"local,omitempty"` // top undecided accounts by local rank, at most len(Joint)
 
-	// Known has the outcomes that these accounts had before the run, and those of other accounts
-	// whose dates do not show that.
+	// Known records the outcomes that existed before the run, for the accounts in Joint and Local
+	// and for others whose outcomes cannot be placed by date.
 	Known map[string][]ledger.Outcome `json:"known,omitempty"`
 }
 
-// readFrozen returns the frozen alerts of a run, which are empty unless the state is recorded.
+// readFrozen returns run's frozen alerts. They are empty unless state is stateRecorded.
 func readFrozen(run store.Run) (f frozen, state string) {
 	text, err := disk.ReadText(run.Path(FrozenFile))
 	switch {
@@ -42,9 +42,9 @@ func readFrozen(run store.Run) (f frozen, state string) {
 	return f, stateRecorded
 }
 
-// Freeze records the open alerts of the joint and of the local ranking for [Result.Earned], and adds
-// the latter to the cases. It does nothing if [Result.ReadHistory] has found that the results were
-// written before. Call it after setting Labels and Limits, and before [Result.Cases].
+// Freeze records the open alerts of the joint and local rankings for [Result.Earned], and adds the
+// local ones to the cases. It does nothing if [Result.ReadHistory] found existing results. Call it
+// after setting Labels and Limits, and before [Result.Cases].
 func (r *Result) Freeze() {
 	if r.own.written {
 		return
@@ -58,11 +58,11 @@ func (r *Result) Freeze() {
 			f.Known[id] = outcomes
 		}
 	}
-	// What was decided since the month's first report, which may be a local one, stays done.
+	// Do not reopen alerts decided since the month's first report, whether joint or local.
 	first := slices.IndexFunc(r.history, func(s storedRun) bool { return f.Month != "" && s.Month == f.Month })
 	undated := func(o ledger.Outcome) bool { return o.Month() == "" || f.Month == "" }
 	for id, outcome := range r.Labels.Outcomes {
-		_, own := r.ledger.Index(id) // a former customer must not outlast its months here
+		_, own := r.ledger.Index(id) // do not retain former customers' ids in later months
 		if !own || outcome == "" || !slices.ContainsFunc(r.outcomes(id), undated) {
 			continue
 		}
@@ -74,8 +74,8 @@ func (r *Result) Freeze() {
 	r.own = storedRun{frozen: f, state: stateRecorded, written: true, run: r.own.run}
 }
 
-// heads returns the open alerts, and as many accounts that would be the open alerts alone. Both
-// rankings break ties by id, so that a tie is no difference between them.
+// openAlertIDs returns the joint ranking's open alerts and up to as many from the local ranking.
+// Both break ties by id, so ties cause no spurious differences.
 func (r *Result) heads() (joint, local []string) {
 	s := r.alerts()
 	for _, e := range s.Alerts {
@@ -98,7 +98,7 @@ func (r *Result) heads() (joint, local []string) {
 	return joint, local
 }
 
-// rankings is a set of the two rankings.
+// rankings is a bit set of byJoint and byLocal.
 type rankings int
 
 const (
@@ -106,7 +106,7 @@ const (
 	byLocal
 )
 
-// listedBy returns the rankings that have made each account an alert.
+// listedBy maps each alert's id to the rankings that selected it.
 func (f frozen) listedBy() map[string]rankings {
 	by := make(map[string]rankings)
 	for _, id := range f.Joint {
@@ -118,16 +118,16 @@ func (f frozen) listedBy() map[string]rankings {
 	return by
 }
 
-// month returns the month that the session names, or else that of the payments, or "".
+// month returns the session's month, falling back to the payments' month, or "" if unknown.
 func (r *Result) month() string { return cmp.Or(r.Run.month(), r.ledger.Month()) }
 
-// outcomes returns all outcomes of an account, also of one that has been closed.
+// outcomes returns an account's outcome history, even if the account no longer exists.
 func (r *Result) outcomes(id string) []ledger.Outcome {
 	return r.Labels.History[ledger.NormalizeID(id)]
 }
 
-// outcomesSince returns those that were not known before a run. Their dates cannot tell, since they
-// are those of the payments.
+// outcomesSince returns the account's outcomes that are not in f.Known. Dates cannot identify new
+// outcomes, since they refer to the payments rather than the decision.
 func (r *Result) outcomesSince(f frozen, id string) []ledger.Outcome {
 	list := slices.Clone(r.outcomes(id))
 	for _, known := range f.Known[id] {
@@ -138,8 +138,8 @@ func (r *Result) outcomesSince(f frozen, id string) []ledger.Outcome {
 	return list
 }
 
-// earlierOutcome returns the date of an account's outcome, or "undated", if that is for an earlier
-// month, as in [Entry.ClearedEarlier].
+// earlierOutcome returns the date (or "undated") of an account's outcome if it applies to an
+// earlier month, and "" otherwise. See [Entry.ClearedEarlier].
 func (r *Result) earlierOutcome(id string) string {
 	month, all := r.month(), r.outcomes(id)
 	forMonth := func(o ledger.Outcome) bool { return month != "" && o.Month() >= month }

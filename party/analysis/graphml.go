@@ -12,19 +12,19 @@ import (
 	"riskprop/party/parallel"
 )
 
-// nodeFields are those of cases.csv, with the id as the label that graph tools show.
+// nodeFields returns m's cases.csv fields with "id" renamed to "label", which graph tools display.
 func (m Member) nodeFields() []field {
 	fields := m.fields()
 	fields[slices.IndexFunc(fields, func(f field) bool { return f.name == "id" })].name = "label"
 	return fields
 }
 
-// writeGraph writes cases.graphml. It has a node for each row of cases.csv, so that each case is a
-// connected component, and an edge for the payments between two of them. Own funds are a loop.
-// The format: https://graphml.graphdrawing.org.
+// writeGraph writes cases.graphml. Each row of cases.csv becomes a node, so each case is a separate
+// connected component. Edges represent payments, with own funds as self-loops. See
+// https://graphml.graphdrawing.org for the format.
 func (r *Result) writeGraph(to io.Writer) error {
 	all := r.Cases()
-	before := make([]int, len(all)+1) // by case: the nodes of the earlier ones
+	before := make([]int, len(all)+1) // before[i] is the number of nodes preceding case i
 	for i, c := range all {
 		before[i+1] = before[i] + len(c.Alerts) + len(c.Counterparties)
 	}
@@ -57,7 +57,7 @@ func appendKeys(text []byte, domain string, fields []field) []byte {
 	return text
 }
 
-// component returns the elements of a case, given the number of nodes before it.
+// component returns c's GraphML nodes and edges, numbering the nodes from before+1.
 func (r *Result) component(c *Case, before int) (nodes, edges []byte) {
 	var out bytes.Buffer
 	numbers := make(map[ledger.Endpoint]int)

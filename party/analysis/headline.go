@@ -14,24 +14,26 @@ type riskSource int
 
 const (
 	fromInitial   riskSource = iota
-	fromCustomers            // of the same bank
-	fromReturning            // the risk of its customers, by way of accounts at other banks
+	fromCustomers            // other customers of this bank
+	fromReturning            // this bank's customers, via accounts at other banks
 	fromOtherBanks
 )
 
-// sourceOf returns the largest source of the score by which a is listed.
+// sourceOf returns the largest contributor to the score used to rank a.
 func (x explainer) sourceOf(a Account) riskSource {
-	if a.Initial >= a.working() && x.gain(a) == 0 { // it stood out before any risk reached it
+	if a.Initial >= a.working() && x.gain(a) == 0 { // a stood out before propagation
 		return fromInitial
 	}
 	added := a.working() - a.Alone()
-	// With the neighbourhood method, the initial score is a factor of all parts, and comes back
-	// through every counterparty. Unless the other banks have doubled the score, it then dominates.
+	// With the neighbourhood method, the initial score multiplies every component and returns
+	// through every counterparty. A high one therefore dominates unless other banks doubled the
+	// score.
 	if a.neighbourhood && added <= a.Alone() && a.Initial > min(a.working()/2, cmp.Or(a.G, 1)) {
 		return fromInitial
 	}
 	own, returning := a.OwnBank, a.aloneRest
-	if g := x.network.baselines; a.neighbourhood && a.Local && g.Alone[a.number] > 0 { // OwnBank then has both
+	// For a local score, OwnBank combines internal and returning risk, so split it.
+	if g := x.network.baselines; a.neighbourhood && a.Local && g.Alone[a.number] > 0 {
 		own *= g.Inside[a.number] / g.Alone[a.number]
 		returning = a.OwnBank - own
 	}
@@ -39,7 +41,7 @@ func (x explainer) sourceOf(a Account) riskSource {
 	return riskSource(slices.Index(parts, slices.Max(parts)))
 }
 
-// mainSource says in a sentence where the largest part of a's score comes from.
+// mainSource returns a sentence naming the largest source of a's score.
 func (x explainer) mainSource(a Account) string {
 	const start = "Its score comes mainly from "
 	switch source := x.sourceOf(a); {
@@ -59,9 +61,9 @@ func (x explainer) mainSource(a Account) string {
 	return start + "other banks."
 }
 
-// mainFact returns the fact behind the largest part of a's score: the payments along which that
-// risk can have arrived, or else the initial score. customers are the facts about a's payments with
-// the bank's own customers, the largest contributor first.
+// mainFact returns the fact that best explains a's score: the payments that may have carried most
+// of the risk, or else the initial score. customers holds the facts about a's payments with this
+// bank's customers, largest contributor first.
 func (x explainer) mainFact(a Account, customers []fact) fact {
 	source := x.sourceOf(a)
 	if source == fromInitial {
@@ -72,7 +74,7 @@ func (x explainer) mainFact(a Account, customers []fact) fact {
 	}
 	f := x.sendersFact(a, source != fromCustomers)
 	switch {
-	case source == fromOtherBanks && isPetty(a, f) && len(customers) > 0: // it came through that customer
+	case source == fromOtherBanks && isPetty(a, f) && len(customers) > 0: // the risk arrived through a customer
 		f = customers[0]
 	case f.claim == "":
 		f = x.sendersFact(a, false)
@@ -88,11 +90,11 @@ func (x explainer) mainFact(a Account, customers []fact) fact {
 	return f
 }
 
-// initialFact states the initial score of a, and where it is from.
+// initialFact returns a fact stating a's initial score and its origin.
 func (x explainer) initialFact(a Account) fact {
 	claim := "has an initial score of " + shortScore(a.Initial)
 	origin := "from the bank's data"
-	causes, _ := x.causes() // Warnings has the error
+	causes, _ := x.causes() // Result.Warnings reports the error
 	if x.scaled() {
 		origin = "after scaling to the banks' common mean"
 	} else if causes[a.ID] != nil {
@@ -101,7 +103,7 @@ func (x explainer) initialFact(a Account) fact {
 	return fact{claim: claim, sentence: "It " + claim + ", " + origin + "."}
 }
 
-// hasScaledScores reports whether monthly has scaled the mapping's scores in a folder of data.
+// hasScaledScores reports whether "riskprop monthly" scaled the initial scores in the data folder.
 func hasScaledScores(folder string) bool {
 	_, err := os.Stat(filepath.Join(folder, store.UnscaledFile))
 	return err == nil && folder != ""
@@ -115,8 +117,8 @@ func shortScore(score float64) string {
 	return number(score, 2)
 }
 
-// headline returns the claim of the first fact. Unless that is about behaviour itself, it adds the
-// next striking one.
+// headline builds a heading from the first fact. If that fact is not about behaviour, the next
+// notable fact is appended.
 func headline(facts []fact) string {
 	first := facts[0]
 	text := first.lead + first.claim
@@ -124,9 +126,11 @@ func headline(facts []fact) string {
 		return text
 	}
 	for _, f := range facts[1:] {
-		// A second number of counterparties, counted differently, would look like a contradiction.
+		// Skip a second counterparty count: it is computed differently and would seem to contradict
+		// the first.
 		recount := first.others != nil && (f.topic == "payers" || f.topic == "payees" || f.topic == "both ways")
-		if f.reported || (f.strong && f.topic != "" && !f.plainAmount() && !recount) {
+		isNotableBehaviour := f.strong && f.topic != "" && !f.plainAmount() && !recount
+		if f.reported || isNotableBehaviour {
 			return text + "; " + f.claim
 		}
 	}

@@ -2,11 +2,11 @@ package analysis
 
 import "fmt"
 
-// hubReason says that hub_limit has lowered the score of an account, or is empty.
+// hubReason explains how hub_limit lowered a's score, or returns "" if it did not.
 func (x explainer) hubReason(a Account) string {
 	n, account := x.network, int(a.number)
 	g := a.G
-	if a.Withheld { // it is listed by its score alone
+	if a.Withheld { // withheld accounts are listed by their local score
 		g = n.baselines.Alone[account]
 	}
 	k, isHub := n.hubs.Counterparties[account]
@@ -18,7 +18,7 @@ func (x explainer) hubReason(a Account) string {
 		k, x.Run.Rules.HubLimit, n.hubs.Factor(account))
 }
 
-// hubLimit returns that of a run in words.
+// hubLimit formats the run's hub limit for display.
 func (r Run) hubLimit() string {
 	if r.Rules.HubLimit == 0 {
 		return "none"

@@ -8,25 +8,24 @@ import (
 	"riskprop/party/internal/prose"
 )
 
-// income is what an account has received.
+// income breaks down the money that an account received.
 type income struct {
 	total   float64
-	own     float64 // of it, from the account itself
-	outside float64 // from banks that do not take part
-	payers  []payer // all others, by number
+	own     float64 // own funds, such as cash deposits
+	outside float64 // amount from non-participating banks
+	payers  []payer // all other sources, sorted by endpoint number
 
-	unconfirmed float64 // of what the payers have paid
+	unconfirmed float64 // amount not confirmed by the payers' banks
 }
 
 // payer is an account that has paid another one.
 type payer struct {
-	number, edge int // see [ledger.Ledger.Numbers]; one of its edges
+	number, edge int // endpoint number (see [ledger.Ledger.Numbers]) and index of one of its edges
 	amount       float64
-	unconfirmed  bool // its bank does not list the payments
+	unconfirmed  bool // whether the payer's bank omits the payments
 }
 
-// income returns what an own account has received by those of some edges that end at it. The payers
-// overwrite buffer.
+// income totals the given edges that pay into account. The result's payers slice reuses buffer.
 func (n *network) income(account int, edges []uint32, buffer []payer) income {
 	in := income{payers: buffer[:0]}
 	for _, i := range edges {
@@ -53,7 +52,7 @@ func (n *network) income(account int, edges []uint32, buffer []payer) income {
 	return in
 }
 
-// addUp adds up what each payer has paid in several periods.
+// mergePayers combines each payer's per-period entries into one, in place.
 func addUp(payers []payer) []payer {
 	slices.SortFunc(payers, func(a, b payer) int { return cmp.Or(a.number-b.number, a.edge-b.edge) })
 	sums := payers[:0]
@@ -76,8 +75,8 @@ func (n *network) largestFirst(a, b payer) int {
 	return n.Entry(a.edge).Source.Compare(n.Entry(b.edge).Source)
 }
 
-// foreignPayees counts the accounts at other banks that send an account their scores though they are
-// not among its confirmed payers. Only the neighbourhood method has any, and it has one period.
+// foreignPayees counts account's confirmed payees at other banks that are not also confirmed
+// payers. Payees contribute scores only in the neighbourhood method, which has a single period.
 func (n *network) foreignPayees(account int, payers []payer) (count int) {
 	for _, i := range n.edges.Of(uint32(account)) {
 		_, to := n.Numbers(int(i))
@@ -92,14 +91,14 @@ func (n *network) foreignPayees(account int, payers []payer) (count int) {
 	return count
 }
 
-// unconfirmedText says how much of the account's income the paying banks do not list.
+// unconfirmedText describes how much of a's income the paying banks did not confirm.
 func (a Account) unconfirmedText() string {
 	return fmt.Sprintf("Of its income, %.2f (%s) is unconfirmed by the payer's bank and is given a score of 0.",
 		a.Unconfirmed, prose.Percent(a.Unconfirmed/a.Income))
 }
 
-// payers returns who has paid an account by some edges, with amounts: the largest, up to a number,
-// and all others together.
+// payers returns the sources of account's income over edges, largest payer first, aggregating
+// payers beyond limit.
 func (r *Result) payers(account int, edges []uint32, most int) []Payer {
 	in := r.network.income(account, edges, nil)
 	slices.SortFunc(in.payers, r.network.largestFirst)
@@ -129,10 +128,10 @@ func (r *Result) payers(account int, edges []uint32, most int) []Payer {
 
 // Payer is a source of an account's income.
 type Payer struct {
-	Kind        string  `json:"kind"` // "account", or a sum: "others", "own_funds" or "outside"
-	Name        string  `json:"name"` // the id of an account, or words for a sum
+	Kind        string  `json:"kind"` // "account", or an aggregate: "others", "own_funds" or "outside"
+	Name        string  `json:"name"` // account id, or a label for an aggregate
 	Bank        string  `json:"bank"`
 	Amount      float64 `json:"amount"`
-	Share       float64 `json:"share"`                 // of all income, from 0 to 1
-	Unconfirmed bool    `json:"unconfirmed,omitempty"` // its bank does not list the payments
+	Share       float64 `json:"share"`                 // fraction of total income, from 0 to 1
+	Unconfirmed bool    `json:"unconfirmed,omitempty"` // whether the payer's bank omits the payments
 }

@@ -10,9 +10,9 @@ import (
 	"riskprop/party/ledger"
 )
 
-// ReadLabels reads the labels of a bank's folder, from [config.LabelsOf]: the outcomes, and the
-// known launderers, by which a ranking is judged. If the folder has none, ByID is nil. The warnings
-// may name accounts.
+// ReadLabels reads the labels for the data folder dir (see [config.LabelsOf]): alert outcomes, and
+// the known launderers used to evaluate a ranking. If there are none, ByID is nil. The warnings may
+// contain account ids.
 func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 	journal, err := config.LabelsOf(dir).Load()
 	if journal == nil {
@@ -29,10 +29,10 @@ func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 	return labels, err
 }
 
-// Quality says how well a ranking finds the labelled accounts.
+// Quality measures how well a ranking finds the labelled accounts.
 type Quality struct {
-	Curve ledger.Curve // the precision at each of them; empty if there are none
-	Found []string     // those among the first 100 accounts, a list that analysts can work through
+	Curve ledger.Curve // precision at each labelled account; empty if there are none
+	Found []string     // labelled accounts in the top 100, a realistic workload for analysts
 }
 
 // Judge ranks accounts by their final scores, then by id, and compares that with the labels.
@@ -56,19 +56,19 @@ func Judge(scores []ledger.Score, labels map[string]string) Quality {
 	return q
 }
 
-// ReadLabels sets the labels of a result from [Read] to those beside its data.
+// ReadLabels loads r.Labels for r's data folder. r must come from [Read].
 func (r *Result) ReadLabels() (err error) {
 	r.Labels, err = ReadLabels(r.Folder, r.ledger)
 	return err
 }
 
-// SetLabels sets the labels of a result from [Read] to those that read returns for its data.
-// It is exported for riskprop's own commands.
+// SetLabels sets r.Labels by calling read with r's ledger. r must come from [Read]. It is exported
+// for riskprop's own commands.
 func (r *Result) SetLabels(read func(*ledger.Ledger) ledger.Labels) { r.Labels = read(r.ledger) }
 
-// Concerns returns a function that reports whether an account's labels can affect the result: it is
-// in the data, or an alert of a run that [Result.ReadHistory] has found.
-// It is exported for riskprop's own commands.
+// Concerns returns a function that reports whether an account's labels can affect r, because the
+// account is in the data or was an alert in a run loaded by [Result.ReadHistory]. It is exported
+// for riskprop's own commands.
 func (r *Result) Concerns() func(id string) bool {
 	alerts := make(map[string]bool)
 	for _, run := range r.history {

@@ -11,18 +11,18 @@ import (
 	"riskprop/schema"
 )
 
-// LocalPrefix begins the names of a local report's files, except run.json, so that no search for
-// joint results finds them.
+// LocalPrefix is prepended to a local report's file names, except run.json, so that searches for
+// joint results do not match them.
 const LocalPrefix = "local-"
 
-// Local marks a local report: what a bank computes from its own data for a month that has no joint
-// result.
+// Local marks a run as a local report, which a bank computes from its own data when a month has no
+// joint result.
 type Local struct {
-	Reason string `json:"reason"` // why there is none, for people
-	Inputs string `json:"inputs"` // changes with the data, the labels and the terms
+	Reason string `json:"reason"` // human-readable reason why there is no joint result
+	Inputs string `json:"inputs"` // fingerprint of the data, labels and terms
 }
 
-// FileName returns the name that scores.csv, the report or a file of the cases has in this run.
+// FileName returns the output file name, with [LocalPrefix] added for a local report.
 func (r Run) FileName(name string) string {
 	if r.Local != nil {
 		return LocalPrefix + name
@@ -30,7 +30,7 @@ func (r Run) FileName(name string) string {
 	return name
 }
 
-// Result is like [Alone], with the parameters of a month's session and this mark.
+// Result is like [Alone], but takes its parameters from m and marks the result as a local report.
 func (mark Local) Result(m schema.PropagateManifest, banks []string, l *ledger.Ledger) *Result {
 	joint := newRun(m, banks)
 	run := Run{Banks: banks, Delta: joint.Delta, Periods: joint.Periods, Local: &mark,
@@ -38,9 +38,8 @@ func (mark Local) Result(m schema.PropagateManifest, banks []string, l *ledger.L
 	return run.resultAlone(l)
 }
 
-// ReadLocal returns the mark of the local report in dir, or the zero value if its page or its
-// run.json is missing or damaged.
-// It is exported for riskprop's own commands.
+// ReadLocal returns the marker of the local report in dir. It returns the zero value if the HTML
+// report is missing or run.json is missing or damaged.
 func ReadLocal(dir string) Local {
 	run, err := readRun(dir)
 	_, missing := os.Stat(filepath.Join(dir, LocalPrefix+ReportFile))
@@ -50,8 +49,8 @@ func ReadLocal(dir string) Local {
 	return *run.Local
 }
 
-// Write replaces the mark of the local report in dir. It edits the page, and so needs no data.
-// It is exported for riskprop's own commands.
+// Write replaces the marker of the local report in dir. It patches the existing HTML, so it needs
+// no input data.
 func (mark Local) Write(dir string) error {
 	run, err := readRun(dir)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Match summarizes the edges with one other bank; see [ledger.PeerMatch]. It names no account or
-// amount, so it may be logged. Shares are from 0 to 1.
+// Match summarizes how this bank's edges match one peer's; see [ledger.PeerMatch]. It contains no
+// account ids or amounts, so it is safe to log. Shares range from 0 to 1.
 type Match struct {
 	Bank           string  `json:"bank"`
 	Edges          int     `json:"edges"`
@@ -29,8 +29,8 @@ type Match struct {
 	UnmatchedMoney float64 `json:"unmatched_money_share"`
 }
 
-// Matches returns the summaries of a matching. In protocol 4 an edge whose amounts differ is
-// unmatched too.
+// Matches summarizes m for each peer. Protocol 4 also treats edges whose amounts differ as
+// unmatched.
 func Matches(rules ledger.Rules, m ledger.Matching) []Match {
 	var list []Match
 	for _, p := range m.Peers {
@@ -47,23 +47,23 @@ func Matches(rules ledger.Rules, m ledger.Matching) []Match {
 	return list
 }
 
-// poorShare is the unmatched share above which people are warned.
+// poorShare is the unmatched fraction above which a warning is issued.
 const poorShare = 0.1
 
 // Poor reports whether so much is unmatched that an export is probably wrong.
 func (p Match) Poor() bool { return max(p.UnmatchedEdges, p.UnmatchedMoney) > poorShare }
 
-// Shares returns the unmatched shares in words.
+// Shares formats the unmatched shares for display.
 func (p Match) Shares() string {
 	return fmt.Sprintf("%s of the edges and %s of the money",
 		human.Percent(p.UnmatchedEdges), human.Percent(p.UnmatchedMoney))
 }
 
-// UnmatchedFile is that of the list of edges to reconcile. It names accounts of other banks.
+// UnmatchedFile is the file that lists edges to reconcile. It contains other banks' account ids.
 const UnmatchedFile = "unmatched.csv"
 
-// Unmatched returns unmatched.csv in a folder: the bank's edges that the peer does not list, or
-// lists with another amount. Edges that only the peer lists are in the peer's file.
+// Unmatched returns the unmatched.csv to write in folder. It lists this bank's edges that the peer
+// omits or records with a different amount. Edges known only to the peer appear in the peer's file.
 func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 	reasons := map[ledger.Status]string{ledger.Unlisted: "only_here", ledger.AmountDiffers: "amounts_differ"}
 	effects := map[ledger.Effect]string{ledger.Ignored: "ignored", ledger.Counted: "counted",
@@ -85,8 +85,8 @@ func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 	}}
 }
 
-// otherUnit says that nearly all shared amounts differ, or is empty. Fees can explain a few edges,
-// or those of one direction.
+// amountsWarning returns a warning if nearly all shared edges differ in amount, and "" otherwise.
+// Fees can explain differences in a few edges or in one direction.
 func (p Match) otherUnit() string {
 	const fewest, share = 5, 0.9
 	shared := p.Agreed + p.AmountsDiffer
@@ -99,8 +99,8 @@ func (p Match) otherUnit() string {
 		p.AmountsDiffer, shared, p.Bank)
 }
 
-// Warning says that the bank's matching with this peer is poor, or that nearly all their amounts
-// differ. Otherwise it is empty.
+// Warning returns a message if bank's edges match the peer's poorly or nearly all amounts differ,
+// and "" otherwise.
 func (p Match) Warning(bank string) string {
 	var faults []string
 	if p.Poor() {
@@ -116,8 +116,8 @@ func (p Match) Warning(bank string) string {
 	return bank + ": " + strings.Join(faults, "; ")
 }
 
-// CheckMembers returns an error that names the members with which a bank lists no payment. Their
-// names are probably missing in its mapping, so that they pass for outside banks.
+// CheckMembers returns an error naming any members with which l has no payments. They are probably
+// missing from the bank's mapping and so mistaken for outside banks.
 func CheckMembers(l *ledger.Ledger, members []string) error {
 	active := map[string]bool{l.Bank: true}
 	for _, e := range l.All() {

@@ -10,18 +10,18 @@ import (
 	"riskprop/party/plain"
 )
 
-// network has the edges of a compact ledger by own account.
+// network indexes a compact ledger's edges by this bank's accounts.
 type network struct {
 	*ledger.Ledger
-	// edges are those that are not left out and end at the account or, with the neighbourhood method,
-	// begin there.
+	// edges lists each account's incoming edges and, with the neighbourhood method, its outgoing
+	// ones. Edges marked LeftOut are omitted.
 	edges       parallel.Groups
-	end         int   // of the edges in the periods of the run
-	unconfirmed []int // see [Run]
+	end         int   // index just past the last edge in the run's periods
+	unconfirmed []int // sorted indices of unconfirmed edges; see [Run]
 
 	hubs      ledger.Hubs
 	baselines plain.Baselines
-	degree    []float64 // by own account, with the neighbourhood method: the sum of its weights
+	degree    []float64 // total edge weight per account; neighbourhood method only
 }
 
 func newNetwork(l *ledger.Ledger, run Run) *network {
@@ -35,7 +35,8 @@ func newNetwork(l *ledger.Ledger, run Run) *network {
 	return n
 }
 
-// receivers returns the accounts to which an edge brings a score, or the zero endpoint.
+// receivers returns up to two accounts that receive a score along edge. An unused result is
+// len(n.Accounts), the zero endpoint's number.
 func (n *network) receivers(edge int) (a, b uint32) {
 	none := uint32(len(n.Accounts))
 	from, to := n.Numbers(edge)
@@ -52,7 +53,7 @@ func degrees(l *ledger.Ledger) []float64 {
 	if !l.Rules.Neighbourhood {
 		return nil
 	}
-	sums := make([]float64, len(l.Accounts)+1) // the last is for all other accounts
+	sums := make([]float64, len(l.Accounts)+1) // the extra element collects accounts held elsewhere
 	for i := range l.Len() {
 		from, to := l.Numbers(i)
 		if amount, counts := l.Amount(i); counts && from != to && from != len(l.Accounts) {
@@ -68,14 +69,14 @@ func (n *network) isUnconfirmed(edge int) bool {
 	return found
 }
 
-// tie is an edge that brings the score of another account, as the receiving account sees it.
+// tie is an edge viewed from the account that receives a score along it.
 type tie struct {
 	edge, other int
 	amount      float64
-	paid        bool // to the other
+	paid        bool // whether the account paid other, rather than the reverse
 }
 
-// ties yields those of an own account, in the order of the edges.
+// ties yields the edges that carry other accounts' scores to account, in ledger order.
 func (n *network) ties(account int) iter.Seq[tie] {
 	return func(yield func(tie) bool) {
 		for _, i := range n.edges.Of(uint32(account)) {

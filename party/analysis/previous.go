@@ -14,26 +14,26 @@ import (
 	"riskprop/party/parallel"
 )
 
-// previous is the run before a result.
+// previous describes the run that precedes a result.
 type previous struct {
 	Run      Run
-	Name     string // for people
-	Recorded bool   // its alerts are those of its cases.csv, and not derived from its ranks
+	Name     string // display name
+	Recorded bool   // whether alerts were read from cases.csv rather than inferred from ranks
 	current  *ledger.Ledger
-	accounts []standing // by account of the current ledger
-	dir      string     // absolute
+	accounts []standing // indexed like current.Accounts
+	dir      string     // absolute path of the run's folder
 }
 
-// folder returns that of the run, or "" if p is nil.
+// folder returns the run's folder, or "" if p is nil.
 func (p *previous) folder() string { return cmp.Or(p, new(previous)).dir }
 
-// standing is where an account stood in the previous run.
+// standing is an account's rank and alert status in the previous run.
 type standing struct {
 	rank  int
 	alert bool
 }
 
-// of returns the standing of an account. P may be nil.
+// of returns the standing of account id. p may be nil.
 func (p *previous) of(id string) standing {
 	if p == nil {
 		return standing{}
@@ -47,13 +47,13 @@ func (p *previous) of(id string) standing {
 // month returns the month of a run, or "" if it has none.
 func (r Run) month() string { return string(store.MonthOf(r.Session, r.Parameters["covers"])) }
 
-// FindPrevious returns the folder of the bank's run for the latest month before that of the
-// result, among the folders in dir, or "" if there is none. Of several, it takes the one that
-// [config.Party.Results] takes, but prefers the same method among those that are not superseded.
-// A run with a damaged run.json counts by its name. A local report is no run.
+// FindPrevious searches dir for the bank's run in the latest month before r's, and returns its
+// folder, or "" if there is none. It chooses among a month's runs like [config.Party.Results], but
+// prefers r's method among runs that are not superseded. A run with a damaged run.json is dated by
+// its folder name. Local reports are ignored.
 func (r *Result) FindPrevious(dir string) (folder string) {
 	month := store.Month(r.Run.month())
-	runs, _ := store.Runs(dir) // a first run has no folder yet
+	runs, _ := store.Runs(dir) // dir may not exist before the first run
 	runs = slices.DeleteFunc(runs, func(run store.Run) bool {
 		return !r.isOwn(run) || run.Local != nil || run.Month() == "" || run.Month() >= month
 	})
@@ -65,13 +65,13 @@ func (r *Result) FindPrevious(dir string) (folder string) {
 	}).Dir
 }
 
-// isOwn reports whether a run is the bank's. A damaged one may be.
+// isOwn reports whether run belongs to this bank, assuming that a damaged run does.
 func (r *Result) isOwn(run store.Run) bool {
 	return run.Bank == r.Run.Bank || (run.Err != nil && !run.Missing())
 }
 
-// compareRuns orders the runs of one month. A consortium may run several methods side by side, and
-// only the ranks of the same one compare.
+// compareRuns orders one month's runs by ascending preference. It favours r's method, since a
+// consortium may run several methods and their ranks are not comparable.
 func (r *Result) compareRuns(a, b store.Run) int {
 	sameMethod := func(run store.Run) int {
 		if run.Method == r.Run.Method {
@@ -85,8 +85,8 @@ func (r *Result) compareRuns(a, b store.Run) int {
 // ErrOtherAccounts is wrapped by [Result.Follow] if the two runs have no account in common.
 var ErrOtherAccounts = errors.New("no accounts in common with this run")
 
-// Follow makes the result the successor of an earlier run of the bank, given by its scores.csv or
-// its folder. Alerts of that run are repeated in this one. Errors may name accounts.
+// Follow links r to an earlier run of the bank, whose scores.csv or folder is path. Open alerts
+// that were also alerts in that run are marked as repeated. Errors may contain account ids.
 func (r *Result) Follow(path string) error {
 	path = findScores(path)
 	dir := filepath.Dir(path)
@@ -126,7 +126,7 @@ func (r *Result) Follow(path string) error {
 			continue
 		}
 		then := standing{alert: alerts[i]}
-		if !s.Withheld && run.hasRisk(s.Final) { // the rank that all others share can be high
+		if !s.Withheld && run.hasRisk(s.Final) { // risk-free accounts tie, possibly at a misleadingly high rank
 			then.rank = ranks[i]
 		}
 		p.accounts[at] = then
@@ -141,8 +141,8 @@ func (r *Result) Follow(path string) error {
 	return err
 }
 
-// firstRanks returns the indices of the scores that were alerts by the default [Limits], as far as
-// the scores alone tell.
+// inferAlerts estimates from scores which accounts were alerts under the default [Limits]. The
+// result is keyed by index in scores.
 func firstRanks(run Run, scores []ledger.Score) map[int]bool {
 	var order []int
 	for i, s := range scores {
@@ -159,8 +159,8 @@ func firstRanks(run Run, scores []ledger.Score) map[int]bool {
 	return alerts
 }
 
-// readAlerts returns the indices of the scores, which are sorted by id, that a cases.csv lists as
-// alerts. It returns nil if there is no such file.
+// readAlerts returns the alerts in the cases.csv at path as indices into scores, which must be
+// sorted by id. It returns nil if the file does not exist.
 func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
 	const remedy = "restore the original file, or remove it"
 	alerts := make(map[int]bool)

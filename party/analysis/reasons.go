@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	mostFacts   = 3     // about behaviour
-	petty       = 0.005 // the share of a turnover below which a sum is no reason
-	significant = 0.05  // the share of a score, or of a case's money, from which a part is named
+	mostFacts   = 3     // maximum behaviour facts per account
+	petty       = 0.005 // amounts below this fraction of turnover are not cited as reasons
+	significant = 0.05  // smallest fraction of a score or turnover worth mentioning
 )
 
-// grouping says what holds the alerts of a case together. It is empty for a single alert.
+// grouping describes what links the case's alerts. It returns "" for a single alert.
 func (c *Case) grouping() string {
 	if len(c.Alerts) == 1 {
 		return ""
@@ -52,7 +52,7 @@ func (c *Case) grouping() string {
 	return fmt.Sprintf("These %d accounts are linked by %s.%s", len(c.Alerts), human.List(links), caveat)
 }
 
-// shortfall says if much more left the case than came in, or is empty.
+// shortfall returns a remark if the case's outflow far exceeds its inflow, and "" otherwise.
 func (c *Case) shortfall() string {
 	in, out := c.Money.In.Amount, c.Money.Out.Amount
 	if out <= differs*in {
@@ -61,7 +61,7 @@ func (c *Case) shortfall() string {
 	return "Money out exceeds money in by " + prose.Roughly(out-in) + "."
 }
 
-// caseReason says what holds a case together, and why its first account is an alert.
+// caseReason explains what links c's alerts and why its first account is an alert.
 func (w *casework) caseReason(c *Case) string {
 	text := strings.Join(w.grounds[c.Alerts[0].ID].reasons, " ")
 	if len(c.Alerts) > 1 {
@@ -70,12 +70,12 @@ func (w *casework) caseReason(c *Case) string {
 	return strings.TrimSpace(text + " " + c.shortfall())
 }
 
-// grounds are what all files say about an alert.
+// grounds holds an alert's explanation, shared by all output files.
 type grounds struct {
-	claim   string    // see [headline]
-	others  endpoints // the counterparties of the first fact
+	claim   string    // heading text; see [headline]
+	others  endpoints // counterparties mentioned in the first fact
 	reasons []string
-	when    cases.Span // of its payments
+	when    cases.Span // time span of the account's payments
 }
 
 func (x explainer) grounds(a Account) *grounds {
@@ -87,9 +87,9 @@ func (x explainer) grounds(a Account) *grounds {
 	return &grounds{claim: headline(facts), others: facts[0].others, reasons: x.reasons(a, facts), when: all.When}
 }
 
-// Reasons says in sentences why an account deserves a look: the main cause of its score, further
-// facts of its payments, and what the other banks have added. Behaviour that the model has not
-// weighed is marked as unusual.
+// Reasons returns sentences explaining why a is worth investigating: the main cause of its score,
+// further facts about its payments, and the other banks' contribution. Behaviour that did not raise
+// the model's score is marked as unusual.
 func (r *Result) Reasons(a Account) []string {
 	x := r.explainer()
 	return x.reasons(a, x.facts(a))
@@ -101,7 +101,7 @@ func (x explainer) reasons(a Account, facts []fact) (list []string) {
 		list = append(list, f.sentence)
 		weighed = weighed || f.weighed
 	}
-	causes, _ := x.causes() // Warnings has the error
+	causes, _ := x.causes() // Result.Warnings reports the error
 	switch {
 	case x.Labels.Outcomes[a.ID] == ledger.Reported:
 		list = slices.Insert(list, 0, "It has been reported.")
@@ -118,8 +118,8 @@ func (x explainer) reasons(a Account, facts []fact) (list []string) {
 	return append(list, x.foreignReason(a, facts)...)
 }
 
-// facts returns at least one fact about an account. The first is the reason for its score: behaviour
-// that the model has weighed, or else [explainer.mainFact]. The strong ones follow.
+// facts returns at least one fact about a. The first explains its score, and is either behaviour
+// that raised the model's score or [explainer.mainFact]. Strong facts come next.
 func (x explainer) facts(a Account) (list []fact) {
 	x.prepareFacts()
 	account := x.book().number(a.ID)
@@ -147,7 +147,7 @@ func (f fact) repeats(earlier fact) bool {
 	return f.topic == earlier.topic || (f.plainAmount() && f.citedBy(earlier))
 }
 
-// citedBy reports whether a fact is about a single row, which another fact cites.
+// citedBy reports whether f concerns a single payment that other also cites.
 func (f fact) citedBy(other fact) bool {
 	return len(f.rows) == 1 && slices.ContainsFunc(other.rows, func(row ledger.Payment) bool {
 		return row.From == f.rows[0].From && row.To == f.rows[0].To && row.Amount == f.rows[0].Amount
@@ -159,15 +159,15 @@ func strongFirst(list []fact) []fact {
 		without(list, func(f fact) bool { return f.strong })...)
 }
 
-// source is an entry of the ledger along which risk has reached an account.
+// source is a ledger edge that carried risk to an account.
 type source struct {
 	entry    int
-	strength float64 // 0: there is none
+	strength float64 // estimated contribution; 0 if there is no source
 }
 
-// strongestSource returns the edge from the own account that adds most to g or, with the method
-// flow, about most to the score. It skips an account with less than a quarter of the score, which
-// would explain nothing to a reader.
+// strongestSource returns the edge within this bank that adds most to account's neighbourhood risk
+// g or, with the flow method, is estimated to add most to its score. It skips counterparties with
+// under a quarter of account's score, which would be unconvincing explanations.
 func (x explainer) strongestSource(account uint32) (best source) {
 	n, accounts := x.network, x.book().accounts
 	for t := range n.ties(int(account)) {
@@ -196,7 +196,7 @@ func (x explainer) origin(a Account, entry int) ledger.Endpoint {
 	return e.Source
 }
 
-// dealings returns the fact of an account's payments with some others, whom who names.
+// dealings returns a fact summarizing a's payments with others. who is the phrase that names them.
 func (x explainer) dealings(a Account, others endpoints, who string) fact {
 	b, account := x.book(), x.book().number(a.ID)
 	rows := b.inOrder(without(b.rows.Of(account), func(i uint32) bool {
@@ -222,7 +222,8 @@ func (x explainer) dealings(a Account, others endpoints, who string) fact {
 		strong: max(received, paid) >= significant*a.Turnover()}
 }
 
-// neighbour returns the own account that has added most to a score, or the zero value.
+// neighbour returns the account at this bank that added most to a's score, or the zero value if its
+// contribution or payments are insignificant.
 func (x explainer) neighbour(a Account, account uint32) ledger.Endpoint {
 	s := x.strongestSource(account)
 	if x.network.hubs.Damp(int(account), s.strength) <= significant*max(0, cmp.Or(a.G, a.working())) ||
@@ -232,8 +233,8 @@ func (x explainer) neighbour(a Account, account uint32) ledger.Endpoint {
 	return x.origin(a, s.entry)
 }
 
-// reportedFact returns an account's dealings with reported customers, if the sum is significant or
-// one of them has added most to its score.
+// reportedFact describes a's payments with reported customers, if the total is significant or one
+// of them is this bank's top contributor to a's score.
 func (x explainer) reportedFact(a Account, account uint32) []fact {
 	b, reported := x.book(), make(endpoints)
 	who := ""
@@ -254,8 +255,8 @@ func (x explainer) reportedFact(a Account, account uint32) []fact {
 	return nil
 }
 
-// neighbourFact returns the dealings with the own account that has added most to a score, unless
-// that is reported.
+// neighbourFact describes a's payments with the customer who added most to its score, unless that
+// customer is reported.
 func (x explainer) neighbourFact(a Account, account uint32) []fact {
 	e := x.neighbour(a, account)
 	if e.ID == "" || x.Labels.Outcomes[e.ID] == ledger.Reported {
@@ -265,7 +266,8 @@ func (x explainer) neighbourFact(a Account, account uint32) []fact {
 	return []fact{x.dealings(a, endpoints{e: true}, "the customer "+x.name(e)+" (score "+shortScore(score)+")")}
 }
 
-// foreignReason says what the other banks have added to a score. It is empty without a session.
+// foreignReason describes how other banks affected a's score. It returns nil for a run without a
+// session.
 func (x explainer) foreignReason(a Account, stated []fact) []string {
 	switch {
 	case x.Run.Session == "":
