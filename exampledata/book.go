@@ -6,24 +6,24 @@ import (
 	"strings"
 )
 
-// account is an account in a book, with the index of its bank and its ID.
+// account identifies an account by bank index and ID.
 type account struct {
 	bank int
 	id   string
 }
 
-// elsewhere is the bank of all accounts that are at none of the banks that take part. Its index
-// follows theirs.
+// elsewhere is the name used for all non-participating banks. Its bank index equals the number of
+// participating banks.
 const elsewhere = "elsewhere"
 
-// noBank is the index of the bank of cash, which has no source.
+// noBank is the source bank index of a cash deposit, which has no payer.
 const noBank = -1
 
-// book builds the files of all banks.
+// book accumulates the CSV files of all banks.
 type book []Folder
 
-// newBook returns a book whose files have a header. A labelled one has labels.csv, and the columns
-// own_funds and kind, and then any more.
+// newBook returns a book whose files contain only headers. If labelled is true, it adds labels.csv,
+// the columns own_funds and kind, and the transaction columns named in more.
 func newBook(banks []string, labelled bool, more ...string) book {
 	b := make(book, len(banks))
 	for i, bank := range banks {
@@ -51,16 +51,16 @@ func (b book) name(bank int) string {
 	return b[bank].Bank
 }
 
-// open adds an account at a bank. Accounts are numbered from 1. score is in thousandths, and less
-// than 1000.
+// open adds an account to bank. Account numbers start at 1; score is in thousandths and must be
+// below 1000.
 func (b book) open(bank, number, score int) account {
 	a := account{bank, AccountID(b[bank].Bank, number)}
 	b[bank].Accounts = fmt.Appendf(b[bank].Accounts, "%s,0.%03d\n", a.id, score)
 	return a
 }
 
-// pay adds a payment to the files of both banks, or once if they are the same. The kind is empty
-// unless the book is labelled. More are the values of any more columns.
+// pay appends a payment once to the file of each participating bank involved. kind is empty unless
+// the book is labelled; more holds the values of any extra columns.
 func (b book) pay(period int, from, to account, cents int, kind string, more ...string) {
 	for i, bank := range [2]int{to.bank, from.bank} {
 		if bank == noBank || bank == len(b) || (i == 1 && bank == to.bank) {
@@ -81,7 +81,7 @@ func (b book) pay(period int, from, to account, cents int, kind string, more ...
 	}
 }
 
-// money appends an amount in euros.
+// appendEuros appends cents to line, formatted as euros with two decimals.
 func money(line []byte, cents int) []byte {
 	line = append(strconv.AppendInt(line, int64(cents/100), 10), '.')
 	return append(line, strconv.Itoa(100 + cents%100)[1:]...)

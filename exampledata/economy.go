@@ -15,59 +15,59 @@ const (
 // Size is the size of a labelled network, and its seed.
 type Size struct {
 	Banks    int // 3 to 31
-	Accounts int // of all banks together, at least 100
+	Accounts int // total across all banks, at least 100
 	Seed     uint64
 }
 
-// Network has the accounts and payments of four weeks.
+// Network holds a set of accounts and four weeks of their payments.
 type Network struct {
-	banks    []string // that take part
+	banks    []string // names of the participating banks
 	accounts []customer
 	payments []payment
-	cash     []payment // paid in; from is not used
+	cash     []payment // cash deposits; the from field is unused
 }
 
-// customer is an account at one of the banks, or outside of them.
+// customer is an account at a participating or non-participating bank.
 type customer struct {
-	bank   int    // an index; len(Network.banks): at a bank that does not take part
-	score  int    // in ten-thousandths
-	role   string // in a scheme
-	scheme int    // its number
+	bank   int    // index in Network.banks, or len(Network.banks) for a non-participating bank
+	score  int    // initial risk score, in ten-thousandths
+	role   string // role in a laundering scheme; empty if honest
+	scheme int    // index of the laundering scheme, if role is set
 }
 
-// payment is an amount that was paid on a day.
 type payment struct {
 	day, from, to, cents int
 	kind                 string
 }
 
-// economy makes a network.
+// economy generates a Network.
 type economy struct {
 	parameters
 	dice
 	Network
-	offices, hubs, firms, savings, people, launderers []int // accounts; offices pay pensions and benefits
-	ranks                                             zipf  // of firms, by size
+	offices, hubs, firms, savings, people, launderers []int // account indices; offices pay pensions and benefits
+	ranks                                             zipf  // size distribution of the firms
 
-	// lasting draws the relations that last. It restarts each month, so the number of its draws must
-	// not depend on the other dice. A single network has one source for both.
+	// stable draws long-term relationships, such as a person's employer. It restarts from the same
+	// seed each month, so the number of draws from it must not depend on the main RNG. Generate
+	// uses one RNG for both.
 	lasting dice
 	dormant []int  // accounts without payments, unless a scheme uses them
 	rings   []ring // the schemes of the current month
 }
 
-// dice make random choices.
+// rng extends rand.Rand with helpers for random choices.
 type dice struct{ *rand.Rand }
 
-// Generate returns the accounts and payments of banks with money launderers among their customers,
-// on which a method that finds them can be measured. The error is about the size.
+// Generate returns a synthetic network in which some customers launder money, for evaluating
+// detection methods. It returns an error if size is invalid.
 //
-// The data should not make it easy for the method. Most launderers have wages, rents and friends
-// like everybody else. Honest people pay in cash, and firms that take much cash pay their staff
-// and owners with it. Exchanges, large shops and employers connect everybody. Some of the dirty
-// money comes from banks that do not take part, and it leaves through honest firms.
-// economy_parameters.go has all assumptions. What is missing: loans, house sales, inheritances,
-// taxes, and firms that belong to launderers.
+// Detection is deliberately hard. Most launderers have wages, rent and friends like everybody else.
+// Honest people deposit cash, and cash-intensive firms pay their staff and owners from their
+// takings. Exchanges, large shops and employers connect everybody. Some illicit money comes from
+// non-participating banks, and it leaves through honest firms. The assumptions are in
+// economy_parameters.go. Loans, house sales, inheritances, taxes and firms owned by launderers are
+// not modelled.
 //
 // All numbers are integers, so the same seed gives the same bytes on every 64-bit machine.
 func (w World) Generate(size Size) (*Network, error) {
@@ -82,7 +82,7 @@ func (w World) Generate(size Size) (*Network, error) {
 	return &g.Network, nil
 }
 
-// newEconomy returns an economy with accounts, and without payments.
+// newEconomy returns an economy that has accounts but no payments yet.
 func (w World) newEconomy(size Size) (*economy, error) {
 	if size.Accounts < minAccounts {
 		return nil, fmt.Errorf("a labelled network needs at least %d accounts, got %d", minAccounts, size.Accounts)
@@ -105,8 +105,8 @@ func (g *economy) finish() {
 	slices.SortStableFunc(g.payments, func(a, b payment) int { return cmp.Compare(a.day, b.day) })
 }
 
-// populate opens the accounts and says whose they are. Neither the bank nor the number of an
-// account tells anything about its owner.
+// populate creates the accounts and assigns owner types at random, so that an account's bank and
+// number reveal nothing about its owner.
 func (g *economy) populate(inside int) {
 	all := inside + inside*g.Outside/100
 	g.accounts = make([]customer, all)
@@ -138,8 +138,8 @@ func (g *economy) populate(inside int) {
 	g.ranks = newZipf(len(g.firms))
 }
 
-// rate gives each account its initial score: the share of cash in its income, as a bank might see
-// it, with noise.
+// assignScores sets each account's initial score to the share of cash in its income, plus noise, as
+// a bank might estimate it.
 func (g *economy) rate() {
 	cash, income := make([]int, len(g.accounts)), make([]int, len(g.accounts))
 	for _, c := range g.cash {
@@ -148,30 +148,30 @@ func (g *economy) rate() {
 	for _, p := range g.payments {
 		income[p.to] += p.cents
 	}
-	const little = 1000_00 // so that a little cash is no risk
+	const little = 1000_00 // keeps small cash deposits from scoring high
 	for i := range g.accounts {
 		ratio := 10_000 * cash[i] / (cash[i] + income[i] + little)
 		g.accounts[i].score = min(9999, ratio*(80+g.IntN(41))/100+g.IntN(300))
 	}
 }
 
-// chance reports true in some percent of the cases.
+// chance returns true with probability percent/100.
 func (d dice) chance(percent int) bool { return d.IntN(100) < percent }
 
-// pick returns one of some accounts.
+// pick returns a random element of accounts.
 func (d dice) pick(accounts []int) int { return accounts[d.IntN(len(accounts))] }
 
-// firm returns a firm. A large one is likelier.
+// firm returns a random firm, weighted by size.
 func (g *economy) firm(d dice) int { return g.firms[g.ranks.draw(d.Rand)] }
 
-// pay adds a payment, unless somebody would pay himself.
+// pay records a payment. It ignores self-payments and non-positive amounts.
 func (g *economy) pay(kind string, day, from, to, cents int) {
 	if from != to && cents > 0 {
 		g.payments = append(g.payments, payment{min(day, days-1), from, to, cents, kind})
 	}
 }
 
-// deposit pays in cash.
+// deposit records a cash deposit.
 func (g *economy) deposit(day, to, cents int) {
 	if cents > 0 {
 		g.cash = append(g.cash, payment{day: min(day, days-1), to: to, cents: cents})

@@ -14,11 +14,11 @@ func (h halves) draw(r *rand.Rand) int {
 	return h[i] + r.IntN(h[i+1]-h[i]+1)
 }
 
-// cents returns an amount from the distribution, which is in euros.
+// cents draws from a distribution of euro amounts and returns the result in cents.
 func (h halves) cents(r *rand.Rand) int { return 100*h.draw(r) + r.IntN(100) }
 
-// zipf draws ranks, from 0. Rank k is drawn in proportion to 1/(k+1). That is how the sizes of
-// firms are distributed: R. Axtell, Zipf distribution of U.S. firm sizes, Science 293, 2001.
+// zipf is a distribution that gives rank k ≥ 0 a probability proportional to 1/(k+1). It models
+// firm sizes; see R. Axtell, Zipf distribution of U.S. firm sizes, Science 293, 2001.
 type zipf []uint64 // cumulative weights
 
 func newZipf(n int) zipf {

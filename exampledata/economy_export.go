@@ -7,26 +7,26 @@ import (
 	"strconv"
 )
 
-// Layout says how a network is written.
+// Layout holds the options for exporting a network.
 type Layout struct {
-	Periods int  // equal parts of the four weeks, 1 to 28
-	Days    bool // write the columns day, from 0 to 27, and count, which is 1
+	Periods int  // number of equal periods in the four weeks, 1 to 28
+	Days    bool // add the columns day (0 to 27) and count (always 1)
 
-	// Reported is the share of each bank's launderers that it has reported, from 0 to 1. Unless it is
-	// 0, these have the label "reported" and the score 1, and all other accounts have the score 0.
+	// Reported is the fraction of each bank's launderers to mark as reported, from 0 to 1. If it is
+	// positive, they get the label "reported" and score 1, and all other accounts get score 0.
 	Reported float64
-	Whole    bool   // the share is one of schemes instead, which are reported with all their accounts
-	Seed     uint64 // chooses them
+	Whole    bool   // apply Reported to whole schemes instead of individual accounts
+	Seed     uint64 // seed for choosing the reported accounts
 }
 
-// Folders returns the files of all banks, with the four weeks divided into equal periods, 1 to 28.
-// Cash that was paid in is in the column own_funds of the accounts, if that was in period 0, and a
-// payment without a source otherwise. Labels name the roles of the launderers in their schemes; a
-// role that ends in "placement" is that of an account where the bank has seen the cash.
+// Folders returns the files of all banks, dividing the four weeks into 1 to 28 equal periods. Cash
+// deposited in period 0 appears in the accounts' own_funds column; later deposits are payments
+// without a source. Labels give each launderer's role in its scheme. A role ending in "placement"
+// marks an account into which the scheme's cash was deposited.
 func (n *Network) Folders(periods int) ([]Folder, error) { return n.Export(Layout{Periods: periods}) }
 
-// Export is like [Network.Folders], with more choices. With days, all cash is a payment without a
-// source, so that it has a day too; the ledgers are the same.
+// Export is like [Network.Folders], with more options. If l.Days is set, every cash deposit is
+// written as a payment without a source, so that it has a day. The resulting ledgers are the same.
 func (n *Network) Export(l Layout) ([]Folder, error) {
 	if err := l.check(); err != nil {
 		return nil, err
@@ -44,7 +44,8 @@ func (l Layout) check() error {
 	return nil
 }
 
-// export writes the files. A month, such as 2026-01, adds the column date to a layout with days.
+// export builds the banks' files. A non-empty month, such as 2026-01, adds a date column and
+// requires l.Days.
 func (n *Network) export(l Layout, month string) []Folder {
 	var more []string
 	if l.Days {
@@ -53,7 +54,7 @@ func (n *Network) export(l Layout, month string) []Folder {
 	if month != "" {
 		more = append(more, "date")
 	}
-	var values [days][]string // of those columns
+	var values [days][]string // values of the extra columns, by day
 	for day := range values {
 		values[day] = []string{strconv.Itoa(day), "1", fmt.Sprintf("%s-%02d", month, day+1)}[:len(more)]
 	}
@@ -94,7 +95,7 @@ func (n *Network) export(l Layout, month string) []Folder {
 	return b
 }
 
-// named returns the accounts with their IDs. Those of each bank are numbered from 1.
+// namedAccounts returns all accounts with their IDs, numbered from 1 within each bank.
 func (n *Network) named(b book) []account {
 	accounts, numbers := make([]account, len(n.accounts)), make([]int, len(n.banks)+1)
 	for i, a := range n.accounts {
@@ -104,8 +105,8 @@ func (n *Network) named(b book) []account {
 	return accounts
 }
 
-// Schemes returns the scheme of each launderer, from 1, by the ID of the account. It includes those
-// at banks that do not take part; no two banks have the same ID.
+// Schemes maps each launderer's account ID to its scheme number, starting at 1. It includes
+// accounts at non-participating banks. IDs are unique across banks.
 func (n *Network) Schemes() map[string]int {
 	schemes := make(map[string]int)
 	for i, a := range n.named(newBook(n.banks, false)) {
@@ -116,7 +117,7 @@ func (n *Network) Schemes() map[string]int {
 	return schemes
 }
 
-// report draws the accounts that their banks have reported.
+// chooseReported randomly selects the launderers to mark as reported.
 func (n *Network) report(l Layout) map[int]bool {
 	var groups [][]int // launderers by bank, or by scheme
 	for i, a := range n.accounts {

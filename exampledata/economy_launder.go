@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// shape is the way that money takes through a scheme: in layers, where each account pays all
-// accounts of the next layer. In a cycle, the last layer pays the first one.
+// shape is the topology of a laundering scheme: a sequence of layers in which each account pays
+// every account of the next layer. If closed is set, the last layer pays the first.
 type shape struct {
 	name   string
-	widths func(*rand.Rand) []int // accounts in each layer
+	widths func(*rand.Rand) []int // draws the number of accounts in each layer
 	closed bool
 }
 
@@ -26,8 +26,8 @@ func shapes() []shape {
 	}
 }
 
-// launder divides the launderers into schemes of all shapes. A few may be left over, who do
-// nothing wrong.
+// launder assigns the launderers to schemes, cycling through the shapes, and generates their
+// payments. Any leftover accounts stay honest.
 func (g *economy) launder() {
 	rest := g.launderers
 	if g.OneBank {
@@ -50,7 +50,8 @@ func (g *economy) launder() {
 	}
 }
 
-// scheme moves money through the layers.
+// runScheme assigns roles to the accounts in layers and generates the payments of one laundering
+// scheme.
 func (g *economy) scheme(s shape, layers [][]int) {
 	day := g.IntN(14)
 	held := make(map[int]int) // cents, by account
@@ -73,7 +74,7 @@ func (g *economy) scheme(s shape, layers [][]int) {
 	for i, layer := range layers[1:] {
 		day += 1 + g.IntN(3)
 		for _, from := range layers[i] {
-			rest := held[from] * (90 + g.IntN(9)) / 100 // somebody keeps a commission
+			rest := held[from] * (90 + g.IntN(9)) / 100 // the sender keeps a 2 to 10 % commission
 			for j, to := range layer {
 				part := rest
 				if j < len(layer)-1 {
@@ -90,7 +91,8 @@ func (g *economy) scheme(s shape, layers [][]int) {
 	}
 }
 
-// place brings money into a scheme: cash that the bank sees, or a transfer from another bank.
+// place funds a scheme with a cash deposit if seen is true, or else with a transfer from a
+// non-participating bank.
 func (g *economy) place(day, to, cents int, seen bool) {
 	if seen {
 		g.deposit(day, to, cents)
@@ -108,7 +110,7 @@ func (g *economy) forward(day, from, to, cents int) {
 	g.pay(kind, day, from, to, cents)
 }
 
-// spend takes money out of a scheme, by way of honest accounts.
+// spend moves money out of a scheme to a firm, an exchange or a non-participating bank.
 func (g *economy) spend(day, from, cents int) {
 	switch g.IntN(3) {
 	case 0:
@@ -120,7 +122,8 @@ func (g *economy) spend(day, from, cents int) {
 	}
 }
 
-// outsider returns an account at a bank that does not take part. These are the last ones.
+// outsider returns a random account at a non-participating bank. Such accounts come last in
+// g.accounts.
 func (g *economy) outsider() int {
 	outside := len(g.accounts) * g.Outside / (100 + g.Outside)
 	return len(g.accounts) - 1 - g.IntN(outside)

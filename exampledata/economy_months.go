@@ -10,29 +10,29 @@ import (
 
 const maxMonths = 120
 
-// Month has the files of all banks for one of several consecutive months.
+// Month holds all banks' files for one month of a series.
 type Month struct {
-	Name       string              // such as 2026-01
-	Folders    []Folder            // their labels have only reports, and may be nil
+	Name       string              // year and month, such as 2026-01
+	Folders    []Folder            // each bank's files; Labels lists only reported accounts and may be nil
 	Launderers map[string][]string // ids of the accounts that launder in this month, by bank
 }
 
-// Series describes consecutive months.
+// Series configures the consecutive months that [World.Months] generates.
 type Series struct {
 	Months     int     // 2 to 120
-	Launderers float64 // share of the accounts in each month, up to 0.1; 0: that of the world
-	Reported   float64 // share of them that is reported, in each month but the last
+	Launderers float64 // fraction of accounts laundering each month, up to 0.1; 0 uses the World's value
+	Reported   float64 // fraction of launderers reported in each month except the last
 }
 
-// ring is a scheme with its accounts.
+// ring is a laundering scheme: a shape and the accounts in its layers.
 type ring struct {
 	shape
 	layers [][]int
 }
 
-// Months is like [World.Generate] for months from January 2026 on, with payments on their first 28
-// days. Customers keep their employers, landlords, savings accounts, friends and suppliers. Each
-// scheme repeats or ends, and new ones replace those that end.
+// Months is like [World.Generate], but generates consecutive months starting in January 2026, with
+// payments on the first 28 days of each. Customers keep their employers, landlords, savings
+// accounts, friends and suppliers. Each month, a scheme either repeats or is replaced.
 func (w World) Months(size Size, s Series) ([]Month, error) {
 	if s.Months < 2 || s.Months > maxMonths {
 		return nil, fmt.Errorf("months must be between 2 and %d, got %d", maxMonths, s.Months)
@@ -69,7 +69,8 @@ func (w World) Months(size Size, s Series) ([]Month, error) {
 	return months, nil
 }
 
-// renewRings repeats some schemes, and starts new ones until at least so many accounts launder.
+// renewRings reruns a random subset of last month's schemes, then adds new ones until the number of
+// accounts involved reaches launderers.
 func (g *economy) renewRings(launderers int) {
 	for i := range g.accounts {
 		g.accounts[i].role = ""
@@ -84,9 +85,9 @@ func (g *economy) renewRings(launderers int) {
 	}
 }
 
-// recruit returns a new scheme of accounts that are in no other.
+// recruit builds a new scheme from accounts that do not belong to one yet.
 func (g *economy) recruit() ring {
-	const patience = 10_000 // draws, after which a small bank has evidently run out of accounts
+	const patience = 10_000 // after this many draws, assume the bank has no free accounts and use any bank
 	r := ring{shape: shapes()[g.IntN(len(shapes()))]}
 	bank := g.accounts[g.pick(g.people)].bank
 	for _, width := range r.widths(g.Rand) {
@@ -107,7 +108,8 @@ func (g *economy) recruit() ring {
 	return r
 }
 
-// exportMonth returns the network with dates. Reports go into the labels, and change no score.
+// exportMonth exports the network with dates in the named month. Reported accounts are listed in
+// the labels but keep their scores.
 func (n *Network) exportMonth(name string, l Layout) (Month, error) {
 	if err := l.check(); err != nil {
 		return Month{}, err

@@ -7,13 +7,14 @@ const (
 	rent      = "rent"
 	purchase  = "purchase"
 	invoice   = "invoice"
-	drawings  = "drawings" // of owners, from their firms
+	drawings  = "drawings" // paid by a firm to its owner
 	savings   = "savings"
 	exchanges = "exchange"
-	private   = "transfer" // between people
+	private   = "transfer" // person-to-person payment
 )
 
-// ordinary adds what honest accounts do, and launderers with an ordinary life as well.
+// addOrdinaryPayments generates the legitimate activity, including that of launderers who are also
+// ordinary customers.
 func (g *economy) ordinary() {
 	for i, person := range g.people {
 		switch live := g.lasting.IntN(100); {
@@ -26,7 +27,7 @@ func (g *economy) ordinary() {
 		for range g.Purchases.draw(g.lasting.Rand) {
 			g.pay(purchase, g.IntN(days), person, g.firm(g.dice), g.Purchase.cents(g.Rand))
 		}
-		// Gifts go to people who are near in the list, so that friends have common friends.
+		// Gifts go to neighbours in g.people, so that friends have friends in common.
 		for range g.Gifts.draw(g.lasting.Rand) {
 			from, to := person, g.people[(i+1+g.lasting.IntN(20))%len(g.people)]
 			if g.chance(50) {
@@ -45,7 +46,7 @@ func (g *economy) ordinary() {
 	g.trade()
 }
 
-// house adds the rent, what a person pays to an exchange and gets from it, and cash.
+// addHousehold generates person's rent, payments to and from an exchange, and cash deposits.
 func (g *economy) house(person int) {
 	if g.lasting.chance(g.Tenants) {
 		landlord := g.firm(g.lasting)
@@ -66,7 +67,7 @@ func (g *economy) house(person int) {
 	}
 }
 
-// trade adds what firms pay one another and their owners, and the cash that they take.
+// trade generates the firms' invoices, payments to owners and cash deposits.
 func (g *economy) trade() {
 	sales := make(map[int]int)
 	for _, p := range g.payments {
@@ -79,7 +80,7 @@ func (g *economy) trade() {
 			g.pay(invoice, g.IntN(days), firm, g.firm(g.lasting), g.Invoice.cents(g.Rand))
 		}
 		g.pay(drawings, g.IntN(days), firm, g.lasting.pick(g.people), g.Drawing.cents(g.Rand))
-		percent := g.lasting.IntN(10) // of the sales by card
+		percent := g.lasting.IntN(10) // cash takings as a percentage of card sales
 		if g.lasting.chance(g.CashFirms) {
 			percent = 50 + g.lasting.IntN(g.Takings-49)
 		}

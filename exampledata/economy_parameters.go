@@ -1,49 +1,52 @@
 package exampledata
 
-// parameters describe a world. All shares are in percent, all amounts in euros for the four weeks.
+// parameters configures the simulated economy. Amounts are in euros, over four weeks.
 //
-// They were written down before the first evaluation. Where no source is named, the value is an
-// assumption: plausible, and not measured.
+// The values were fixed before the first evaluation. Those without a cited source are plausible
+// assumptions, not measurements.
 type parameters struct {
-	// Who has an account. The rest are people.
-	Outside  int // accounts at banks that do not take part, in addition to those that do
-	Firms    int // about one enterprise for eleven adults in the EU [Eurostat, business demography]
-	Savings  int // savings accounts, which only their owners use
-	PerHub   int // accounts for each exchange or similar hub
-	Employed int // of people, with wages; the others have a pension or benefits, or live on others
-	Pensions int // of people
-	Tenants  int // of people; 31 % in the EU [Eurostat, ilc_lvho02, 2016]
-	Traders  int // of people, who use an exchange; 10 % hold crypto-assets [ECB, Consumer Expectations Survey, 2022]
+	// Population. Accounts with no other role belong to people.
+	Outside  int // extra accounts at non-participating banks, per 100 at participating ones
+	Firms    int // % of accounts held by firms; about 1 per 11 EU adults [Eurostat, business demography]
+	Savings  int // % of accounts that are savings accounts, used only by their owners
+	PerHub   int // number of accounts per exchange or similar hub
+	Employed int // % of people who earn wages
+	Pensions int // % of people on a pension or benefits; people with neither these nor wages are dependants
+	Tenants  int // % of people who pay rent; 31 % in the EU [Eurostat, ilc_lvho02, 2016]
+	// Traders is the percentage of people who use an exchange; 10 % hold crypto-assets [ECB,
+	// Consumer Expectations Survey, 2022].
+	Traders int
 
 	Wage, Pension, Rent, Drawing, Purchase, Invoice, Gift, Saved, Traded halves
-	Purchases, Gifts, Invoices                                           halves // how many, for each person or firm
+	Purchases, Gifts, Invoices                                           halves // payment counts per person or firm
 
-	// Cash. 59 % of the payments in shops are in cash, and 42 % of their value [ECB, SPACE 2022].
-	// So a firm that takes much cash pays in about as much as it is paid by card.
-	CashFirms  int    // of firms, that take much cash
-	Takings    int    // what they take in cash at most, in percent of their sales by card
-	CashPeople int    // of people, who pay in some
-	Cash       halves // what they pay in
+	// Cash makes up 59 % of shop payments and 42 % of their value [ECB, SPACE 2022], so a
+	// cash-intensive firm deposits about as much as it receives by card.
+	CashFirms  int    // % of firms that are cash-intensive
+	Takings    int    // maximum cash takings of a cash-intensive firm, in % of its card sales
+	CashPeople int    // % of people who deposit cash
+	Cash       halves // amount of a person's cash deposit
 
 	// Laundering. The shapes are those of [AMLworld]: Altman et al., Realistic synthetic financial
 	// transactions for anti-money laundering models, 2023 (arXiv 2306.16424).
-	Launderers int    // in a thousand accounts
-	Ordinary   int    // of launderers, who have an ordinary life as well
-	Placed     int    // of schemes, whose cash a bank sees; the money of the others comes from outside
-	AsWages    int    // of the launderers' payments, declared as wages
-	OneBank    bool   // all accounts of a scheme are at one bank, except for one scheme a bank
-	Dirty      halves // money in a scheme
+	Launderers int    // launderers per 1000 accounts
+	Ordinary   int    // % of launderers who also make ordinary payments
+	Placed     int    // % of schemes funded by cash deposits rather than from non-participating banks
+	AsWages    int    // % of payments between launderers that are declared as wages
+	OneBank    bool   // keep each scheme within one bank, with at most one exception per bank
+	Dirty      halves // amount laundered per scheme
 
-	// Consecutive months.
-	Repeats int // of schemes, that run again in the next month
-	Dormant int // of accounts, from which launderers without an ordinary life are drawn
+	// Parameters for multi-month series.
+	Repeats int // % of schemes that run again in the next month
+	Dormant int // % of accounts kept idle, as a pool for launderers with no ordinary payments
 }
 
-// halves is a distribution with a long tail: half of all values lie between the first two numbers,
-// half of the rest between the second and the third, and so on. The second number is the median.
+// longTail is a long-tailed distribution given by bucket boundaries. Half of all values lie between
+// the first two elements, half of the rest between the second and third, and so on. The second
+// element is the median.
 type halves []int
 
-// base returns the parameters of the world that the others are compared with.
+// base returns the parameters of the base scenario.
 func base() parameters {
 	return parameters{
 		Outside: 25, Firms: 9, Savings: 12, PerHub: 6000,
@@ -59,7 +62,7 @@ func base() parameters {
 		Saved:    halves{20, 200, 500, 1500, 6000, 40000},
 		Traded:   halves{20, 150, 500, 2000, 10000, 50000},
 
-		Purchases: halves{0, 4, 8, 14, 24}, // fewer than in life, to keep the data small
+		Purchases: halves{0, 4, 8, 14, 24}, // unrealistically few, to keep the data small
 		Gifts:     halves{0, 2, 4, 8, 16},
 		Invoices:  halves{0, 4, 9, 20, 60, 200},
 
@@ -73,13 +76,13 @@ func base() parameters {
 	}
 }
 
-// World is a scenario: a named variation of the base. The zero value is the base.
+// World is a named variation of the base scenario. The zero value is the base scenario itself.
 type World struct {
 	Name, Text string
 	change     func(*parameters)
 }
 
-// Worlds returns the base and its variations.
+// Worlds returns the base scenario and its variations.
 func Worlds() []World {
 	return []World{
 		{"base", "base, as in the other tables", nil},

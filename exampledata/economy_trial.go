@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// TrialMonth returns a month of three banks for a first trial, with dates in the named month, such
-// as 2026-11. No account pays more than it has received by that day. It is a showcase and no
-// benchmark: honest customers pay in little cash, and the seed is chosen so that every bank has
-// launderers that it would miss alone.
+// TrialMonth returns trial data for three banks, dated in the named month, such as 2026-11. None of
+// their accounts ends a day overdrawn. The data is a showcase, not a benchmark: honest customers
+// deposit little cash, and the seed is chosen so that every bank has launderers that it would miss
+// alone.
 func TrialMonth(name string) Month {
 	const seed = 12
 	w := World{change: func(p *parameters) {
@@ -27,8 +27,8 @@ func TrialMonth(name string) Month {
 	return m
 }
 
-// coverOverdrafts gives each account what it lacks for its payments, by a transfer from a bank that
-// does not take part. That arrives on the day on which the account would first be overdrawn.
+// coverOverdrafts covers the largest shortfall of each account at a participating bank with a
+// transfer from outside, dated on the first day that the account would be overdrawn.
 func (g *economy) coverOverdrafts() {
 	change := make([][days]int, len(g.accounts))
 	for _, c := range g.cash {

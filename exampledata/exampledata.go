@@ -1,6 +1,6 @@
-// Package exampledata provides example data of banks for a propagation. [Files] and [Folders]
-// return a small example with three banks, whose story is told in README.md. [Random] generates
-// networks of any size, and [World.Generate] labelled ones, with money launderers.
+// Package exampledata provides synthetic bank data. [Files] and [Folders] return a small three-bank
+// example, which README.md describes. [Random] generates networks of any size, and [World.Generate]
+// generates networks with labelled money launderers.
 //
 // [Story] generates the files of the example, which are embedded from the source tree. Each bank
 // has a folder with accounts.csv, transactions.csv and expected.csv. The latter contains the scores
@@ -25,7 +25,7 @@ var files embed.FS
 type Folder struct {
 	Bank                   string
 	Accounts, Transactions []byte // CSV files
-	Labels                 []byte // a CSV file that says who launders money; nil: not known
+	Labels                 []byte // CSV file that lists the launderers; nil if they are unknown
 }
 
 // Files returns the embedded files: BANK/accounts.csv, BANK/transactions.csv and BANK/expected.csv
@@ -48,8 +48,8 @@ func Folders() []Folder {
 	return folders
 }
 
-// must panics if an embedded file cannot be read. That is impossible, because the compiler embeds
-// them.
+// must panics if err is not nil. It is for operations on embedded files or constant arguments,
+// which cannot fail.
 func must(err error) {
 	if err != nil {
 		panic("exampledata: " + err.Error())

@@ -10,7 +10,7 @@ const (
 	maxBanks   = 31
 	maxPeriods = 10_000
 
-	maxAccounts     = 1 << 24 // of one bank: more cannot take part in a session
+	maxAccounts     = 1 << 24 // per bank; the most that a session supports
 	maxTransactions = 1 << 30
 )
 
@@ -45,7 +45,7 @@ func (c Config) Validate() error {
 // are two random accounts. A transaction between two banks is in the files of both.
 //
 // The banks are alice, bob, charlie, dave, erin, frank, grace, bank08, bank09 and so on. Time and
-// memory are linear in the number of accounts and transactions. The error is that of
+// memory are linear in the number of accounts and transactions. Random returns any error from
 // [Config.Validate].
 func Random(c Config) ([]Folder, error) {
 	if err := c.Validate(); err != nil {
@@ -68,10 +68,10 @@ func Random(c Config) ([]Folder, error) {
 	return b, nil
 }
 
-// generator returns the source of all random numbers of Random and Story.
+// generator returns the seeded RNG that Random and Story use.
 func generator(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0)) }
 
-// two returns two different random accounts.
+// pickTwo returns two distinct random accounts.
 func two(r *rand.Rand, accounts []account) (from, to account) {
 	i, j := r.IntN(len(accounts)), r.IntN(len(accounts)-1)
 	if j >= i {

@@ -6,7 +6,7 @@ const (
 	storySeed     = 1
 	storyAccounts = 40 // per bank
 	storyPeriods  = 3
-	storyCash     = 900_000 // cents that the mule pays in per period
+	storyCash     = 900_000 // cents that the money mule deposits per period
 )
 
 // Indices of the banks in the story.
@@ -16,15 +16,15 @@ const (
 	charlie
 )
 
-// stage is one stage of the circle: accounts of one bank, each of which pays every account of the
-// next stage.
+// stage is one step of the laundering cycle: a group of accounts at one bank, each of which pays
+// every account of the next stage.
 type stage struct {
 	bank    int
 	numbers []int
 }
 
-// circle returns the stages of the circle: the money mule, two layers, and the account that returns
-// the money to the mule.
+// cycle returns the stages of the laundering cycle: the money mule, two layers, and the account
+// that returns the money to the mule.
 func circle() []stage {
 	return []stage{
 		{alice, []int{17}},
@@ -34,9 +34,9 @@ func circle() []stage {
 	}
 }
 
-// Story generates the files that are embedded in this package, see README.md. alice, bob and
-// charlie have 40 accounts each. Among 3 periods of ordinary payments, an account with a high score
-// sends cash in a circle through the three banks.
+// Story generates the example embedded in this package; see README.md. The banks alice, bob and
+// charlie have 40 accounts each. Amid three periods of ordinary payments, a high-scoring account
+// cycles cash through all three banks.
 func Story() []Folder {
 	r := generator(storySeed)
 	b := newBook(BankNames(3), false)
@@ -69,8 +69,7 @@ func Story() []Folder {
 	return b
 }
 
-// successors maps the index of each account in the circle to the indices of the accounts that it
-// pays.
+// successors maps the index of each account in the laundering cycle to the indices of its payees.
 func successors() map[int][]int {
 	stages := circle()
 	next := make(map[int][]int)

@@ -15,23 +15,24 @@ import (
 	"riskprop/cmd/internal/cluster"
 )
 
-// chaos kills processes at random.
+// chaos injects random process and network faults.
 type chaos struct {
 	soak   *soak
 	random *rand.Rand // used by disturb only
 
 	mu    sync.Mutex
-	kills map[kill]int // how often each kind has happened
+	kills map[kill]int // number of faults of each kind so far
 }
 
-// kill is a kind of kills: of what, and when.
+// faultKind classifies a fault by its target and the session phase in which it occurred.
 type kill struct{ target, phase string }
 
-// recovery is the longest time for which the servers are spared. After a failure, they need
-// about ten seconds to pass on everything again. So some disturbances come in the middle of that.
+// maxCooldown bounds the random delay before servers may be disturbed again. They need about ten
+// seconds to recover from a failure, so some faults hit during recovery.
 const recovery = 20 * time.Second
 
-// disturb kills parties and servers until the context is done, and starts them again.
+// disturb kills and restarts parties and servers until ctx is done. It also injects link faults, if
+// enabled.
 func (c *chaos) disturb(ctx context.Context) {
 	if c.soak.network != nil {
 		var links sync.WaitGroup
@@ -50,7 +51,7 @@ func (c *chaos) disturb(ctx context.Context) {
 	}
 }
 
-// disturbServers kills one server, two or all, or freezes one.
+// disturbServers restarts one, two or all of the servers, or freezes one.
 func (c *chaos) disturbServers(ctx context.Context) {
 	servers := c.soak.Servers
 	one := c.random.IntN(len(servers))
@@ -82,8 +83,8 @@ func (c *chaos) restart(ctx context.Context, target string, servers []*cluster.P
 	}
 }
 
-// disturbParty kills the party of a bank, half of the time with all that it has written. Sometimes
-// it is away for longer than the others wait in the opening.
+// disturbParty kills and restarts bank's party, deleting its results half of the time. Occasionally
+// the party stays down for longer than the decryption grace period.
 func (c *chaos) disturbParty(ctx context.Context, bank string) {
 	away, forget := time.Second, c.random.IntN(2) == 0
 	if c.random.IntN(8) == 0 {
@@ -92,7 +93,7 @@ func (c *chaos) disturbParty(ctx context.Context, bank string) {
 	away = c.upTo(away)
 	party := c.soak.now.Parties[bank]
 	if !c.kill(kill{"party", c.soak.phase(bank)}, party) {
-		return // it has ended
+		return // the party has already exited
 	}
 	if forget {
 		_ = os.RemoveAll(c.soak.Path(c.soak.now.ID, "scores", bank)) // files that remain are overwritten
@@ -101,7 +102,8 @@ func (c *chaos) disturbParty(ctx context.Context, bank string) {
 	party.Start()
 }
 
-// kill kills processes. It counts that as one kill, and reports whether any of them was running.
+// kill kills processes and reports whether any of them was running. If so, it records a single
+// fault.
 func (c *chaos) kill(kind kill, processes ...*cluster.Process) bool {
 	var wait sync.WaitGroup
 	running := make([]bool, len(processes))
@@ -116,19 +118,18 @@ func (c *chaos) kill(kind kill, processes ...*cluster.Process) bool {
 	return true
 }
 
-// count counts a kill.
 func (c *chaos) count(kind kill) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.kills[kind]++
 }
 
-// upTo returns a random duration below a limit.
+// upTo returns a random duration in [0, limit).
 func (c *chaos) upTo(limit time.Duration) time.Duration {
 	return time.Duration(c.random.Int64N(int64(limit)))
 }
 
-// pause waits, and reports whether the context is not done.
+// pause sleeps for d or until ctx is done, and reports whether ctx is still active.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -138,7 +139,7 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// total returns the number of kills so far.
+// total returns the number of faults injected so far.
 func (c *chaos) total() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,7 +150,7 @@ func (c *chaos) total() int {
 	return n
 }
 
-// summary lists the kills, with a line for each target.
+// summary formats the fault counts, one line per target.
 func (c *chaos) summary() string {
 	text, target := fmt.Sprintf("%d faults", c.total()), ""
 	c.mu.Lock()

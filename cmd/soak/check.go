@@ -11,12 +11,12 @@ import (
 	"riskprop/party/ledger"
 )
 
-// check compares the keys of all parties, and after a propagation their scores with those that were
-// computed in the clear.
+// check verifies that all parties have the same key and, after a propagation, that their scores
+// match the plaintext computation.
 func (s *soak) check(done *session) error {
 	limit := 1e-9
 	if done.AlertShare > 0 {
-		limit = 1e-5 // alerts have fewer bits
+		limit = 1e-5 // alert scores have fewer bits of precision
 	}
 	for _, bank := range banks() {
 		if key := done.keys[banks()[0]]; key == "" || done.keys[bank] != key {
@@ -40,7 +40,8 @@ func (s *soak) check(done *session) error {
 	return nil
 }
 
-// same returns an error unless two lists have the same accounts and, up to a limit, the same scores.
+// compareScores checks that got and want list the same accounts, with scores that differ by at most
+// limit. Empty lists are an error.
 func same(got, want []ledger.Score, limit float64) error {
 	if len(got) != len(want) || len(want) == 0 {
 		return fmt.Errorf("got %d scores, expected %d", len(got), len(want))
@@ -53,8 +54,8 @@ func same(got, want []ledger.Score, limit float64) error {
 	return nil
 }
 
-// checkLog verifies that the log has lost nothing: it has every part that a head lists, and the
-// replay of every finished session leads to a result.
+// checkLog verifies that the log has lost no data: it must hold every message part listed in a
+// signed head, and every finished session must pass the audit.
 func (s *soak) checkLog(ctx context.Context) error {
 	if len(s.finished) == 0 {
 		return nil
@@ -75,8 +76,9 @@ func (s *soak) checkLog(ctx context.Context) error {
 // lastRound matches the rounds in which a party gets its result.
 var lastRound = regexp.MustCompile(`^(open|release)`)
 
-// allVerified returns an error unless the output of audit sessions verifies all wanted sessions.
-// One may lack a common end if it has reached the opening: parties that hold their result leave.
+// checkAudit checks that audit, the JSON output of "audit sessions", verifies every session in
+// want. An unfinished session is accepted if it reached decryption, because parties exit once they
+// have their result.
 func allVerified(audit []byte, want []string) error {
 	var sessions []struct {
 		Session           string

@@ -1,27 +1,26 @@
-// Command soak runs a consortium of three banks on three servers, all as processes of this machine,
-// and kills them at random for a given time:
+// Command soak runs three banks and three servers as local processes, and kills them at random for
+// a given time:
 //
 //	go build ./cmd/riskprop
 //	go run ./cmd/soak --riskprop ./riskprop --minutes 30
 //
-// One session follows the other: a key generation, propagations with its key, then the next key.
-// With --alert-share every session is a propagation of version 3.
+// Sessions run back to back: a key generation, several propagations with that key, then the next
+// key. With --alert-share, every session is a version 3 propagation.
 //
-// Meanwhile parties and servers are ended with SIGKILL and started again after a pause: a party
-// loses its working directory, and half of the time its results as well; sometimes two servers or
-// all are killed at once, or one is frozen for some seconds. As an operator does, riskprop log create
-// --watch makes another server lead the log when that stands still. A party that fails with status
-// 1 is started again, too. A killed party may be away for longer than the others wait for it in the
-// opening.
+// Meanwhile, parties and servers are killed with SIGKILL and restarted after a pause. A killed
+// party loses its working directory, and half of the time its results too. It may stay down for
+// longer than the decryption grace period. A party that exits with status 1 is also restarted.
+// Sometimes two or all servers are killed at once, or one is frozen for a few seconds. As in
+// production, "riskprop log create --watch" forces a leader change when the log stalls.
 //
-// At the same time, the links of the banks and the routes between the servers are slowed down, cut
-// or reset, for up to 30 seconds each. In the end, log check and audit sessions verify the log.
+// The banks' links and the routes between servers are also throttled, cut or reset, for up to 30
+// seconds each. Finally, "log check" and "audit sessions" verify the log.
 //
-// The keys of all parties must be the same, and their scores those that are computed in the clear.
-// The soak ends with status 1 at the first difference, and if a session ends without a result or
-// makes no progress. The folder with all files and logs is kept then.
+// All parties must get the same key, and their scores must match the plaintext computation. On the
+// first mismatch, or if a session stalls or ends without a result, soak exits with status 1 and
+// keeps its files and logs.
 //
-// The soak is not part of the tests, which kill the processes of such sessions in chosen rounds.
+// The test suite does not run the random soak; it kills processes in chosen rounds instead.
 package main
 
 import (
@@ -36,7 +35,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// options are the command line.
+// options holds the command-line flags.
 type options struct {
 	Riskprop     string        `required:"" placeholder:"FILE" help:"The riskprop binary."`
 	Minutes      int           `default:"30" help:"Stop starting sessions after this many minutes."`
@@ -64,7 +63,7 @@ func main() {
 	}
 }
 
-// run runs sessions until the time is over.
+// run runs sessions for o.Minutes and then verifies the log.
 func (o options) run(ctx context.Context) error {
 	if o.Pace <= 0 || o.Minutes <= 0 {
 		return fmt.Errorf("--pace and --minutes must be positive, got %v and %d", o.Pace, o.Minutes)
@@ -110,8 +109,8 @@ func (o options) run(ctx context.Context) error {
 	return os.RemoveAll(o.Dir)
 }
 
-// useKey generates a key, and propagates with it until the time is over. It returns the number of
-// sessions with the right result.
+// useKey generates a key and runs propagations with it, starting none after end. It returns the
+// number of sessions with a correct result.
 func (o options) useKey(ctx context.Context, chaos *chaos, number int, end time.Time) (int, error) {
 	key := fmt.Sprintf("key-%d", number)
 	for i := 0; i <= o.Propagations; i++ {

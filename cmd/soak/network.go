@@ -13,12 +13,12 @@ import (
 // network implements cluster.Network. Each bank has one link to all servers, and each pair of
 // servers has a link.
 type network struct {
-	links     map[linkEnds]*linktest.Link // complete once the cluster has started
+	links     map[linkEnds]*linktest.Link // not modified after the cluster has started
 	dead      *linktest.Link
 	blackhole string
 }
 
-// linkEnds are a bank and "", or two servers in order.
+// linkEnds identifies a link: either a bank name and "", or two sorted server names.
 type linkEnds [2]string
 
 func newNetwork() (n *network, err error) {
@@ -40,7 +40,8 @@ func (n *network) Via(from, to, address string) (string, error) {
 	return n.links[ends].To(address)
 }
 
-// set shapes all links of a bank or a server. With reset it also breaks their connections.
+// set applies shape to all links of the named bank or server. If reset is true, it also breaks
+// their connections.
 func (n *network) set(name string, shape linktest.Shape, reset bool) {
 	for ends, link := range n.links {
 		if slices.Contains(ends[:], name) {
@@ -59,7 +60,7 @@ func (n *network) close() {
 	}
 }
 
-// linkFault is something that happens to the links of a bank or a server.
+// linkFault describes a fault to inject into the links of a bank or server.
 type linkFault struct {
 	name   string
 	server bool
@@ -69,7 +70,7 @@ type linkFault struct {
 
 const (
 	bankRoundTrip = 40 * time.Millisecond
-	// longestFault exceeds the time after which clients and routes give up a silent connection.
+	// longestFault exceeds the timeout after which clients and routes drop a silent connection.
 	longestFault = 30 * time.Second
 )
 

@@ -16,7 +16,7 @@ import (
 // banks returns the names of the members.
 func banks() []string { return []string{"alice", "bob", "charlie"} }
 
-// What every propagation computes.
+// Parameters of every propagation.
 const (
 	periods    = 2
 	iterations = 3
@@ -24,33 +24,33 @@ const (
 )
 
 const (
-	stillLimit = 3 * time.Minute // longest time without a new round
+	stillLimit = 3 * time.Minute // longest time allowed without a completed round
 	maxRetries = 100             // number of times that parties may fail in one session
 )
 
-// soak runs sessions while something kills their processes, and checks the results.
+// soak runs sessions under fault injection and checks their results.
 type soak struct {
 	*cluster.Cluster
 	options   options
-	network   *network        // nil without options.Links
-	completed chan completion // gets the rounds of all parties while there is room; may be nil
+	network   *network        // nil unless options.Links is set
+	completed chan completion // optional; receives completed rounds, which are dropped if it is full
 	finished  []string        // the sessions that all parties have finished
 
 	mu       sync.Mutex
 	now      *session
 	retries  int // number of times that a party failed and was started again
-	excluded int // number of results that were opened without all members
+	excluded int // number of results decrypted with some members absent
 }
 
 // completion is a round that a bank has completed.
 type completion struct{ session, bank, round string }
 
-// session is what the parties have printed in a session.
+// session tracks a running session's progress, as parsed from the parties' output.
 type session struct {
 	*cluster.Session
-	rounds   map[string]string // last completed round by bank, and under "" that of the first bank
-	furthest int               // number of the latter
-	progress func()            // called when it grows
+	rounds   map[string]string // last completed round by bank; key "" holds that of the leading bank
+	furthest int               // highest round number completed by any bank
+	progress func()            // called when furthest increases
 	keys     map[string]string // id of the key, by bank
 	retries  int
 }
@@ -60,7 +60,7 @@ func newSession(s *cluster.Session, progress func()) *session {
 		rounds: make(map[string]string), keys: make(map[string]string)}
 }
 
-// newSoak starts three servers, makes data, and computes the scores that the parties must get.
+// newSoak starts three servers, generates data and computes the expected scores.
 func newSoak(ctx context.Context, o options) (*soak, error) {
 	s := &soak{options: o}
 	config := cluster.Config{Binary: o.Riskprop, Dir: o.Dir, Banks: banks(), ServerCount: 3, Quota: o.Quota}
@@ -97,8 +97,8 @@ func newSoak(ctx context.Context, o options) (*soak, error) {
 	return s, nil
 }
 
-// runSession generates a key, if both names are the same, or propagates scores with one. It calls
-// disturb meanwhile, which must return soon after its context is done, with all servers running.
+// runSession runs a key generation if id equals key, and a propagation otherwise. It runs disturb
+// concurrently; disturb must return promptly once its context is done, leaving all servers running.
 func (s *soak) runSession(ctx context.Context, id, key string, disturb func(context.Context)) error {
 	config := cluster.SessionConfig{ID: id, KeyBits: s.options.KeyBits, Data: "../data", Grace: s.options.Grace,
 		AlertShare: s.options.AlertShare, Line: s.read, Retry: s.retry}
@@ -134,7 +134,7 @@ func (s *soak) runSession(ctx context.Context, id, key string, disturb func(cont
 	return s.check(now)
 }
 
-// read reads a line that a party has printed.
+// handleLine records any completed round or result in a line of output from bank's party.
 func (s *soak) read(bank, line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -150,7 +150,7 @@ func (s *soak) read(bank, line string) {
 		Excluded []string
 	}
 	if json.Unmarshal([]byte(line), &outcome) != nil || outcome.Key == "" {
-		return // a line for people, or of the log
+		return // not a result line
 	}
 	s.now.keys[bank] = outcome.Key
 	if len(outcome.Excluded) > 0 {
@@ -158,7 +158,7 @@ func (s *soak) read(bank, line string) {
 	}
 }
 
-// complete notes a round that a bank has completed.
+// complete records that bank has completed round.
 func (n *session) complete(bank string, round cluster.Round) {
 	n.rounds[bank] = round.Name
 	if round.Round > n.furthest {
@@ -167,14 +167,16 @@ func (n *session) complete(bank string, round cluster.Round) {
 	}
 }
 
-// phase returns what a bank has completed, or the first bank if the name is empty.
+// phase returns the session phase that bank has reached. An empty name selects the bank that is
+// furthest ahead.
 func (s *soak) phase(bank string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return phaseAfter(s.now.rounds[bank])
 }
 
-// retry reports whether to start a party again: if its exit status, 1, says that it can go on.
+// retry reports whether to restart a party that failed with err. Exit status 1 means that it can
+// resume, which is allowed maxRetries times per session.
 func (s *soak) retry(_ string, err error) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

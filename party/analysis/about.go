@@ -8,10 +8,11 @@ import (
 	"riskprop/party/parallel"
 )
 
-// row is a line of a table: what, and how much.
+// row is a name and value in a report table.
 type row struct{ Name, Value string }
 
-// rows says which rows of the data counted, and which did not.
+// rowCounts returns a table of how much input data was included, and how much was excluded for each
+// reason.
 func (r *Result) rows() []row {
 	left := r.Run.LeftOut
 	list := []row{
@@ -50,13 +51,14 @@ func (r *Result) rows() []row {
 	return list
 }
 
-// idle says how many accounts get no score from others in a period.
+// idle formats the number of accounts that receive no score from other accounts in a period, as a
+// range if it varies between periods.
 func (r *Result) idle() string {
 	n := r.network
 	idle := slices.Repeat([]int{len(r.Accounts)}, r.Run.Periods)
 	parallel.For(len(idle), func(period int) {
 		first, end := n.Period(period)
-		if n.Rules.Neighbourhood && first < end { // which has one period
+		if n.Rules.Neighbourhood && first < end { // the neighbourhood method has a single period
 			idle[period] -= len(without(n.degree, func(degree float64) bool { return degree == 0 }))
 			return
 		}
@@ -79,7 +81,8 @@ func (r *Result) idle() string {
 	return fmt.Sprintf("%d to %d", least, most)
 }
 
-// revealed says how many scores may tell something about accounts of other banks.
+// revealed counts the scores that may reveal information about other banks' accounts, grouped by
+// their number of foreign sources.
 func (r *Result) revealed() []row {
 	var counts [5]int
 	for _, a := range r.Accounts {
@@ -94,7 +97,7 @@ func (r *Result) revealed() []row {
 	return list
 }
 
-// settings are the parameters, for the inventory of models.
+// settings returns a table of the run's parameters for the bank's model inventory.
 func (r *Result) settings() []row {
 	run := r.Run
 	rules := "reference"
@@ -107,7 +110,7 @@ func (r *Result) settings() []row {
 		{"Rules", rules}, {"Payments from outside", run.Rules.outside()},
 		{"Excluded payment kinds", run.Rules.kinds()}, {"Software", "riskprop " + run.Software},
 	}
-	if run.Rules.Neighbourhood { // which has no δ, and counts neither own funds nor money from outside
+	if run.Rules.Neighbourhood { // this method has no δ, and ignores own funds and outside money
 		list[2] = row{"Method", run.Method}
 		list[3] = row{"Rules", "risk spreads to payers and payees; own funds are excluded"}
 	}

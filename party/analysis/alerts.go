@@ -9,74 +9,78 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Limits say which accounts are alerts, and how many the report lists. The zero value has the
-// defaults.
+// Limits controls which accounts become alerts and how many the report lists. The zero value
+// selects the defaults.
 type Limits struct {
-	// Alerts is the number of open alerts. The default is a tenth of the accounts, from 10 to 100,
-	// and only those that stand out: with the method flow by a quarter of the highest score, and
-	// with neighbourhood by five times the median priority.
+	// Alerts is the maximum number of open alerts. The default is a tenth of the accounts, clamped
+	// to between 10 and 100. By default an alert also needs a quarter of the highest score (flow
+	// method) or five times the median priority (neighbourhood method).
 	Alerts int
-	// MinTurnover is the least that an alert has received or paid. The default is a tenth of the
-	// median of the accounts that have payments.
+	// MinTurnover is the minimum amount that an account must have received or paid to be an alert.
+	// The default is a tenth of the median turnover of accounts with payments.
 	MinTurnover *float64
 	// Top is the number of accounts in the report's table; by default DefaultTop.
 	Top int
-	// Ask is the number of accounts to ask other banks about. The default is at most 50, as far as
-	// they have a fifth of the first one's value.
+	// Ask is the maximum number of accounts to ask other banks about. The default is 50, omitting
+	// any rated below a fifth of the most promising one.
 	Ask int
-	// Capacity is like Alerts, and applies if that is 0. As with the default, the alerts of
-	// [Entry.LocalOnly] and [Entry.ClearedEarlier] come on top of it; nothing comes on top of Alerts.
+	// Capacity is used in place of Alerts if Alerts is 0. Alerts is a strict limit, whereas
+	// Capacity and the default do not count alerts marked [Entry.LocalOnly] or
+	// [Entry.ClearedEarlier].
 	Capacity int
 }
 
-// chosen returns the number of open alerts that the bank has asked for, or 0.
+// requestedAlerts returns the configured number of open alerts, or 0 for the default.
 func (l Limits) chosen() int { return cmp.Or(l.Alerts, l.Capacity) }
 
 // DefaultTop is the default of [Limits.Top].
 const DefaultTop = 1000
 
-// Status is the state of an account in the investigators' work.
+// Status is an account's investigation status.
 type Status string
 
-// An alert is open, which is new or repeated, until labels.csv gives it an outcome.
+// An alert is open (new or repeated) until labels.csv records its outcome.
 const (
 	StatusNew      Status = "new"
-	StatusRepeated Status = "repeated" // it was an alert of the previous run too
+	StatusRepeated Status = "repeated" // also an alert in the previous run
 	StatusReported Status = ledger.Reported
 	StatusCleared  Status = ledger.Cleared
 )
 
-// Open reports whether the status is that of an alert without an outcome.
+// Open reports whether s denotes an alert that has no outcome yet.
 func (s Status) Open() bool { return s == StatusNew || s == StatusRepeated }
 
-// Entry is an account with its place in the investigators' work.
+// Entry is an account together with its investigation state.
 type Entry struct {
 	Account
-	Status       Status // empty if it is no alert and has no outcome
-	Label        string // in labels.csv, if that is one of suspicion and no outcome
-	PreviousRank int    // 0: it had no rank or no risk, or there is no previous run
-	Case         int    // 0: it is no alert
+	Status       Status // empty if the account is not an alert and has no outcome
+	Label        string // label from labels.csv, if it records a suspicion rather than an outcome
+	PreviousRank int    // rank in the previous run; 0 if unranked, without risk, or there is no such run
+	Case         int    // case number; 0 if the account is not an alert
 
-	// LocalOnly marks an alert that only the local ranking had when the run was frozen.
+	// LocalOnly marks an alert that the local ranking selected, but the joint ranking did not, when
+	// the run was frozen.
 	LocalOnly bool
-	// ClearedEarlier is the date of an alert's clearance, or "undated", if that was for an earlier
-	// month. The alert has the status cleared, and is open again unless [Limits.Alerts] is set.
+	// ClearedEarlier holds the clearance date, or "undated", if the alert was cleared for an
+	// earlier month. Such an alert keeps StatusCleared, but is reopened unless [Limits.Alerts] is
+	// set.
 	ClearedEarlier string
 
 	reopened bool
 }
 
-// due reports whether the account is an alert that awaits a decision for this month.
+// isPending reports whether e is an alert that awaits a decision for this month.
 func (e Entry) due() bool { return e.Status.Open() || e.reopened }
 
-// linked reports whether the account is an alert or reported, so that a case shows any payments
-// with it. E may be nil.
+// isFlagged reports whether e is an alert or a reported account. Cases show payments with such
+// accounts regardless of amount. e may be nil.
 func (e *Entry) linked() bool { return e != nil && (e.Case > 0 || e.Status == StatusReported) }
 
-// Turnover is the larger of the amounts in and out.
+// Turnover returns the larger of the total received and the total paid.
 func (a Account) Turnover() float64 { return max(a.In.Float(), a.Out.Float()) }
 
-// working is the score by which an account is investigated: that alone, if it has no joint one.
+// effectiveScore returns the score used for investigation: the joint score, or the local baseline
+// if the joint score was withheld.
 func (a Account) working() float64 {
 	if a.Withheld {
 		return a.Alone()
@@ -84,7 +88,7 @@ func (a Account) working() float64 {
 	return a.Final
 }
 
-// entry returns an account with its outcome and its previous rank.
+// entry returns the Entry for a, with its outcome or label and its previous rank.
 func (r *Result) entry(a Account) Entry {
 	e := Entry{Account: a, Status: Status(r.Labels.Outcomes[a.ID]), PreviousRank: r.previous.of(a.ID).rank}
 	if e.Status == "" {
@@ -93,7 +97,7 @@ func (r *Result) entry(a Account) Entry {
 	return e
 }
 
-// alert returns the entry of an account as an alert.
+// alert is like entry, but also sets the status fields that apply to an alert.
 func (r *Result) alert(a Account) Entry {
 	e := r.entry(a)
 	switch {
@@ -108,7 +112,8 @@ func (r *Result) alert(a Account) Entry {
 	return e
 }
 
-// ordered yields the accounts by rank, with the withheld ones where their scores alone put them.
+// ordered yields the accounts in rank order. Accounts whose joint score was withheld are merged in
+// by their local score.
 func (r *Result) ordered() iter.Seq[Account] {
 	return func(yield func(Account) bool) {
 		open, withheld := r.Accounts[:r.ranked()], slices.Clone(r.Accounts[r.ranked():])
@@ -126,25 +131,26 @@ func (r *Result) ordered() iter.Seq[Account] {
 	}
 }
 
-// selection is the alerts of a result, and how they were chosen.
+// selection holds a result's alerts and the thresholds used to select them.
 type selection struct {
 	Alerts      []Entry // in the order of [Result.ordered]
-	Most        int     // open alerts; as many more may be cleared earlier, and as many decided
-	Least       float64 // score
+	Most        int     // limit applied separately to open, reopened and decided alerts
+	Least       float64 // minimum score of an alert
 	MinTurnover float64
-	Small       int // accounts that were passed over for their turnover
-	// Suspects are the indices in the ledger of the accounts that only Most keeps from being alerts:
-	// they have nearly the score of the last one, a quarter of the highest, and twice the median.
+	Small       int // number of accounts skipped for low turnover
+	// Suspects holds the ledger indices of accounts that narrowly missed being alerts because of
+	// the limit Most. They score at least 75 % of the last open alert, a quarter of the highest
+	// score and twice the median.
 	Suspects []int
 }
 
-// alerts selects the alerts. Accounts with an outcome take no place of an open one, so that the
-// reported ones, which can rank first month after month, do not push all others off the list.
+// alerts selects the alerts. Accounts with an outcome do not count towards the limit on open
+// alerts; otherwise reported accounts, which can rank first month after month, could fill the list.
 func (r *Result) alerts() selection {
 	s := selection{Most: cmp.Or(r.Limits.chosen(), head(len(r.Accounts))), MinTurnover: r.minTurnover()}
 	var highest, median float64
 	for a := range r.ordered() {
-		if a.limited && a.Initial == 1 { // it would set a bar that hides the scores for which the bank has joined
+		if a.limited && a.Initial == 1 { // its score would raise the threshold and hide the joint findings
 			continue
 		}
 		highest, median = a.working(), r.Accounts[r.ranked()/2].working()
@@ -169,7 +175,7 @@ func (r *Result) alerts() selection {
 		case e.Status.Open():
 			s.Alerts = append(s.Alerts, e)
 			open++
-			if open == s.Most { // suspects follow
+			if open == s.Most { // the list is full; switch to the threshold for suspects
 				least = max(least, 0.75*a.working(), highest/4, 2*median)
 			}
 		case e.due() && again < s.Most:
@@ -184,9 +190,10 @@ func (r *Result) alerts() selection {
 	return s
 }
 
-// addLocalOnly marks the alerts that joining has displaced, and adds those that are missing. Unless
-// they are investigated too, the joint ranking can only win. A simulation without a month, such as
-// the demo, is no pilot, and gets none.
+// addLocalOnly marks the alerts that only the local ranking selected, and adds any that s is
+// missing. If they were not investigated too, comparisons would be biased towards the joint
+// ranking. It adds none if Limits.Alerts is set, or for a simulation without a month, such as the
+// demo.
 func (r *Result) addLocalOnly(s *selection) {
 	by, missing := r.own.listedBy(), make(map[string]bool)
 	for i, e := range s.Alerts {
@@ -213,7 +220,7 @@ func (r *Result) addLocalOnly(s *selection) {
 	s.Suspects = slices.DeleteFunc(s.Suspects, func(at int) bool { return missing[r.ledger.Accounts[at].ID] })
 }
 
-// standsOut returns the least score of an alert by default. Without it, ordinary accounts would
+// minAlertScore returns the default score threshold for alerts. Without it, ordinary accounts would
 // fill the list of a bank that has few suspicious ones.
 func (r Run) standsOut(accounts int, highest, median float64) float64 {
 	const times = 5
@@ -244,11 +251,11 @@ func (r *Result) minTurnover() float64 {
 	return active[(len(active)-1)/2] / 10
 }
 
-// head is the number of accounts that make the head of a ranking: a tenth of them, at least 10 and
-// at most 100.
+// topCount returns how many accounts form the top of a ranking: a tenth, clamped to between 10 and
+// 100, and at most all of them.
 func head(accounts int) int { return min(accounts, max(10, min(100, accounts/10))) }
 
-// hasRisk reports whether a score is above the lowest that the method gives.
+// hasRisk reports whether score exceeds the lowest score that the run's method can produce.
 func (r Run) hasRisk(score float64) bool {
 	if r.Rules.Neighbourhood || r.Noise > 0 {
 		return score > r.floor()+exactness

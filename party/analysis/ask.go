@@ -12,25 +12,26 @@ import (
 )
 
 const (
-	defaultAsk = 50   // of [Limits.Ask]
-	crowd      = 10   // own accounts from which a lead may be a business
-	minorCase  = 0.25 // the share of a lead's largest edge from which a case asks about it
-	weakLead   = 0.2  // the share of the first lead's value at which the list ends
+	defaultAsk = 50   // default for [Limits.Ask]
+	crowd      = 10   // an account that deals with this many of our accounts may be a business
+	minorCase  = 0.25 // to ask about a lead, a case needs a flow of this fraction of the lead's maxAmount
+	weakLead   = 0.2  // by default, leads below this fraction of the best lead's value are dropped
 )
 
-// lead is an account at another bank that deals with an open alert.
+// lead is an account at another bank that pays or is paid by an open alert.
 type lead struct {
 	ledger.Endpoint
-	Cases []int // those that ask about it
+	Cases []int // numbers of the cases that ask about this lead
 
-	weight, risk float64 // over all own accounts that deal with it: Σ weight, and Σ weight · score
-	reach        int     // the number of these accounts
-	most         float64 // the largest amount of an edge with an open alert
-	tied         bool    // it has an edge with an alert
-	founded      bool    // it has a second one, or one with a significant share of the alert's turnover
+	weight, risk float64 // Σ weight and Σ weight · score over the lead's edges with our accounts
+	reach        int     // number of our accounts that deal with the lead
+	most         float64 // largest total between the lead and a pending alert, in one direction
+	tied         bool    // the lead has an edge with an alert
+	founded      bool    // has several edges with alerts, or one that is a significant share of an alert's turnover
 }
 
-// value grows with the risk of a lead's counterparties, and with the evidence for that risk.
+// value rates how promising l is. It grows with the risk of l's counterparties and the weight of
+// its edges with them.
 func (l *lead) value() float64 { return coarse(l.risk / math.Sqrt(l.weight)) }
 
 // leads returns the accounts to ask other banks about, the most promising first.
@@ -47,14 +48,14 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 		}
 	}
 	risks, mean := r.risks()
-	due := make(map[uint32]bool) // by alert
+	due := make(map[uint32]bool) // whether each alert is pending, by account number
 	for _, a := range alerts {
 		due[a.number] = a.due()
 	}
 	numbers := slices.Collect(maps.Keys(candidates))
 	parallel.Each(len(numbers), 8, func(i int) { candidates[numbers[i]].weigh(b, numbers[i], risks, due) })
 	maps.DeleteFunc(candidates, func(_ uint32, l *lead) bool {
-		business := l.reach >= crowd && l.risk <= differs*mean*l.weight // its value is from its size
+		business := l.reach >= crowd && l.risk <= differs*mean*l.weight // many counterparties of ordinary risk
 		return business || !l.founded
 	})
 	list := slices.SortedFunc(maps.Values(candidates), func(a, b *lead) int {
@@ -66,8 +67,8 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 	return list[:min(len(list), cmp.Or(r.Limits.Ask, defaultAsk))]
 }
 
-// risks returns the scores of the own accounts with payments, and their mean. A cleared account has
-// no risk.
+// risks returns our accounts' scores, indexed by account number, and their mean over accounts with
+// payments. Cleared and inactive accounts score 0.
 func (r *Result) risks() (scores []float64, mean float64) {
 	b, active := r.book(), 0.0
 	scores = make([]float64, len(b.accounts))
@@ -84,12 +85,12 @@ func (r *Result) risks() (scores []float64, mean float64) {
 	return scores, mean / active
 }
 
-// weigh fills in the weight and the risk of the lead with a number. An edge weighs the cube root of
-// its mean payment, so that neither one large sum nor a standing order outweighs several risky
-// customers.
+// weigh computes the statistics of l, whose account number is number. An edge's weight is the cube
+// root of its mean payment, so that neither one large sum nor a standing order outweighs several
+// risky customers.
 func (l *lead) weigh(b *book, number uint32, risks []float64, due map[uint32]bool) {
 	type sum struct{ amount, count float64 }
-	edges := make(map[uint32][2]sum) // by own account: to it, and from it
+	edges := make(map[uint32][2]sum) // for each of our accounts: totals received and paid
 	for _, i := range b.rows.Of(number) {
 		row := b.List[i]
 		for direction, account := range [2]uint32{row.To, row.From} {
@@ -122,8 +123,8 @@ func (l *lead) weigh(b *book, number uint32, risks []float64, due map[uint32]boo
 	}
 }
 
-// mainParties returns the largest payer and payee of a case at other banks, or zero values. Cleared
-// alerts, petty sums, and businesses that treat many customers alike are no reason to ask.
+// mainParties returns the largest payer and payee of c at other banks, or zero values. It ignores
+// cleared alerts, small amounts, and businesses that have similar payments with many customers.
 func (r *Result) mainParties(c *Case, contacts []Contact) (payer, payee ledger.Endpoint) {
 	b := r.book()
 	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)

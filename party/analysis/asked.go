@@ -13,36 +13,39 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Asked is an account of the bank that another bank's request names.
+// Asked describes one of this bank's accounts that is named in another bank's request.
 type Asked struct {
 	ID      string   `json:"id"`
-	Known   bool     `json:"known"` // the run has it; otherwise nothing is booked
+	Known   bool     `json:"known"` // whether the account is in the run; if not, Booked is 0
 	Status  Status   `json:"status,omitempty"`
 	Rank    int      `json:"rank,omitempty"`
-	Cases   []int    `json:"cases,omitempty"` // the one of which it is an alert, or those that name it
+	Cases   []int    `json:"cases,omitempty"` // the alert's case, or else the cases where it is a counterparty
 	Reasons []string `json:"reasons,omitempty"`
-	Listed  float64  `json:"listed"` // the sum of its payments in the request
-	Booked  float64  `json:"booked"` // of those with the same accounts in the data of the run
+	Listed  float64  `json:"listed"` // total of the account's payments in the request
+	Booked  float64  `json:"booked"` // total between the same accounts in the run's data
 
-	// The time of the first of those payments, or empty; see [Transfer].
+	// ListedFrom and BookedFrom are the times of the earliest listed and booked payments, or empty;
+	// see [Transfer].
 	ListedFrom string `json:"listed_from,omitempty"`
 	BookedFrom string `json:"booked_from,omitempty"`
 
 	ListedCurrency string `json:"listed_currency,omitempty"`
 	BookedCurrency string `json:"booked_currency,omitempty"`
 
-	InMargin float64 `json:"in_margin,omitempty"` // beyond Booked: booked just outside the month
-	NearEdge float64 `json:"near_edge,omitempty"` // of Booked: not listed, and at an end of the month
+	InMargin float64 `json:"in_margin,omitempty"` // amount booked just outside the month; not part of Booked
+	NearEdge float64 `json:"near_edge,omitempty"` // part of Booked near a month boundary that the request omits
 
-	// What differs, and what could not be compared: "amount", "count" or "date".
+	// Differs and Unchecked list the aspects ("amount", "count" or "date") that differ and that
+	// could not be compared, respectively.
 	Differs   []string `json:"differs,omitempty"`
 	Unchecked []string `json:"unchecked,omitempty"`
 
-	Unmatched []string `json:"-"` // for people: the rows that only one side has, where something differs
+	Unmatched []string `json:"-"` // on a mismatch, descriptions of the rows found on only one side
 }
 
-// ReadRequest reads the CSV file of another bank's request, and returns the accounts that it names,
-// by id. The result is for a person in the bank, and is no answer: it has ranks and outcomes.
+// ReadRequest reads another bank's request from a CSV file and returns the accounts that it names,
+// sorted by ID. The result contains ranks and outcomes, so it is for internal use and must not be
+// sent as the reply.
 func (r *Result) ReadRequest(path string) ([]*Asked, error) {
 	rows, asked, err := r.readRequest(path)
 	if err != nil {
@@ -67,7 +70,7 @@ func (r *Result) ReadRequest(path string) ([]*Asked, error) {
 	return list, nil
 }
 
-// byPair groups bookings, in the order of time.
+// byPair groups rows by payer and payee, sorting each group by day.
 func byPair(rows []booking) map[pair][]booking {
 	groups := make(map[pair][]booking)
 	for _, b := range slices.SortedStableFunc(slices.Values(rows), byDay) {
@@ -76,8 +79,8 @@ func byPair(rows []booking) map[pair][]booking {
 	return groups
 }
 
-// reconcile compares the rows of a request with the books. With ambiguous dates, it reports only a
-// difference that every reading has.
+// reconcile compares a request's rows with our own bookings and records the findings in asked. If
+// the date format is ambiguous, it reports a difference only if no interpretation matches.
 func (r *Result) reconcile(asked map[pair]*Asked, rows []booking, own map[pair][]booking) {
 	var listed []map[pair][]booking
 	all := readings(rows)
@@ -118,7 +121,7 @@ func (r *Result) reconcile(asked map[pair]*Asked, rows []booking, own map[pair][
 	}
 }
 
-// withAspect adds an aspect to a sorted set, unless it is empty.
+// withAspect inserts aspect into the sorted set. An empty aspect is ignored.
 func withAspect(set []string, aspect string) []string {
 	if at, found := slices.BinarySearch(set, aspect); aspect != "" && !found {
 		return slices.Insert(set, at, aspect)
@@ -126,7 +129,8 @@ func withAspect(set []string, aspect string) []string {
 	return set
 }
 
-// edges returns the days before and after the months of the books, or NaN.
+// monthBounds returns the businessDay numbers of the days just before and after the months that our
+// data covers, or NaN if those are unknown.
 func (r *Result) edges() (before, after float64) {
 	var first, last ledger.Date
 	for _, row := range r.book().List {
@@ -139,11 +143,12 @@ func (r *Result) edges() (before, after float64) {
 	if err != nil {
 		return math.NaN(), math.NaN()
 	}
-	end, _ := time.Parse("2006-01", cmp.Or(month, last.String()[:7])) // valid if start is
+	end, _ := time.Parse("2006-01", cmp.Or(month, last.String()[:7])) // cannot fail if start was parsed
 	return weekdayOf(start.AddDate(0, 0, -1)), weekdayOf(end.AddDate(0, 1, 0))
 }
 
-// lookUp fills in what the bank knows of an asked account, and returns its rows in the asked pairs.
+// lookUp fills in a from the bank's data, and returns the account's bookings for the pairs in
+// asked.
 func (r *Result) lookUp(a *Asked, asked map[pair]*Asked) (rows []booking) {
 	var e *Entry
 	named := r.endpoint(a.ID)

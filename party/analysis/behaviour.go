@@ -9,26 +9,27 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Behaviours that the report measures, and the model does not.
+// Behaviours that the report measures but the model does not use.
 const (
 	withdrawals = "cash"
 	quickPeriod = behaviour.Quick + "_period"
 )
 
-// figure is a measure of an account's payments, with any rows that a sentence about it cites.
+// figure is a statistic of an account's payments, with any rows that the report cites as evidence.
 type figure struct {
 	value float64
 	rows  []ledger.Payment
 }
 
-// figures are those of an account, by the name of a behaviour. A missing figure is 0.
+// figures holds an account's statistics, keyed by behaviour name. A missing entry means 0.
 type figures map[string]figure
 
 func (f figures) add(name string, value float64, rows ...ledger.Payment) {
 	f[name] = figure{f[name].value + value, append(f[name].rows, rows...)}
 }
 
-// figures measures an own account. The result overwrites all.
+// figures computes the statistics of one of our accounts. It clears, refills and returns the map
+// all.
 func (b *book) figures(account uint32, all figures) figures {
 	clear(all)
 	rows := b.inOrder(b.rows.Of(account))
@@ -66,13 +67,14 @@ func (b *book) figures(account uint32, all figures) figures {
 	return all
 }
 
-// leg is a counterparty, and the index of a row with it.
+// leg holds a payment's counterparty and row index.
 type leg struct{ other, row uint32 }
 
 func byOther(a, b leg) int { return cmp.Compare(a.other, b.other) }
 
-// measure adds the figures of an account's legs in one direction. It reduces them to one for each
-// named counterparty, in ascending order.
+// measure stores the statistics for one direction (side) of an account's payments in all. It
+// returns one leg per identified counterparty, sorted by account number, reusing the storage of
+// legs.
 func (b *book) measure(all figures, side string, rows []ledger.Payment, legs []leg) []leg {
 	var largest figure
 	var payments, repeats, mostRepeats, oneOff float64
@@ -106,10 +108,10 @@ func (b *book) measure(all figures, side string, rows []ledger.Payment, legs []l
 	return named
 }
 
-// passedOn returns the share of an account's income that it paid out within a window, given its
-// rows in the order of time, and cites the two rows between which most has passed. A payment draws
-// on the oldest income that is recent enough, and no income is drawn twice. Of rows with the same
-// time, those that come in count as the earlier ones.
+// passedOn returns the fraction of account's income that it paid out within window, citing the pair
+// of rows between which the most money passed. rows must be sorted by time. Each outgoing payment
+// consumes the oldest unspent income within window. If times are equal, incoming rows are treated
+// as earlier.
 func (b *book) passedOn(account uint32, rows []ledger.Payment, when func(ledger.Payment) float64,
 	window float64) (share figure) {
 	nextIncome := func(rows []ledger.Payment) []ledger.Payment {
@@ -119,7 +121,7 @@ func (b *book) passedOn(account uint32, rows []ledger.Payment, when func(ledger.
 		return rows
 	}
 	income := nextIncome(rows)
-	var used, most float64 // of income[0]; between two rows
+	var used, most float64 // amount spent from income[0]; largest amount passed between two rows
 	for _, row := range rows {
 		for due := row.Amount; row.To != account && due > 0 && len(income) > 0 && byTime(income[0], row) <= 0; {
 			drawn := 0.0
@@ -141,10 +143,11 @@ func (b *book) passedOn(account uint32, rows []ledger.Payment, when func(ledger.
 	return share
 }
 
-// sampled is about the largest number of accounts from which typical figures are taken.
+// maxSample is the approximate limit on the number of accounts that distributions samples.
 const sampled = 10_000
 
-// distributions returns the figures of accounts with payments, by behaviour and ascending.
+// distributions returns the sorted values of each behaviour over a sample of the accounts that have
+// payments.
 func (b *book) distributions() map[string][]float64 {
 	var sample []uint32
 	for account := uint32(0); account < b.Nobody(); account += 1 + b.Nobody()/sampled {

@@ -12,15 +12,16 @@ import (
 	"riskprop/party/parallel"
 )
 
-// book has the bank's single payments by account. Accounts are numbers of [ledger.Payments].
+// book indexes the bank's individual payments by account, using the account numbers of
+// [ledger.Payments].
 type book struct {
 	*ledger.Payments
-	accounts []*Account      // by own account; nil without a score
-	rows     parallel.Groups // by account: indices in List
-	wide     []uint32        // the widely used accounts, ascending
-	dated    bool            // some rows have a date, so the column day does not give the time
+	accounts []*Account      // our accounts by number; nil for those without a score
+	rows     parallel.Groups // each account's payments, as indices in List
+	wide     []uint32        // sorted numbers of the accounts that satisfy behaviour.WidelyUsed
+	dated    bool            // some rows have a date, so dates are used instead of the day column
 	timed    bool            // some rows have a date or a day
-	periods  bool            // there are several
+	periods  bool            // the data covers more than one period
 }
 
 func newBook(r *Result) *book {
@@ -47,7 +48,7 @@ func newBook(r *Result) *book {
 	return b
 }
 
-// some reports whether any row has a property.
+// anyRow reports whether any payment satisfies has.
 func (b *book) some(has func(ledger.Payment) bool) bool {
 	found := parallel.Map(len(b.List), 16*stride, func(from, to int) bool {
 		return slices.ContainsFunc(b.List[from:to], has)
@@ -55,7 +56,8 @@ func (b *book) some(has func(ledger.Payment) bool) bool {
 	return slices.Contains(found, true)
 }
 
-// hasSmallReach reports whether too few own accounts deal with an account to make it widely used.
+// hasSmallReach reports whether account deals with too few of our accounts to be considered widely
+// used.
 func (b *book) hasSmallReach(account uint32) bool {
 	reach, seen := uint32(0), make([]bool, b.Nobody())
 	for _, i := range b.rows.Of(account) {
@@ -70,16 +72,16 @@ func (b *book) hasSmallReach(account uint32) bool {
 	return true
 }
 
-// active reports whether an account has any row.
+// active reports whether account has any payments.
 func (b *book) active(account uint32) bool { return len(b.rows.Of(account)) > 0 }
 
-// number returns that of an account that the bank has.
+// number returns the account number for id, which must be one of the bank's accounts.
 func (b *book) number(id string) uint32 {
 	at, _ := b.Ledger.Index(id)
 	return uint32(at)
 }
 
-// otherSide returns the counterparty of an account in a row. For own funds it is the account.
+// otherSide returns account's counterparty in row. For own funds, that is account itself.
 func otherSide(row ledger.Payment, account uint32) uint32 {
 	if row.To == account {
 		return row.From
@@ -87,7 +89,7 @@ func otherSide(row ledger.Payment, account uint32) uint32 {
 	return row.To
 }
 
-// of returns the rows of some own accounts in the order of time, and otherwise of the files.
+// rowsOf returns the payments of the given accounts, sorted by time and then in file order.
 func (b *book) of(accounts ...uint32) []ledger.Payment {
 	var indices []uint32
 	for _, account := range accounts {
@@ -97,7 +99,7 @@ func (b *book) of(accounts ...uint32) []ledger.Payment {
 	return b.inOrder(slices.Compact(indices))
 }
 
-// inOrder returns the rows at some ascending indices, in the order of time.
+// inOrder returns the payments at the given ascending indices, stably sorted by time.
 func (b *book) inOrder(indices []uint32) []ledger.Payment {
 	list := slices.Grow([]ledger.Payment(nil), len(indices))
 	for _, i := range indices {
@@ -116,7 +118,7 @@ func byTime(a, b ledger.Payment) int {
 	return cmp.Or(cmp.Compare(a.Day, b.Day), cmp.Compare(a.Period, b.Period))
 }
 
-// day returns the whole day of a row, counted from any start, or NaN.
+// day returns row's time in whole days since an arbitrary epoch, or NaN if unknown.
 func (b *book) day(row ledger.Payment) float64 {
 	if !b.dated {
 		return math.Floor(row.Day)
@@ -128,12 +130,13 @@ func (b *book) day(row ledger.Payment) float64 {
 	return float64(date.Unix() / 86400)
 }
 
-// maybeSum reports whether a row can stand for several payments, as undated own funds do.
+// maybeSum reports whether row may be the total of several payments, as with undated own funds.
 func (b *book) maybeSum(row ledger.Payment) bool { return row.Count != 1 || math.IsNaN(b.day(row)) }
 
 func (b *book) flow(row ledger.Payment) cases.Flow { return cases.Single(b.Payments, row, b.periods) }
 
-// during returns the time of some rows as the end of a sentence. It is empty unless all have one.
+// during formats the time span of rows as a phrase such as " on X" or " between X and Y". It
+// returns "" if any row has no time.
 func (b *book) during(rows ...ledger.Payment) string {
 	var sum cases.Flow
 	for _, row := range rows {

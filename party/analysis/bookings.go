@@ -12,27 +12,28 @@ import (
 )
 
 const (
-	settlement  = 3  // weekdays by which two banks may date a payment apart
-	edgeDays    = 2  // weekdays at each end of the month, which the other bank may count to the adjacent one
-	maxDoubtful = 12 // bookings of two accounts of which every subset is tried
+	settlement  = 3  // maximum weekdays between two banks' dates for the same payment
+	edgeDays    = 2  // weekdays at each end of a month that another bank may book in the adjacent month
+	maxDoubtful = 12 // limit on doubtful bookings per account pair, since compare tries every subset
 
-	halfCent = 0.00501 // by which rounding to two decimals can change an amount
+	halfCent = 0.00501 // tolerance for an amount rounded to two decimals
 
 	aspectAmount = "amount"
 	aspectCount  = "count"
 	aspectDate   = "date"
 )
 
-// booking is a row of a request or of the books.
+// booking is a payment row from another bank's request or from our own data.
 type booking struct {
 	pair
 	amount, count float64
 	when          string
-	day           float64 // see weekdayOf; NaN if unknown
-	margin        bool
+	day           float64 // businessDay number; NaN if unknown
+	// margin marks a row that we booked just outside the month.
+	margin bool
 }
 
-// pair is a payer and a payee, spelled as two banks compare them.
+// pair is a payer and a payee, in the canonical form used for comparisons between banks.
 type pair struct{ from, to ledger.Endpoint }
 
 func pairOf(from, to ledger.Endpoint) pair {
@@ -41,9 +42,10 @@ func pairOf(from, to ledger.Endpoint) pair {
 	return pair{e.Source, e.Destination}
 }
 
-// weekdayOf numbers the days from Monday to Friday. A weekend has the number of its Friday.
+// businessDay returns a sequential day number for date, counting only Monday to Friday. Weekend
+// days get the preceding Friday's number.
 func weekdayOf(date time.Time) float64 {
-	days := date.Unix()/86400 + 3 // since a Monday
+	days := date.Unix()/86400 + 3 // days since Monday, 29 December 1969
 	return float64(days/7*5 + min(days%7, 4))
 }
 
@@ -59,17 +61,17 @@ func totalOf(list []booking) (sum booking) {
 	return sum
 }
 
-// reconciler compares what a request and the books have from one account to another.
+// reconciler compares a request with our bookings for one payer and payee.
 type reconciler struct {
-	before, after float64 // the days next to the months of the books; NaN if unknown
-	aspect        string  // amounts, or counts if the currencies differ
-	coarse        bool    // see hasCoarseMargin
-	rounding      float64 // by which sums may differ, since a spreadsheet may have saved two decimals
+	before, after float64 // business days just outside the months of our data; NaN if unknown
+	aspect        string  // quantity to compare: aspectAmount, or aspectCount if the currencies differ
+	coarse        bool    // only totals are known for days outside the month; see hasCoarseMargin
+	rounding      float64 // tolerance for totals, since a spreadsheet may have rounded to two decimals
 }
 
-// finding is the result of such a comparison.
+// finding is the result of reconciler.compare.
 type finding struct {
-	differs, unchecked string // an aspect, or empty
+	differs, unchecked string // aspect that differs, and aspect that could not be compared; empty if none
 	inMargin, nearEdge float64
 }
 
@@ -80,14 +82,14 @@ func (c reconciler) size(b booking) float64 {
 	return b.amount
 }
 
-// fromEdge returns the distance of a booking from the nearer end of the month.
+// fromEdge returns the number of business days between b and the nearer month boundary.
 func (c reconciler) fromEdge(b booking) float64 {
 	return min(math.Abs(b.day-c.before), math.Abs(b.day-c.after))
 }
 
 func (c reconciler) atEdge(b booking) bool { return c.fromEdge(b) <= edgeDays }
 
-// doubtful reports whether the other bank may have one of our bookings in another month than we do.
+// doubtful reports whether the other bank may have assigned our booking b to a different month.
 func (c reconciler) doubtful(b booking, listed []booking) bool {
 	if !b.margin {
 		return c.atEdge(b)
@@ -97,8 +99,9 @@ func (c reconciler) doubtful(b booking, listed []booking) bool {
 	})
 }
 
-// compare looks for doubtful bookings that make the books fit the request if they change months.
-// Both lists are in the order of time, with undated rows first.
+// compare checks the request's rows (listed) against our bookings (own). It seeks a match by moving
+// subsets of the doubtful bookings into or out of the month. Both lists must be sorted by day, with
+// undated rows first.
 func (c reconciler) compare(listed, own []booking) finding {
 	var doubtful []int
 	for i, b := range own {
@@ -122,11 +125,11 @@ func (c reconciler) compare(listed, own []booking) finding {
 			return f
 		case equal && c.covers(booked, listed):
 			return f
-		case result.unchecked != "": // only an exact fit is better
+		case result.unchecked != "": // keep an inconclusive result unless an exact match is found
 		case equal:
 			result = finding{differs: aspectDate}
 		case c.splits(listed, booked, excess),
-			c.aspect == aspectCount && undated && listed != nil && booked != nil: // sums of a period have no count
+			c.aspect == aspectCount && undated && listed != nil && booked != nil: // period totals have no payment count
 			f.unchecked = c.aspect
 			result = f
 		case result.differs == c.aspect && f.nearEdge == 0 && math.Abs(excess) < closest:
@@ -139,7 +142,8 @@ func (c reconciler) compare(listed, own []booking) finding {
 	return result
 }
 
-// unmatched describes the rows for which the other side has none of the same size and time.
+// unmatched describes the rows of listed and own that have no counterpart of about the same size
+// and date in the other list.
 func (c reconciler) unmatched(listed, own []booking) (rows []string) {
 	own = slices.Clone(own)
 	for _, l := range listed {
@@ -165,15 +169,16 @@ func (b booking) describe() string {
 		human.Printable(b.from.ID), human.Printable(b.to.ID), b.amount)
 }
 
-// splits reports whether the books fit the request without some payments of their sums at the
-// edges: the other bank's month may end within such a sum.
+// matchesIfSplit reports whether booked could match listed after removing excess payments from
+// aggregated rows near a month boundary. The other bank's month may end partway through such a row.
 func (c reconciler) splits(listed, booked []booking, excess float64) bool {
 	whole := without(booked, func(b booking) bool { return b.count > 1 && (b.margin || c.atEdge(b)) })
 	spare := totalOf(booked).count - totalOf(whole).count - float64(len(booked)-len(whole))
 	return 0 < excess && excess <= spare && c.covers(booked, listed) && c.covers(listed, whole)
 }
 
-// marginMayHide reports whether a difference can be due to what a coarse margin leaves out.
+// marginMayHide reports whether a mismatch could be explained by payments just outside the month
+// whose details were not kept; see hasCoarseMargin.
 func (c reconciler) marginMayHide(listed, own []booking) bool {
 	inner := without(listed, c.atEdge)
 	switch {
@@ -189,7 +194,8 @@ func without[T any](list []T, drop func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), drop)
 }
 
-// move returns the bookings of the month if a subset of the doubtful ones changes months.
+// move returns the month's bookings after moving some across the month boundary, and the amounts
+// moved in each direction. Bit i of subset selects own[doubtful[i]].
 func move(own []booking, doubtful []int, subset int) (booked []booking, f finding) {
 	for i, b := range own {
 		bit := slices.Index(doubtful, i)
@@ -206,10 +212,11 @@ func move(own []booking, doubtful []int, subset int) (booked []booking, f findin
 	return booked, f
 }
 
-// covers reports whether some bookings have all of the wanted ones, each within settlement. That
-// does not depend on how the payments are added up into rows. An undated row fits any day.
+// covers reports whether have contains enough to match every booking in wanted within
+// settlementDays, regardless of how payments are aggregated into rows. An undated row matches any
+// day.
 func (c reconciler) covers(have, wanted []booking) bool {
-	used, missing := 0.0, 0.0 // of have[0], and of wanted
+	used, missing := 0.0, 0.0 // quantity consumed from have[0]; unmatched quantity in wanted
 	for _, b := range wanted {
 		need := c.size(b)
 		for need > 0 && len(have) > 0 && !(have[0].day > b.day+settlement) {
