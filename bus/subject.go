@@ -78,12 +78,12 @@ func Match(filter, subject string) bool {
 }
 
 // checkTokens validates the syntax of s, a subject or filter. kind describes s in error messages.
-func checkTokens(kind, s string, wild bool) error {
+func checkTokens(kind, s string, allowWildcard bool) error {
 	if len(s) > maxSubject {
 		return fmt.Errorf("%w: %s has %d bytes, want at most %d", ErrInvalid, kind, len(s), maxSubject)
 	}
 	for token := range strings.SplitSeq(s, ".") {
-		if wild && token == wildcard {
+		if allowWildcard && token == wildcard {
 			continue
 		}
 		if token == "" || strings.ContainsFunc(token, notTokenRune) {

@@ -70,7 +70,7 @@ func (b book) pay(period int, from, to account, cents int, kind string, more ...
 		for _, field := range [4]string{from.id, b.name(from.bank), to.id, b.name(to.bank)} {
 			line = append(append(line, field...), ',')
 		}
-		line = strconv.AppendInt(append(money(line, cents), ','), int64(period), 10)
+		line = strconv.AppendInt(append(appendEuros(line, cents), ','), int64(period), 10)
 		if kind != "" {
 			line = append(append(line, ','), kind...)
 		}
@@ -82,7 +82,7 @@ func (b book) pay(period int, from, to account, cents int, kind string, more ...
 }
 
 // appendEuros appends cents to line, formatted as euros with two decimals.
-func money(line []byte, cents int) []byte {
+func appendEuros(line []byte, cents int) []byte {
 	line = append(strconv.AppendInt(line, int64(cents/100), 10), '.')
 	return append(line, strconv.Itoa(100 + cents%100)[1:]...)
 }

@@ -43,7 +43,7 @@ type payment struct {
 // economy generates a Network.
 type economy struct {
 	parameters
-	dice
+	rng
 	Network
 	offices, hubs, firms, savings, people, launderers []int // account indices; offices pay pensions and benefits
 	ranks                                             zipf  // size distribution of the firms
@@ -51,13 +51,13 @@ type economy struct {
 	// stable draws long-term relationships, such as a person's employer. It restarts from the same
 	// seed each month, so the number of draws from it must not depend on the main RNG. Generate
 	// uses one RNG for both.
-	lasting dice
+	stable  rng
 	dormant []int  // accounts without payments, unless a scheme uses them
 	rings   []ring // the schemes of the current month
 }
 
 // rng extends rand.Rand with helpers for random choices.
-type dice struct{ *rand.Rand }
+type rng struct{ *rand.Rand }
 
 // Generate returns a synthetic network in which some customers launder money, for evaluating
 // detection methods. It returns an error if size is invalid.
@@ -75,8 +75,8 @@ func (w World) Generate(size Size) (*Network, error) {
 	if err != nil {
 		return nil, err
 	}
-	g.lasting = g.dice
-	g.ordinary()
+	g.stable = g.rng
+	g.addOrdinaryPayments()
 	g.launder()
 	g.finish()
 	return &g.Network, nil
@@ -90,7 +90,7 @@ func (w World) newEconomy(size Size) (*economy, error) {
 	if err := (Config{Banks: size.Banks, Accounts: size.Accounts, Periods: 1}).Validate(); err != nil {
 		return nil, err
 	}
-	g := &economy{parameters: base(), dice: dice{rand.New(rand.NewPCG(size.Seed, 1))}}
+	g := &economy{parameters: base(), rng: rng{rand.New(rand.NewPCG(size.Seed, 1))}}
 	if w.change != nil {
 		w.change(&g.parameters)
 	}
@@ -101,7 +101,7 @@ func (w World) newEconomy(size Size) (*economy, error) {
 
 // finish scores the accounts, and sorts the payments.
 func (g *economy) finish() {
-	g.rate()
+	g.assignScores()
 	slices.SortStableFunc(g.payments, func(a, b payment) int { return cmp.Compare(a.day, b.day) })
 }
 
@@ -140,7 +140,7 @@ func (g *economy) populate(inside int) {
 
 // assignScores sets each account's initial score to the share of cash in its income, plus noise, as
 // a bank might estimate it.
-func (g *economy) rate() {
+func (g *economy) assignScores() {
 	cash, income := make([]int, len(g.accounts)), make([]int, len(g.accounts))
 	for _, c := range g.cash {
 		cash[c.to] += c.cents
@@ -148,21 +148,21 @@ func (g *economy) rate() {
 	for _, p := range g.payments {
 		income[p.to] += p.cents
 	}
-	const little = 1000_00 // keeps small cash deposits from scoring high
+	const smoothing = 1000_00 // keeps small cash deposits from scoring high
 	for i := range g.accounts {
-		ratio := 10_000 * cash[i] / (cash[i] + income[i] + little)
+		ratio := 10_000 * cash[i] / (cash[i] + income[i] + smoothing)
 		g.accounts[i].score = min(9999, ratio*(80+g.IntN(41))/100+g.IntN(300))
 	}
 }
 
 // chance returns true with probability percent/100.
-func (d dice) chance(percent int) bool { return d.IntN(100) < percent }
+func (d rng) chance(percent int) bool { return d.IntN(100) < percent }
 
 // pick returns a random element of accounts.
-func (d dice) pick(accounts []int) int { return accounts[d.IntN(len(accounts))] }
+func (d rng) pick(accounts []int) int { return accounts[d.IntN(len(accounts))] }
 
 // firm returns a random firm, weighted by size.
-func (g *economy) firm(d dice) int { return g.firms[g.ranks.draw(d.Rand)] }
+func (g *economy) firm(d rng) int { return g.firms[g.ranks.draw(d.Rand)] }
 
 // pay records a payment. It ignores self-payments and non-positive amounts.
 func (g *economy) pay(kind string, day, from, to, cents int) {

@@ -6,7 +6,7 @@ import (
 )
 
 // draw returns a value from the distribution.
-func (h halves) draw(r *rand.Rand) int {
+func (h longTail) draw(r *rand.Rand) int {
 	i := 0
 	for i < len(h)-2 && r.IntN(2) == 1 {
 		i++
@@ -15,7 +15,7 @@ func (h halves) draw(r *rand.Rand) int {
 }
 
 // cents draws from a distribution of euro amounts and returns the result in cents.
-func (h halves) cents(r *rand.Rand) int { return 100*h.draw(r) + r.IntN(100) }
+func (h longTail) cents(r *rand.Rand) int { return 100*h.draw(r) + r.IntN(100) }
 
 // zipf is a distribution that gives rank k ≥ 0 a probability proportional to 1/(k+1). It models
 // firm sizes; see R. Axtell, Zipf distribution of U.S. firm sizes, Science 293, 2001.

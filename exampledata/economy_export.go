@@ -62,7 +62,7 @@ func (n *Network) export(l Layout, month string) []Folder {
 	pay := func(p payment, from, to account, kind string) {
 		b.pay(p.day*l.Periods/days, from, to, p.cents, kind, values[p.day]...)
 	}
-	accounts, funds := n.named(b), make([]int, len(n.accounts))
+	accounts, funds := n.namedAccounts(b), make([]int, len(n.accounts))
 	for _, c := range n.cash {
 		if l.Days || c.day*l.Periods/days > 0 {
 			pay(c, account{bank: noBank}, accounts[c.to], "cash")
@@ -73,14 +73,14 @@ func (n *Network) export(l Layout, month string) []Folder {
 	for _, p := range n.payments {
 		pay(p, accounts[p.from], accounts[p.to], p.kind)
 	}
-	reported := n.report(l)
+	reported := n.chooseReported(l)
 	for i, a := range n.accounts {
 		if a.bank == len(b) {
 			continue
 		}
 		f, own := &b[a.bank], []byte("0")
 		if funds[i] > 0 {
-			own = money(nil, funds[i])
+			own = appendEuros(nil, funds[i])
 		}
 		if reported[i] {
 			a.score, a.role = 10_000, "reported"
@@ -96,7 +96,7 @@ func (n *Network) export(l Layout, month string) []Folder {
 }
 
 // namedAccounts returns all accounts with their IDs, numbered from 1 within each bank.
-func (n *Network) named(b book) []account {
+func (n *Network) namedAccounts(b book) []account {
 	accounts, numbers := make([]account, len(n.accounts)), make([]int, len(n.banks)+1)
 	for i, a := range n.accounts {
 		numbers[a.bank]++
@@ -109,7 +109,7 @@ func (n *Network) named(b book) []account {
 // accounts at non-participating banks. IDs are unique across banks.
 func (n *Network) Schemes() map[string]int {
 	schemes := make(map[string]int)
-	for i, a := range n.named(newBook(n.banks, false)) {
+	for i, a := range n.namedAccounts(newBook(n.banks, false)) {
 		if n.accounts[i].role != "" {
 			schemes[a.id] = n.accounts[i].scheme + 1
 		}
@@ -118,7 +118,7 @@ func (n *Network) Schemes() map[string]int {
 }
 
 // chooseReported randomly selects the launderers to mark as reported.
-func (n *Network) report(l Layout) map[int]bool {
+func (n *Network) chooseReported(l Layout) map[int]bool {
 	var groups [][]int // launderers by bank, or by scheme
 	for i, a := range n.accounts {
 		if a.role == "" {

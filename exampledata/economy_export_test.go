@@ -42,10 +42,10 @@ func TestExport(t *testing.T) {
 			t.Errorf("%s: the scores add up to %v, for %d launderers", f.Bank, sum, len(labels))
 		}
 	}
-	if maps.Equal(n.report(Layout{Reported: 0.5}), n.report(Layout{Reported: 0.5, Seed: 1})) {
+	if maps.Equal(n.chooseReported(Layout{Reported: 0.5}), n.chooseReported(Layout{Reported: 0.5, Seed: 1})) {
 		t.Error("the seed does not choose the reported")
 	}
-	whole, schemes := n.report(Layout{Reported: 0.5, Whole: true}), make(map[int]bool)
+	whole, schemes := n.chooseReported(Layout{Reported: 0.5, Whole: true}), make(map[int]bool)
 	for i := range whole {
 		schemes[n.accounts[i].scheme] = true
 	}

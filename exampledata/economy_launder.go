@@ -46,13 +46,13 @@ func (g *economy) launder() {
 		for _, a := range slices.Concat(layers...) {
 			g.accounts[a].scheme = i
 		}
-		g.scheme(s, layers)
+		g.runScheme(s, layers)
 	}
 }
 
 // runScheme assigns roles to the accounts in layers and generates the payments of one laundering
 // scheme.
-func (g *economy) scheme(s shape, layers [][]int) {
+func (g *economy) runScheme(s shape, layers [][]int) {
 	day := g.IntN(14)
 	held := make(map[int]int) // cents, by account
 	seen := g.chance(g.Placed)
@@ -114,7 +114,7 @@ func (g *economy) forward(day, from, to, cents int) {
 func (g *economy) spend(day, from, cents int) {
 	switch g.IntN(3) {
 	case 0:
-		g.pay(purchase, day, from, g.firm(g.dice), cents)
+		g.pay(purchase, day, from, g.firm(g.rng), cents)
 	case 1:
 		g.pay(exchanges, day, from, g.pick(g.hubs), cents)
 	case 2:

@@ -53,8 +53,8 @@ func (w World) Months(size Size, s Series) ([]Month, error) {
 	months := make([]Month, s.Months)
 	for k := range months {
 		g.payments, g.cash = nil, nil
-		g.lasting = dice{rand.New(rand.NewPCG(size.Seed, 3))}
-		g.ordinary()
+		g.stable = rng{rand.New(rand.NewPCG(size.Seed, 3))}
+		g.addOrdinaryPayments()
 		g.renewRings(launderers)
 		g.finish()
 		layout := Layout{Periods: 1, Days: true, Reported: s.Reported, Seed: g.Uint64()}
@@ -80,14 +80,14 @@ func (g *economy) renewRings(launderers int) {
 		if i == len(g.rings) {
 			g.rings = append(g.rings, g.recruit())
 		}
-		g.scheme(g.rings[i].shape, g.rings[i].layers)
+		g.runScheme(g.rings[i].shape, g.rings[i].layers)
 		launderers -= len(slices.Concat(g.rings[i].layers...))
 	}
 }
 
 // recruit builds a new scheme from accounts that do not belong to one yet.
 func (g *economy) recruit() ring {
-	const patience = 10_000 // after this many draws, assume the bank has no free accounts and use any bank
+	const maxDraws = 10_000 // after this many draws, assume the bank has no free accounts and use any bank
 	r := ring{shape: shapes()[g.IntN(len(shapes()))]}
 	bank := g.accounts[g.pick(g.people)].bank
 	for _, width := range r.widths(g.Rand) {
@@ -98,7 +98,7 @@ func (g *economy) recruit() ring {
 				pool = g.people
 			}
 			i := g.pick(pool)
-			if a := &g.accounts[i]; a.role == "" && (!g.OneBank || a.bank == bank || draws > patience) {
+			if a := &g.accounts[i]; a.role == "" && (!g.OneBank || a.bank == bank || draws > maxDraws) {
 				a.role = r.name
 				layer = append(layer, i)
 			}
@@ -121,8 +121,8 @@ func (n *Network) exportMonth(name string, l Layout) (Month, error) {
 			m.Folders[bank].Labels = []byte("id,label,date\n")
 		}
 	}
-	reported := n.report(l)
-	for i, a := range n.named(m.Folders) {
+	reported := n.chooseReported(l)
+	for i, a := range n.namedAccounts(m.Folders) {
 		if a.bank == len(n.banks) || n.accounts[i].role == "" {
 			continue
 		}

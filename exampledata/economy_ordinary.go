@@ -15,21 +15,21 @@ const (
 
 // addOrdinaryPayments generates the legitimate activity, including that of launderers who are also
 // ordinary customers.
-func (g *economy) ordinary() {
+func (g *economy) addOrdinaryPayments() {
 	for i, person := range g.people {
-		switch live := g.lasting.IntN(100); {
+		switch live := g.stable.IntN(100); {
 		case live < g.Employed:
-			g.pay(wages, 21+g.lasting.IntN(5), g.firm(g.lasting), person, g.Wage.cents(g.lasting.Rand))
+			g.pay(wages, 21+g.stable.IntN(5), g.firm(g.stable), person, g.Wage.cents(g.stable.Rand))
 		case live < g.Employed+g.Pensions:
-			g.pay(pension, 22, g.lasting.pick(g.offices), person, g.Pension.cents(g.lasting.Rand))
+			g.pay(pension, 22, g.stable.pick(g.offices), person, g.Pension.cents(g.stable.Rand))
 		}
-		g.house(person)
-		for range g.Purchases.draw(g.lasting.Rand) {
-			g.pay(purchase, g.IntN(days), person, g.firm(g.dice), g.Purchase.cents(g.Rand))
+		g.addHousehold(person)
+		for range g.Purchases.draw(g.stable.Rand) {
+			g.pay(purchase, g.IntN(days), person, g.firm(g.rng), g.Purchase.cents(g.Rand))
 		}
 		// Gifts go to neighbours in g.people, so that friends have friends in common.
-		for range g.Gifts.draw(g.lasting.Rand) {
-			from, to := person, g.people[(i+1+g.lasting.IntN(20))%len(g.people)]
+		for range g.Gifts.draw(g.stable.Rand) {
+			from, to := person, g.people[(i+1+g.stable.IntN(20))%len(g.people)]
 			if g.chance(50) {
 				from, to = to, from
 			}
@@ -47,22 +47,22 @@ func (g *economy) ordinary() {
 }
 
 // addHousehold generates person's rent, payments to and from an exchange, and cash deposits.
-func (g *economy) house(person int) {
-	if g.lasting.chance(g.Tenants) {
-		landlord := g.firm(g.lasting)
-		if g.lasting.chance(30) {
-			landlord = g.lasting.pick(g.people)
+func (g *economy) addHousehold(person int) {
+	if g.stable.chance(g.Tenants) {
+		landlord := g.firm(g.stable)
+		if g.stable.chance(30) {
+			landlord = g.stable.pick(g.people)
 		}
-		g.pay(rent, g.lasting.IntN(5), person, landlord, g.Rent.cents(g.lasting.Rand))
+		g.pay(rent, g.stable.IntN(5), person, landlord, g.Rent.cents(g.stable.Rand))
 	}
-	if g.lasting.chance(g.Traders) {
-		hub := g.lasting.pick(g.hubs)
+	if g.stable.chance(g.Traders) {
+		hub := g.stable.pick(g.hubs)
 		g.pay(exchanges, g.IntN(days), person, hub, g.Traded.cents(g.Rand))
 		if g.chance(40) {
 			g.pay(exchanges, g.IntN(days), hub, person, g.Traded.cents(g.Rand))
 		}
 	}
-	if g.lasting.chance(g.CashPeople) {
+	if g.stable.chance(g.CashPeople) {
 		g.deposit(g.IntN(days), person, g.Cash.cents(g.Rand))
 	}
 }
@@ -76,13 +76,13 @@ func (g *economy) trade() {
 		}
 	}
 	for _, firm := range g.firms {
-		for range g.Invoices.draw(g.lasting.Rand) {
-			g.pay(invoice, g.IntN(days), firm, g.firm(g.lasting), g.Invoice.cents(g.Rand))
+		for range g.Invoices.draw(g.stable.Rand) {
+			g.pay(invoice, g.IntN(days), firm, g.firm(g.stable), g.Invoice.cents(g.Rand))
 		}
-		g.pay(drawings, g.IntN(days), firm, g.lasting.pick(g.people), g.Drawing.cents(g.Rand))
-		percent := g.lasting.IntN(10) // cash takings as a percentage of card sales
-		if g.lasting.chance(g.CashFirms) {
-			percent = 50 + g.lasting.IntN(g.Takings-49)
+		g.pay(drawings, g.IntN(days), firm, g.stable.pick(g.people), g.Drawing.cents(g.Rand))
+		percent := g.stable.IntN(10) // cash takings as a percentage of card sales
+		if g.stable.chance(g.CashFirms) {
+			percent = 50 + g.stable.IntN(g.Takings-49)
 		}
 		for week := range days / 7 {
 			g.deposit(7*week+g.IntN(7), firm, sales[firm]*percent/100/(days/7))

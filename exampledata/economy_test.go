@@ -175,7 +175,7 @@ func TestRefuses(t *testing.T) {
 
 func TestDraws(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	h, below := halves{0, 1000, 2000, 9000}, make([]int, 3)
+	h, below := longTail{0, 1000, 2000, 9000}, make([]int, 3)
 	for range 10_000 {
 		x := h.draw(r)
 		for i, limit := range h[1:] {

@@ -12,13 +12,13 @@ import (
 func TrialMonth(name string) Month {
 	const seed = 12
 	w := World{change: func(p *parameters) {
-		p.CashFirms, p.Cash = 0, halves{20, 100, 250, 600}
+		p.CashFirms, p.Cash = 0, longTail{20, 100, 250, 600}
 		p.Launderers, p.Ordinary = 20, 30
 	}}
 	g, err := w.newEconomy(Size{Banks: 3, Accounts: 2400, Seed: seed})
 	must(err)
-	g.lasting = dice{rand.New(rand.NewPCG(seed, 3))}
-	g.ordinary()
+	g.stable = rng{rand.New(rand.NewPCG(seed, 3))}
+	g.addOrdinaryPayments()
 	g.launder()
 	g.coverOverdrafts()
 	g.finish()

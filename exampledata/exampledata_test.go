@@ -106,7 +106,7 @@ func TestTheStoryHasItsSize(t *testing.T) {
 // This shows the purpose of a propagation. Before it, no bank has a reason to suspect its accounts
 // in the circle other than the mule. After it, their scores have risen most.
 func TestTheCircleStandsOut(t *testing.T) {
-	stages := circle()
+	stages := cycle()
 	for i, r := range propagate(readAll(t, Story())) {
 		slices.SortFunc(r.Scores, func(a, b ledger.Score) int { return cmp.Compare(b.Final-b.Initial, a.Final-a.Initial) })
 		hidden := map[int]stage{alice: stages[3], bob: stages[1], charlie: stages[2]}[i]

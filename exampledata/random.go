@@ -62,7 +62,7 @@ func Random(c Config) ([]Folder, error) {
 		accounts[i] = b.open(i%c.Banks, i/c.Banks+1, score)
 	}
 	for i := range c.Transactions {
-		from, to := two(r, accounts)
+		from, to := pickTwo(r, accounts)
 		b.pay(i*c.Periods/c.Transactions, from, to, amount(r), "")
 	}
 	return b, nil
@@ -72,7 +72,7 @@ func Random(c Config) ([]Folder, error) {
 func generator(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0)) }
 
 // pickTwo returns two distinct random accounts.
-func two(r *rand.Rand, accounts []account) (from, to account) {
+func pickTwo(r *rand.Rand, accounts []account) (from, to account) {
 	i, j := r.IntN(len(accounts)), r.IntN(len(accounts)-1)
 	if j >= i {
 		j++

@@ -25,7 +25,7 @@ type stage struct {
 
 // cycle returns the stages of the laundering cycle: the money mule, two layers, and the account
 // that returns the money to the mule.
-func circle() []stage {
+func cycle() []stage {
 	return []stage{
 		{alice, []int{17}},
 		{bob, []int{8, 21, 33}},
@@ -44,13 +44,13 @@ func Story() []Folder {
 	for bank := range 3 {
 		for number := range storyAccounts {
 			score := r.IntN(100)
-			if bank == alice && number+1 == circle()[0].numbers[0] {
+			if bank == alice && number+1 == cycle()[0].numbers[0] {
 				score = 950
 			}
 			accounts = append(accounts, b.open(bank, number+1, score))
 		}
 	}
-	next, mule := successors(), accounts[alice*storyAccounts+circle()[0].numbers[0]-1]
+	next, mule := successors(), accounts[alice*storyAccounts+cycle()[0].numbers[0]-1]
 	for period := range storyPeriods {
 		b.pay(period, account{bank: noBank}, mule, storyCash, "")
 		for i, from := range accounts {
@@ -71,7 +71,7 @@ func Story() []Folder {
 
 // successors maps the index of each account in the laundering cycle to the indices of its payees.
 func successors() map[int][]int {
-	stages := circle()
+	stages := cycle()
 	next := make(map[int][]int)
 	for s, from := range stages {
 		to := stages[(s+1)%len(stages)]

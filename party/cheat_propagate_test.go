@@ -91,7 +91,7 @@ func TestCheatsOfPropagate(t *testing.T) {
 		b.run(t, c)
 	}
 	b.manifest.FailOnMismatch = true
-	b.run(t, cheat{"agree: tags of other transactions", "propagate agreed.refusal 1",
+	b.run(t, cheat{"agree: tags of other transactions", "propagate agreed.checkPolicies 1",
 		by("bob", altering("agree", 0, func(tags []byte) []byte {
 			return append(slices.Clone(tags[:64]), bytes.Repeat([]byte{0xff}, 32)...)
 		})),
@@ -151,7 +151,7 @@ func notCiphertexts(b *banks) []cheat {
 		width, count            int
 		modulus                 *big.Int
 	}{
-		{"scores.0.0", "propagate sourceCollector.checked 1", "propagate sourceCollector.Add 1", "party Machine.store 2",
+		{"scores.0.0", "propagate sourceCollector.checkedSources 1", "propagate sourceCollector.Add 1", "party Machine.store 2",
 			0, "alice", 64, 2, square},
 		{"final", "propagate final.Verify 2", "propagate final.Verify 2", "party Machine.count 2",
 			party.Everybody, "", 32, 1, n},

@@ -58,7 +58,7 @@ func (m Message) firstWins(part int) bool { return m.Fresh || (m.Pinned && part 
 // extends m.restored; lookup moves to the next message as soon as a slot adds nothing. Broadcasts
 // are not looked up: they are unsealed, so anyone could have written them. If onlyFirstWins is set,
 // lookup covers only parts that cannot be recomputed.
-func (w *writer) lookup(fresh bool) bool {
+func (w *writer) lookup(onlyFirstWins bool) bool {
 	m := w.machine
 	for _, message := range m.plan.Messages {
 		if message.From != m.self || message.To == Everybody {
@@ -66,7 +66,7 @@ func (w *writer) lookup(fresh bool) bool {
 		}
 		to := recipient(m.session.Roster, message.To)
 		for part := range schema.Parts(message.Max, message.Width) {
-			if fresh && !message.firstWins(part) {
+			if onlyFirstWins && !message.firstWins(part) {
 				break
 			}
 			before := len(m.restored[message.To])
@@ -235,7 +235,7 @@ func (m *Machine) sealPart(p outgoingPart) []byte {
 // sendWithheld yields this party's withheld parts unless they are all on the log already. It
 // returns false if the caller stops iterating or an error was yielded.
 func (m *Machine) sendWithheld(yield func(Effect, error) bool) bool {
-	due := false
+	anyUnwritten := false
 	for i := range m.parts {
 		p := &m.parts[i]
 		if message := m.plan.Messages[p.message]; !message.Withheld || message.From != m.self || p.body != nil {
@@ -244,9 +244,9 @@ func (m *Machine) sendWithheld(yield func(Effect, error) bool) bool {
 		if !p.written && !yield(Effect{Op: Lookup, Slot: p.slot}, nil) {
 			return false
 		}
-		due = due || !p.written
+		anyUnwritten = anyUnwritten || !p.written
 	}
-	if !due {
+	if !anyUnwritten {
 		return true
 	}
 	if !slices.Equal(m.computed.refs, m.heads.byMember[m.self].head.Parts) {

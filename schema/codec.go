@@ -35,9 +35,9 @@ func encode[B Body](out io.Writer, body *B) error {
 
 // compareWriter is a writer that checks its input against the expected bytes it holds. A write
 // consumes the matching prefix, or fails on a mismatch.
-type expected []byte
+type compareWriter []byte
 
-func (e *expected) Write(data []byte) (int, error) {
+func (e *compareWriter) Write(data []byte) (int, error) {
 	rest, same := bytes.CutPrefix(*e, data)
 	if !same {
 		return 0, errors.New("other bytes")
@@ -47,7 +47,7 @@ func (e *expected) Write(data []byte) (int, error) {
 }
 
 // WriteByte saves the encoder an allocation for each byte.
-func (e *expected) WriteByte(b byte) error {
+func (e *compareWriter) WriteByte(b byte) error {
 	_, err := e.Write([]byte{b})
 	return err
 }
@@ -67,7 +67,7 @@ func Decode[B Body](raw []byte, limit int) (B, error) {
 	if err := dec.Decode(&body); err != nil {
 		return none, untrusted("%T: %v", body, err)
 	}
-	if rest := expected(raw); encode(&rest, &body) != nil || len(rest) > 0 {
+	if rest := compareWriter(raw); encode(&rest, &body) != nil || len(rest) > 0 {
 		return none, untrusted("%T is not in canonical form", body)
 	}
 	return body, nil

@@ -149,7 +149,7 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 		// protocol 4 session, older parties that cannot decode protocol 5 still act on this head.
 		head = Head{Protocol: signed.Protocol}
 	case !ProtocolFeatures(signed.Protocol).TypedHeads && head.Abort != nil:
-		head.readProse()
+		head.parseLegacyAbort()
 	}
 	event.Head = &head
 	return event, nil
@@ -266,7 +266,7 @@ func (h *Head) validate(slot Slot, sender int, roster *Roster) error {
 		return fmt.Errorf("%d parts from number %d on, %d is the highest", len(h.Parts), h.First, MaxPart)
 	}
 	for i, ref := range h.Parts {
-		if _, member := roster.Index(ref.To); !member && ref.To != All && !roster.former {
+		if _, member := roster.Index(ref.To); !member && ref.To != All && !roster.allowFormer {
 			return fmt.Errorf("part for %.40q, which is not a member", ref.To)
 		}
 		if ref.Size == 0 || ref.Size > MaxRecord {

@@ -179,8 +179,8 @@ func fraction(d uint64, bits uint32) string {
 	}
 	number, unit := new(big.Int).SetUint64(d), powerOfTwo(int(bits))
 	for digits, power := 0, big.NewInt(1); ; digits, power = digits+1, power.Mul(power, big.NewInt(10)) {
-		value := nearest(new(big.Int).Mul(number, power), unit)
-		if nearest(new(big.Int).Mul(value, unit), power).Cmp(number) != 0 {
+		value := roundedQuotient(new(big.Int).Mul(number, power), unit)
+		if roundedQuotient(new(big.Int).Mul(value, unit), power).Cmp(number) != 0 {
 			continue // the loop ends at the latest when 10^digits exceeds 2^bits
 		}
 		text := value.String()
@@ -194,7 +194,7 @@ func fraction(d uint64, bits uint32) string {
 
 // roundedQuotient returns a/b rounded to the nearest integer, with halves rounded up. It overwrites
 // a.
-func nearest(a, b *big.Int) *big.Int {
+func roundedQuotient(a, b *big.Int) *big.Int {
 	twice := new(big.Int).Lsh(b, 1)
 	return a.Div(a.Lsh(a, 1).Add(a, b), twice)
 }
@@ -334,8 +334,8 @@ func Compare(own []Field, theirs []Field, member string) error {
 	for i := range min(len(own), len(theirs)) { // if the lengths differ, so do the version fields
 		if own[i] != theirs[i] {
 			value := fmt.Sprintf("%.80s", Printable(theirs[i].Value))
-			free := slices.Contains([]string{"session", "key_session", "covers"}, own[i].Name)
-			if free && ValidateSession(value) != nil {
+			isFreeText := slices.Contains([]string{"session", "key_session", "covers"}, own[i].Name)
+			if isFreeText && ValidateSession(value) != nil {
 				value = strconv.Quote(value) // so a peer's text cannot pass for part of our message
 			}
 			texts = append(texts, fmt.Sprintf("%s is %s here and %s at %s", own[i].Name, own[i].Value, value, member))

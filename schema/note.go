@@ -48,7 +48,7 @@ func (n Note) Text() string {
 
 // parseLegacyAbort derives h.Abort.Code and h.Note from the abort's reason text, since protocols 4
 // and 5 have no fields for them.
-func (h *Head) readProse() {
+func (h *Head) parseLegacyAbort() {
 	if strings.Contains(h.Abort.Reason, "the deadline ") {
 		h.Abort.Code = AbortDeadline
 	}

@@ -43,8 +43,8 @@ func Uints(data []byte, width int, bound *big.Int) ([]*big.Int, error) {
 	size := width*8/bits.UintSize + 1
 	words, ints := make([]big.Word, size*len(out)), make([]big.Int, len(out))
 	for i := range out {
-		room := words[i*size : i*size : (i+1)*size]
-		out[i] = ints[i].SetBits(room).SetBytes(data[i*width : (i+1)*width])
+		buf := words[i*size : i*size : (i+1)*size]
+		out[i] = ints[i].SetBits(buf).SetBytes(data[i*width : (i+1)*width])
 		if out[i].Cmp(bound) >= 0 {
 			return nil, fmt.Errorf("integer %d is out of range", i)
 		}

@@ -27,9 +27,9 @@ type Member struct {
 // Roster is an immutable list of a session's members, sorted by name. Indexes start at 0, so party
 // i in the protocol's notation is member i-1.
 type Roster struct {
-	members []Member
-	digest  [32]byte
-	former  bool // accept heads that list parts for non-members; see WithFormer
+	members     []Member
+	digest      [32]byte
+	allowFormer bool // accept heads that list parts for non-members; see WithFormer
 }
 
 // NewRoster validates members and returns them as a sorted roster. It requires 3 to 31 members with
@@ -68,10 +68,10 @@ func (m Member) validate() error {
 	if fips140.Enforced() {
 		return errors.New("GODEBUG=fips140=only forbids X25519, which riskprop needs: use fips140=on")
 	}
-	if lowOrder(m.Seal) {
+	if hasLowOrder(m.Seal) {
 		return fmt.Errorf("sealing key %x is of low order", m.Seal)
 	}
-	if lowOrder(montgomery(m.Sign)) {
+	if hasLowOrder(montgomery(m.Sign)) {
 		return fmt.Errorf("signing key %x is of low order", m.Sign)
 	}
 	return nil
@@ -83,7 +83,7 @@ func (m Member) validate() error {
 // The curve has cofactor 8 and its twist has cofactor 4, so the low-order points have only five
 // u-coordinates, two of which have a second encoding below 2^255. A trial key exchange would also
 // detect them, but would double the time needed to read an invitation.
-func lowOrder(key [32]byte) bool {
+func hasLowOrder(key [32]byte) bool {
 	key[31] &= 0x7f // X25519 ignores the top bit
 	switch hex.EncodeToString(key[:]) {
 	case "0000000000000000000000000000000000000000000000000000000000000000", // 0
@@ -142,6 +142,6 @@ func (r *Roster) Digest() [32]byte { return r.digest }
 // non-members. Use it to inspect records signed under an earlier roster, never to run or replay a
 // session.
 func (r Roster) WithFormer() *Roster {
-	r.former = true
+	r.allowFormer = true
 	return &r
 }

@@ -19,23 +19,23 @@ type contents struct {
 	file      *os.File
 	unpacker  *unpacker
 	documents []Document
-	records   map[string]place // keyed by subject
-	heads     []string         // the subjects of the heads, in order
-	end       int64            // file offset just past the last entry
+	records   map[string]indexEntry // keyed by subject
+	heads     []string              // the subjects of the heads, in order
+	end       int64                 // file offset just past the last entry
 }
 
 // indexEntry holds a record's sequence number and its byte range [from, to) in the file.
-type place struct {
+type indexEntry struct {
 	seq      uint64 // sequence number of a head; 0 for a part
 	from, to int64
 }
 
 func newContents(file *os.File) *contents {
-	return &contents{file: file, unpacker: newUnpacker(), records: make(map[string]place)}
+	return &contents{file: file, unpacker: newUnpacker(), records: make(map[string]indexEntry)}
 }
 
 // lastSeq returns the sequence number of the last head, or 0 if there is none.
-func (c *contents) last() uint64 {
+func (c *contents) lastSeq() uint64 {
 	if len(c.heads) == 0 {
 		return 0
 	}
@@ -61,7 +61,7 @@ func (c *contents) scan(each func(bus.Record) error) error {
 			err = c.addDocument(Document{e.name, bytes.Clone(e.data)}, c.unpacker.offset())
 		}
 		if err != nil {
-			return c.damaged(e.name, err)
+			return c.scanError(e.name, err)
 		}
 		if isRecord && each != nil {
 			if err := each(r); err != nil {
@@ -73,12 +73,12 @@ func (c *contents) scan(each func(bus.Record) error) error {
 
 // scanError converts err, a failure to read the next entry, into an error wrapping ErrDamaged. File
 // system errors are returned unchanged. name is the entry's name, or empty if unknown.
-func (c *contents) damaged(name string, err error) error {
+func (c *contents) scanError(name string, err error) error {
 	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
 		return err
 	}
 	if err == io.ErrUnexpectedEOF {
-		return fmt.Errorf("%s: incomplete: it ends after head %d of the log; %w", c.file.Name(), c.last(), ErrDamaged)
+		return fmt.Errorf("%s: incomplete: it ends after head %d of the log; %w", c.file.Name(), c.lastSeq(), ErrDamaged)
 	}
 	where := fmt.Sprintf("entry %d", len(c.documents)+len(c.records)+1)
 	if name != "" {
@@ -88,7 +88,7 @@ func (c *contents) damaged(name string, err error) error {
 }
 
 // addDocument validates d and records it as the next entry, which ends at file offset end.
-func (c *contents) addDocument(d Document, to int64) error {
+func (c *contents) addDocument(d Document, end int64) error {
 	if len(c.records) > 0 {
 		return errors.New("unexpected document after the first record")
 	}
@@ -96,7 +96,7 @@ func (c *contents) addDocument(d Document, to int64) error {
 	if err := checkDocuments(documents); err != nil {
 		return err
 	}
-	c.documents, c.end = documents, to
+	c.documents, c.end = documents, end
 	return nil
 }
 
@@ -114,30 +114,30 @@ func (c *contents) checkRecord(r bus.Record) error {
 		return fmt.Errorf("%s is a part, but has the sequence number %d", r.Subject, r.Seq)
 	case head && r.Seq == 0:
 		return fmt.Errorf("%s is a head, but has no sequence number", r.Subject)
-	case head && r.Seq <= c.last():
-		return fmt.Errorf("head %d (%s) comes after head %d", r.Seq, r.Subject, c.last())
+	case head && r.Seq <= c.lastSeq():
+		return fmt.Errorf("head %d (%s) comes after head %d", r.Seq, r.Subject, c.lastSeq())
 	}
 	return nil
 }
 
 // addRecord validates r and indexes it as the next entry, which ends at file offset end.
-func (c *contents) addRecord(r bus.Record, to int64) error {
+func (c *contents) addRecord(r bus.Record, end int64) error {
 	if err := c.checkRecord(r); err != nil {
 		return err
 	}
 	subject := strings.Clone(r.Subject) // r.Subject may be a substring; avoid retaining the larger string
-	c.records[subject] = place{r.Seq, c.end, to}
+	c.records[subject] = indexEntry{r.Seq, c.end, end}
 	if r.Seq != 0 {
 		c.heads = append(c.heads, subject)
 	}
-	c.end = to
+	c.end = end
 	return nil
 }
 
 // read returns the record under subject, or an error that wraps bus.ErrNone.
 func (c *contents) read(subject string) (bus.Record, error) {
-	p, there := c.records[subject]
-	if !there {
+	p, ok := c.records[subject]
+	if !ok {
 		return bus.Record{}, fmt.Errorf("%s has no %s: %w", c.file.Name(), subject, bus.ErrNone)
 	}
 	c.unpacker.seek(c.file, p.from, p.to)

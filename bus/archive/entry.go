@@ -20,7 +20,7 @@ const (
 	partsFolder = "parts"
 )
 
-const block = 512 // tar block size in bytes
+const blockSize = 512 // tar block size in bytes
 
 // entry is one file in the tar archive: a document or a record.
 type entry struct {
@@ -66,7 +66,7 @@ func (e entry) write(w io.Writer) error {
 func writeEnd(w io.Writer) error { return tar.NewWriter(w).Close() }
 
 // isEnd reports whether plain is the tar end-of-archive marker.
-func isEnd(plain []byte) bool { return len(plain) == 2*block && isZero(plain) }
+func isEnd(plain []byte) bool { return len(plain) == 2*blockSize && isZero(plain) }
 
 func isZero(b []byte) bool { return len(bytes.Trim(b, "\x00")) == 0 }
 
@@ -94,7 +94,7 @@ func parseEntry(plain []byte) (entry, error) {
 	}
 	data := plain[len(plain)-in.Len():]
 	padding := int64(len(data)) - header.Size
-	if len(data)%block != 0 || padding < 0 || padding >= block || !isZero(data[header.Size:]) {
+	if len(data)%blockSize != 0 || padding < 0 || padding >= blockSize || !isZero(data[header.Size:]) {
 		return e, errors.New("the entry's size does not match its header")
 	}
 	e.data = data[:header.Size]

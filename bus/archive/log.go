@@ -120,7 +120,7 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 	if err := bus.CheckFilter(filter); err != nil {
 		return err
 	}
-	if last := l.contents.last(); after > last {
+	if last := l.contents.lastSeq(); after > last {
 		return fmt.Errorf("tail %s after head %d, but the file ends at %d: %w", filter, after, last, bus.ErrRollback)
 	}
 	heads := l.contents.heads
@@ -137,7 +137,7 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 			return err
 		}
 	}
-	if err := l.usable(ctx); err != nil {
+	if err := l.checkUsable(ctx); err != nil {
 		return err
 	}
 	if err := caughtUp(); err != nil {
@@ -155,14 +155,14 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 func (l *Log) read(ctx context.Context, subject string) (bus.Record, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.usable(ctx); err != nil {
+	if err := l.checkUsable(ctx); err != nil {
 		return bus.Record{}, err
 	}
 	return l.contents.read(subject)
 }
 
 // checkUsable returns bus.ErrClosed if the log is closed, and ctx.Err() otherwise.
-func (l *Log) usable(ctx context.Context) error {
+func (l *Log) checkUsable(ctx context.Context) error {
 	select {
 	case <-l.closed:
 		return bus.ErrClosed

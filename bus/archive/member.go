@@ -12,7 +12,7 @@ import (
 // compressLimit is the size at or above which an entry is stored uncompressed. Encrypted records do
 // not compress, but small entries are worth compressing for their tar headers, which can be larger
 // than the record.
-const worthwhile = 16 << 10
+const compressLimit = 16 << 10
 
 // packer encodes gzip members (self-contained gzip streams), reusing its buffers between calls.
 type packer struct {
@@ -35,7 +35,7 @@ func (p *packer) pack(write func(io.Writer) error) ([]byte, error) {
 		return nil, err
 	}
 	w := p.none
-	if p.plain.Len() < worthwhile {
+	if p.plain.Len() < compressLimit {
 		w = p.fast
 	}
 	p.member.Reset()
@@ -83,14 +83,14 @@ func (u *unpacker) next() (entry, error) {
 		err = errors.New("the decompressed entry exceeds the maximum record size")
 	}
 	if err == nil && isEnd(u.plain.Bytes()) {
-		return entry{}, u.nothingMore()
+		return entry{}, u.expectEOF()
 	}
 	e, malformed := parseEntry(u.plain.Bytes())
 	return e, cmp.Or(err, malformed)
 }
 
 // expectEOF returns io.EOF if the input is exhausted, and a different error otherwise.
-func (u *unpacker) nothingMore() error {
+func (u *unpacker) expectEOF() error {
 	_, err := u.input.ReadByte()
 	if err == nil {
 		err = errors.New("unexpected data after the end of the archive")

@@ -11,7 +11,7 @@ import (
 
 // openPartial opens or creates the unfinished archive path+".part" and locks it. The caller must
 // release it with [disk.UnlockAndClose].
-func openPart(path string) (*os.File, error) {
+func openPartial(path string) (*os.File, error) {
 	for {
 		if err := disk.CheckNew(path); err != nil {
 			return nil, err
@@ -53,8 +53,8 @@ func claim(file *os.File) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	names, err := disk.Names(file)
-	if names > 1 { // Finish was interrupted between linking the final name and removing the .part name
+	links, err := disk.Names(file)
+	if links > 1 { // Finish was interrupted between linking the final name and removing the .part name
 		return false, os.Remove(file.Name())
 	}
 	return err == nil, err

@@ -28,7 +28,7 @@ func Create(path string, documents []Document) (*Writer, error) {
 	if err := checkDocuments(documents); err != nil {
 		return nil, fmt.Errorf("cannot write %s: %w", path, err)
 	}
-	file, err := openPart(path)
+	file, err := openPartial(path)
 	if err != nil {
 		return nil, err
 	}
@@ -77,8 +77,8 @@ func (w *Writer) write(e entry) (int64, error) {
 
 // Has reports whether the file has a record under subject.
 func (w *Writer) Has(subject string) bool {
-	_, there := w.contents.records[subject]
-	return there
+	_, ok := w.contents.records[subject]
+	return ok
 }
 
 // Add appends r to the archive. Heads must be added in sequence order. Adding an identical record
@@ -86,7 +86,7 @@ func (w *Writer) Has(subject string) bool {
 // under r.Subject, the error wraps bus.ErrTaken.
 func (w *Writer) Add(r bus.Record) error {
 	if w.Has(r.Subject) {
-		return w.compare(r)
+		return w.checkIdentical(r)
 	}
 	if err := w.contents.checkRecord(r); err != nil {
 		return err
@@ -99,7 +99,7 @@ func (w *Writer) Add(r bus.Record) error {
 }
 
 // checkIdentical returns an error if r differs from the record already stored under its subject.
-func (w *Writer) compare(r bus.Record) error {
+func (w *Writer) checkIdentical(r bus.Record) error {
 	have, err := w.contents.read(r.Subject)
 	if err != nil {
 		return err

@@ -21,7 +21,7 @@ import (
 var Members = []string{"a", "b", "c", "d"}
 
 // testTimeout bounds how long a test waits for the log. A working log responds much sooner.
-const hang = 60 * time.Second
+const testTimeout = 60 * time.Second
 
 // Factory gives access to one log, which is initially empty.
 type Factory struct {
@@ -38,7 +38,7 @@ type Factory struct {
 func Run(t *testing.T, start func(t *testing.T) Factory) {
 	for _, c := range []struct {
 		name string
-		run  func(trial)
+		run  func(fixture)
 	}{
 		{"write once", writeOnce},
 		{"an identical repeat succeeds and stores nothing", identicalRepeat},
@@ -70,22 +70,22 @@ func Run(t *testing.T, start func(t *testing.T) Factory) {
 		{"restart", restart},
 		{"model", model},
 	} {
-		t.Run(c.name, func(t *testing.T) { c.run(trial{t, start(t)}) })
+		t.Run(c.name, func(t *testing.T) { c.run(fixture{t, start(t)}) })
 	}
 }
 
 // fixture pairs a running test with the Factory for its log.
-type trial struct {
+type fixture struct {
 	*testing.T
 	factory Factory
 }
 
 // open returns a new handle to the log.
-func (t trial) open() bus.Log { return t.factory.Open(t.T) }
+func (t fixture) open() bus.Log { return t.factory.Open(t.T) }
 
 // timeoutContext returns a context that is cancelled after testTimeout or when the test ends.
-func limited(t trial) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), hang)
+func timeoutContext(t fixture) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -111,15 +111,15 @@ func blob(seed byte, size int) []byte {
 }
 
 // mustAppend appends data, and fails the test on an error.
-func mustAppend(t trial, log bus.Log, subject string, data []byte) {
+func mustAppend(t fixture, log bus.Log, subject string, data []byte) {
 	t.Helper()
-	if err := log.Append(limited(t), subject, data); err != nil {
+	if err := log.Append(timeoutContext(t), subject, data); err != nil {
 		t.Fatalf("Append(%s) = %v", subject, err)
 	}
 }
 
 // appendSlots appends the given sender's heads for rounds first to last, inclusive.
-func appendSlots(t trial, log bus.Log, from string, first, last int) {
+func appendSlots(t fixture, log bus.Log, from string, first, last int) {
 	t.Helper()
 	for i := first; i <= last; i++ {
 		mustAppend(t, log, slot(from, i), payload(slot(from, i)))
@@ -127,7 +127,7 @@ func appendSlots(t trial, log bus.Log, from string, first, last int) {
 }
 
 // appendInTurns appends one head per member for each of the rounds 1 to last, in round order.
-func appendInTurns(t trial, log bus.Log, last int, members ...string) {
+func appendInTurns(t fixture, log bus.Log, last int, members ...string) {
 	t.Helper()
 	for i := 1; i <= last; i++ {
 		for _, from := range members {
@@ -138,8 +138,8 @@ func appendInTurns(t trial, log bus.Log, last int, members ...string) {
 
 // appendNonFatal appends the given sender's heads for rounds 0 to n-1. Unlike appendSlots, it does
 // not call t.Fatalf, so it may run on any goroutine.
-func appendAside(t trial, log bus.Log, from string, n int) {
-	ctx := limited(t)
+func appendNonFatal(t fixture, log bus.Log, from string, n int) {
+	ctx := timeoutContext(t)
 	for i := range n {
 		subject := slot(from, i)
 		if err := log.Append(ctx, subject, payload(subject)); err != nil {
@@ -150,7 +150,7 @@ func appendAside(t trial, log bus.Log, from string, n int) {
 
 // follower runs Tail in the background and queues an event for each callback.
 type follower struct {
-	t      trial
+	t      fixture
 	events chan *bus.Record // delivered records; a nil element represents a call to caughtUp
 	done   chan error       // receives the error returned by Tail
 	cancel context.CancelFunc
@@ -158,8 +158,8 @@ type follower struct {
 
 // follow runs Tail in a goroutine that is stopped when the test ends. The callbacks block while the
 // event buffer is full.
-func follow(t trial, log bus.Log, after uint64, filter string) *follower {
-	ctx, cancel := context.WithCancel(limited(t))
+func follow(t fixture, log bus.Log, after uint64, filter string) *follower {
+	ctx, cancel := context.WithCancel(timeoutContext(t))
 	f := &follower{t: t, events: make(chan *bus.Record, 4096), done: make(chan error, 1), cancel: cancel}
 	report := func(r *bus.Record) error {
 		select {
@@ -184,7 +184,7 @@ func follow(t trial, log bus.Log, after uint64, filter string) *follower {
 }
 
 // followAll starts a follower that reads all heads from the beginning of the log.
-func followAll(t trial, log bus.Log) *follower { return follow(t, log, 0, bus.Heads) }
+func followAll(t fixture, log bus.Log) *follower { return follow(t, log, 0, bus.Heads) }
 
 // next waits for the next Tail callback and returns its record, or nil if the callback was
 // caughtUp.
@@ -200,7 +200,7 @@ func (f *follower) next() *bus.Record {
 }
 
 // expectCaughtUp waits for Tail to call caughtUp, and fails the test if a record arrives first.
-func (f *follower) caughtUp() {
+func (f *follower) expectCaughtUp() {
 	f.t.Helper()
 	if r := f.next(); r != nil {
 		f.t.Fatalf("got the record %d %s, want caughtUp", r.Seq, r.Subject)
@@ -209,7 +209,7 @@ func (f *follower) caughtUp() {
 
 // collect waits for n records followed by a call to caughtUp, and returns the records. It fails the
 // test if more than n arrive.
-func (f *follower) until(n int) []bus.Record {
+func (f *follower) collect(n int) []bus.Record {
 	f.t.Helper()
 	var out []bus.Record
 	for {
@@ -237,7 +237,7 @@ func (f *follower) stop() {
 
 // checkSlots checks that records are the given sender's heads for rounds first to last, in order
 // and with increasing sequence numbers.
-func checkSlots(t trial, records []bus.Record, from string, first, last int) {
+func checkSlots(t fixture, records []bus.Record, from string, first, last int) {
 	t.Helper()
 	if len(records) != last-first+1 {
 		t.Fatalf("got %d records, want %d", len(records), last-first+1)

@@ -20,7 +20,7 @@ type reference struct {
 
 // model makes random calls on two handles to one log and compares each result with the reference
 // log. All iterations of the property test share the log, so later ones exercise a non-empty log.
-func model(t trial) {
+func model(t fixture) {
 	logs := []bus.Log{t.open(), t.open()}
 	ref := &reference{data: map[string][]byte{}}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -42,7 +42,7 @@ func model(t trial) {
 		}
 	})
 	var got []string
-	for _, r := range followAll(t, logs[0]).until(len(ref.subjects)) {
+	for _, r := range followAll(t, logs[0]).collect(len(ref.subjects)) {
 		if !bytes.Equal(r.Data, ref.data[r.Subject]) {
 			t.Fatalf("%s is %x, want %x", r.Subject, r.Data, ref.data[r.Subject])
 		}
@@ -61,13 +61,13 @@ func model(t trial) {
 // append stores data under subject, or returns bus.ErrTaken if subject holds different data. It is
 // idempotent.
 func (r *reference) append(subject string, data []byte) error {
-	there, ok := r.data[subject]
+	stored, ok := r.data[subject]
 	if !ok {
 		r.subjects = append(r.subjects, subject)
 		r.data[subject] = data
 		return nil
 	}
-	if !bytes.Equal(there, data) {
+	if !bytes.Equal(stored, data) {
 		return bus.ErrTaken
 	}
 	return nil

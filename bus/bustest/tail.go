@@ -12,19 +12,19 @@ import (
 	"riskprop/bus"
 )
 
-func tailEmpty(t trial) {
+func tailEmpty(t fixture) {
 	log := t.open()
-	followAll(t, log).caughtUp()
+	followAll(t, log).expectCaughtUp()
 	appendSlots(t, log, "a", 1, 2)
-	follow(t, t.open(), 0, "risk.session.propagate.*.all.b.head").caughtUp()
+	follow(t, t.open(), 0, "risk.session.propagate.*.all.b.head").expectCaughtUp()
 }
 
-func tailOrder(t trial) {
+func tailOrder(t fixture) {
 	log := t.open()
 	appendSlots(t, log, "a", 1, 50)
-	records := followAll(t, log).until(50)
+	records := followAll(t, log).collect(50)
 	checkSlots(t, records, "a", 1, 50)
-	again := followAll(t, t.open()).until(50)
+	again := followAll(t, t.open()).collect(50)
 	for i, r := range again {
 		if r.Seq != records[i].Seq {
 			t.Fatalf("record %s has sequence number %d for one reader and %d for another",
@@ -33,28 +33,28 @@ func tailOrder(t trial) {
 	}
 }
 
-func tailFilter(t trial) {
+func tailFilter(t fixture) {
 	log := t.open()
 	appendInTurns(t, log, 5, "a", "b", "c")
 	for _, from := range []string{"a", "b", "c"} {
-		got := follow(t, log, 0, "risk.session.propagate.*.all."+from+".head").until(5)
+		got := follow(t, log, 0, "risk.session.propagate.*.all."+from+".head").collect(5)
 		checkSlots(t, got, from, 1, 5)
 	}
-	checkSlots(t, follow(t, log, 0, slot("b", 3)).until(1), "b", 3, 3)
-	for _, r := range follow(t, log, 0, "risk.*.*.2.all.*.head").until(3) {
+	checkSlots(t, follow(t, log, 0, slot("b", 3)).collect(1), "b", 3, 3)
+	for _, r := range follow(t, log, 0, "risk.*.*.2.all.*.head").collect(3) {
 		if !strings.Contains(r.Subject, ".2.all.") {
 			t.Fatalf("%s is not of round 2", r.Subject)
 		}
 	}
 }
 
-func tailAfter(t trial) {
+func tailAfter(t fixture) {
 	log := t.open()
 	appendInTurns(t, log, 10, "a", "b")
-	all := followAll(t, log).until(20)
+	all := followAll(t, log).collect(20)
 	for _, i := range []int{0, 7, 18, 19} {
 		tail := follow(t, t.open(), all[i].Seq, bus.Heads)
-		for k, r := range tail.until(19 - i) {
+		for k, r := range tail.collect(19 - i) {
 			if want := all[i+1+k]; r.Seq != want.Seq || r.Subject != want.Subject {
 				t.Fatalf("after %d: got %d %s, want %d %s", all[i].Seq, r.Seq, r.Subject, want.Seq, want.Subject)
 			}
@@ -68,42 +68,42 @@ func tailAfter(t trial) {
 			before++
 		}
 	}
-	got := follow(t, t.open(), all[first].Seq, "risk.session.propagate.*.all.a.head").until(10 - before)
+	got := follow(t, t.open(), all[first].Seq, "risk.session.propagate.*.all.a.head").collect(10 - before)
 	checkSlots(t, got, "a", before+1, 10)
 }
 
-func tailAfterEnd(t trial) {
+func tailAfterEnd(t fixture) {
 	log := t.open()
 	appendSlots(t, log, "a", 1, 3)
-	last := followAll(t, log).until(3)[2].Seq
+	last := followAll(t, log).collect(3)[2].Seq
 	after := last + 100 // well past the end, since hidden duplicates may also use sequence numbers
 	called := errors.New("called")
-	err := t.open().Tail(limited(t), after, bus.Heads,
+	err := t.open().Tail(timeoutContext(t), after, bus.Heads,
 		func(bus.Record) error { return called }, func() error { return called })
 	if !errors.Is(err, bus.ErrRollback) {
 		t.Fatalf("Tail after %d of a log that ends at %d = %v, want ErrRollback", after, last, err)
 	}
 }
 
-func tailWakes(t trial) {
+func tailWakes(t fixture) {
 	writer, reader := t.open(), t.open()
 	tail := followAll(t, reader)
-	tail.caughtUp()
+	tail.expectCaughtUp()
 	for i := 1; i <= 5; i++ {
 		appendSlots(t, writer, "a", i, i)
-		checkSlots(t, tail.until(1), "a", i, i)
+		checkSlots(t, tail.collect(1), "a", i, i)
 	}
 }
 
-func tailDuringAppends(t trial) {
+func tailDuringAppends(t fixture) {
 	const each = 25
 	tails := []*follower{followAll(t, t.open()), followAll(t, t.open())}
 	var wg sync.WaitGroup
 	for _, from := range Members {
 		log := t.open()
-		wg.Go(func() { appendAside(t, log, from, each) })
+		wg.Go(func() { appendNonFatal(t, log, from, each) })
 	}
-	one, two := tails[0].until(len(Members)*each), tails[1].until(len(Members)*each)
+	one, two := tails[0].collect(len(Members)*each), tails[1].collect(len(Members)*each)
 	wg.Wait()
 	seen := map[string]bool{}
 	for i, r := range one {
@@ -117,29 +117,29 @@ func tailDuringAppends(t trial) {
 	}
 }
 
-func tailTwoFilters(t trial) {
+func tailTwoFilters(t fixture) {
 	log := t.open()
 	a := follow(t, log, 0, "risk.session.propagate.*.all.a.head")
 	b := follow(t, log, 0, "risk.session.propagate.*.all.b.head")
 	appendInTurns(t, log, 10, "a", "b")
-	checkSlots(t, a.until(10), "a", 1, 10)
-	checkSlots(t, b.until(10), "b", 1, 10)
+	checkSlots(t, a.collect(10), "a", 1, 10)
+	checkSlots(t, b.collect(10), "b", 1, 10)
 }
 
-func tailSameFilter(t trial) {
+func tailSameFilter(t fixture) {
 	log := t.open()
 	appendSlots(t, log, "a", 1, 3)
 	one, two := followAll(t, log), followAll(t, log)
-	checkSlots(t, one.until(3), "a", 1, 3)
-	checkSlots(t, two.until(3), "a", 1, 3)
+	checkSlots(t, one.collect(3), "a", 1, 3)
+	checkSlots(t, two.collect(3), "a", 1, 3)
 	appendSlots(t, log, "a", 4, 6)
-	checkSlots(t, one.until(3), "a", 4, 6)
+	checkSlots(t, one.collect(3), "a", 4, 6)
 	one.stop()
 	appendSlots(t, log, "a", 7, 9)
-	checkSlots(t, two.until(6), "a", 4, 9) // stopping one reader does not affect the other
+	checkSlots(t, two.collect(6), "a", 4, 9) // stopping one reader does not affect the other
 }
 
-func tailRecordError(t trial) {
+func tailRecordError(t fixture) {
 	log := t.open()
 	appendSlots(t, log, "a", 1, 5)
 	stop := errors.New("stop")
@@ -151,12 +151,12 @@ func tailRecordError(t trial) {
 		}
 		return nil
 	}
-	if err := log.Tail(limited(t), 0, bus.Heads, record, func() error { return nil }); err != stop || calls != 3 {
+	if err := log.Tail(timeoutContext(t), 0, bus.Heads, record, func() error { return nil }); err != stop || calls != 3 {
 		t.Fatalf("Tail = %v after %d records, want the callback's error after 3", err, calls)
 	}
 }
 
-func tailCaughtUpError(t trial) {
+func tailCaughtUpError(t fixture) {
 	log := t.open()
 	appendSlots(t, log, "a", 1, 2)
 	stop := errors.New("stop")
@@ -167,18 +167,18 @@ func tailCaughtUpError(t trial) {
 		}
 		return stop
 	}
-	err := log.Tail(limited(t), 0, bus.Heads, func(bus.Record) error { calls++; return nil }, caughtUp)
+	err := log.Tail(timeoutContext(t), 0, bus.Heads, func(bus.Record) error { calls++; return nil }, caughtUp)
 	if err != stop || calls != 2 {
 		t.Fatalf("Tail = %v after %d records, want the callback's error after 2", err, calls)
 	}
 }
 
-func tailEndedContext(t trial) {
+func tailEndedContext(t fixture) {
 	log := t.open()
 	tail := followAll(t, log)
-	tail.caughtUp()
+	tail.expectCaughtUp()
 	tail.stop()
-	ctx, cancel := context.WithCancel(limited(t))
+	ctx, cancel := context.WithCancel(timeoutContext(t))
 	appendSlots(t, log, "a", 1, 3)
 	var calls int
 	record := func(bus.Record) error {
@@ -192,13 +192,13 @@ func tailEndedContext(t trial) {
 	}
 }
 
-func tailAgain(t trial) {
+func tailAgain(t fixture) {
 	log := t.open()
 	var after uint64
 	for i := 1; i <= 5; i++ {
 		appendSlots(t, log, "a", i, i)
 		tail := follow(t, log, after, bus.Heads)
-		got := tail.until(1)
+		got := tail.collect(1)
 		checkSlots(t, got, "a", i, i)
 		after = got[0].Seq
 		tail.stop()
@@ -207,7 +207,7 @@ func tailAgain(t trial) {
 
 // tailSlowReader checks that a slow reader loses no records. It blocks the first record callback
 // until more records have been written than any buffer can hold.
-func tailSlowReader(t trial) {
+func tailSlowReader(t fixture) {
 	const records = 600
 	writer, reader := t.open(), t.open()
 	appendSlots(t, writer, "a", 1, 1)
@@ -215,7 +215,7 @@ func tailSlowReader(t trial) {
 	caughtUp := errors.New("caught up")
 	var got []bus.Record
 	result := make(chan error, 1)
-	ctx := limited(t)
+	ctx := timeoutContext(t)
 	go func() {
 		result <- reader.Tail(ctx, 0, bus.Heads, func(r bus.Record) error {
 			if len(got) == 0 {
@@ -240,10 +240,10 @@ func tailSlowReader(t trial) {
 	checkSlots(t, got, "a", 1, records)
 }
 
-func tailReentrant(t trial) {
+func tailReentrant(t fixture) {
 	log := t.open()
 	appendSlots(t, log, "a", 1, 1)
-	ctx := limited(t)
+	ctx := timeoutContext(t)
 	const last = 10
 	finished := errors.New("finished")
 	count := 0
@@ -266,35 +266,35 @@ func tailReentrant(t trial) {
 	}
 }
 
-func tailLarge(t trial) {
+func tailLarge(t fixture) {
 	const records = 400 // more than 20 MiB in total
 	log := t.open()
 	for i := range records {
 		mustAppend(t, log, slot("a", i), blob(byte(i), bus.MaxHead))
 	}
-	for i, r := range followAll(t, t.open()).until(records) {
+	for i, r := range followAll(t, t.open()).collect(records) {
 		if !bytes.Equal(r.Data, blob(byte(i), bus.MaxHead)) {
 			t.Fatalf("record %d %s has other bytes", i, r.Subject)
 		}
 	}
 }
 
-func restart(t trial) {
+func restart(t fixture) {
 	if t.factory.Restart == nil {
 		return
 	}
 	appendSlots(t, t.open(), "a", 1, 20)
-	before := followAll(t, t.open()).until(20)
+	before := followAll(t, t.open()).collect(20)
 	t.factory.Restart(t.T)
 	log := t.open()
 	checkGet(t, log, slot("a", 7), payload(slot("a", 7)))
 	mustAppend(t, log, slot("a", 7), payload(slot("a", 7)))
 	checkTaken(t, log, slot("a", 7), []byte("other"))
 	appendSlots(t, log, "a", 21, 25)
-	all := followAll(t, log).until(25)
+	all := followAll(t, log).collect(25)
 	checkSlots(t, all, "a", 1, 25)
 	if all[19].Seq != before[19].Seq {
 		t.Fatalf("record 20 had sequence number %d, now %d", before[19].Seq, all[19].Seq)
 	}
-	checkSlots(t, follow(t, t.open(), before[9].Seq, bus.Heads).until(15), "a", 11, 25)
+	checkSlots(t, follow(t, t.open(), before[9].Seq, bus.Heads).collect(15), "a", 11, 25)
 }

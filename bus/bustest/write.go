@@ -11,7 +11,7 @@ import (
 	"riskprop/bus"
 )
 
-func writeOnce(t trial) {
+func writeOnce(t fixture) {
 	a, b := t.open(), t.open()
 	mustAppend(t, a, slot("a", 1), []byte("first"))
 	for _, log := range []bus.Log{a, b} {
@@ -20,39 +20,39 @@ func writeOnce(t trial) {
 	}
 }
 
-func identicalRepeat(t trial) {
+func identicalRepeat(t fixture) {
 	a, b := t.open(), t.open()
 	for range 3 {
 		mustAppend(t, a, slot("a", 1), []byte("same"))
 		mustAppend(t, b, slot("a", 1), []byte("same"))
 	}
-	if got := followAll(t, a).until(1); string(got[0].Data) != "same" {
+	if got := followAll(t, a).collect(1); string(got[0].Data) != "same" {
 		t.Fatalf("stored %q", got[0].Data)
 	}
 }
 
-func dataIsCopied(t trial) {
+func dataIsCopied(t fixture) {
 	log := t.open()
 	data := []byte("original")
 	mustAppend(t, log, slot("a", 1), data)
 	data[0] = 'X'
-	got, err := log.Get(limited(t), slot("a", 1))
+	got, err := log.Get(timeoutContext(t), slot("a", 1))
 	if err != nil {
 		t.Fatal(err)
 	}
 	got[1] = 'X'
-	record := followAll(t, log).until(1)[0]
+	record := followAll(t, log).collect(1)[0]
 	record.Data[2] = 'X'
 	checkGet(t, log, slot("a", 1), []byte("original"))
 }
 
 // race appends to the same subject concurrently from n handles and returns each call's error.
-func race(t trial, n int, data func(i int) []byte) []error {
+func race(t fixture, n int, data func(i int) []byte) []error {
 	logs := make([]bus.Log, n)
 	for i := range logs {
 		logs[i] = t.open()
 	}
-	ctx := limited(t)
+	ctx := timeoutContext(t)
 	errs := make([]error, n)
 	start := make(chan struct{})
 	var wg sync.WaitGroup
@@ -67,7 +67,7 @@ func race(t trial, n int, data func(i int) []byte) []error {
 	return errs
 }
 
-func oneWriterWins(t trial) {
+func oneWriterWins(t fixture) {
 	data := func(i int) []byte { return fmt.Appendf(nil, "writer %d", i) }
 	winner := -1
 	for i, err := range race(t, 8, data) {
@@ -86,25 +86,25 @@ func oneWriterWins(t trial) {
 	checkGet(t, t.open(), slot("a", 1), data(winner))
 }
 
-func identicalWritersWin(t trial) {
+func identicalWritersWin(t fixture) {
 	for i, err := range race(t, 8, func(int) []byte { return []byte("same") }) {
 		if err != nil {
 			t.Fatalf("writer %d: %v", i, err)
 		}
 	}
-	followAll(t, t.open()).until(1)
+	followAll(t, t.open()).collect(1)
 }
 
-func manyWriters(t trial) {
+func manyWriters(t fixture) {
 	const each = 25
 	log := t.open()
 	var wg sync.WaitGroup
 	for _, from := range Members {
-		wg.Go(func() { appendAside(t, log, from, each) })
+		wg.Go(func() { appendNonFatal(t, log, from, each) })
 	}
 	wg.Wait()
 	bySender := map[string][]bus.Record{}
-	for _, r := range followAll(t, log).until(len(Members) * each) {
+	for _, r := range followAll(t, log).collect(len(Members) * each) {
 		from := strings.Split(r.Subject, ".")[5]
 		bySender[from] = append(bySender[from], r)
 	}
@@ -114,32 +114,32 @@ func manyWriters(t trial) {
 }
 
 // checkGet checks that Get returns want for subject.
-func checkGet(t trial, log bus.Log, subject string, want []byte) {
+func checkGet(t fixture, log bus.Log, subject string, want []byte) {
 	t.Helper()
-	got, err := log.Get(limited(t), subject)
+	got, err := log.Get(timeoutContext(t), subject)
 	if err != nil || !bytes.Equal(got, want) {
 		t.Fatalf("Get(%s) = %d bytes, %v, want the %d bytes appended", subject, len(got), err, len(want))
 	}
 }
 
 // checkNone checks that Get returns ErrNone for subject.
-func checkNone(t trial, log bus.Log, subject string) {
+func checkNone(t fixture, log bus.Log, subject string) {
 	t.Helper()
-	if data, err := log.Get(limited(t), subject); !errors.Is(err, bus.ErrNone) || data != nil {
+	if data, err := log.Get(timeoutContext(t), subject); !errors.Is(err, bus.ErrNone) || data != nil {
 		t.Fatalf("Get(%s) = %d bytes, %v, want ErrNone", subject, len(data), err)
 	}
 }
 
 // checkTaken checks that appending data fails with an ErrTaken error that names subject.
-func checkTaken(t trial, log bus.Log, subject string, data []byte) {
+func checkTaken(t fixture, log bus.Log, subject string, data []byte) {
 	t.Helper()
-	err := log.Append(limited(t), subject, data)
+	err := log.Append(timeoutContext(t), subject, data)
 	if !errors.Is(err, bus.ErrTaken) || !strings.Contains(err.Error(), subject) {
 		t.Fatalf("Append of %d other bytes = %v, want ErrTaken with the subject", len(data), err)
 	}
 }
 
-func get(t trial) {
+func get(t fixture) {
 	a, b := t.open(), t.open()
 	for _, log := range []bus.Log{a, b} {
 		checkNone(t, log, slot("a", 1))
@@ -153,7 +153,7 @@ func get(t trial) {
 	}
 }
 
-func sizes(t trial) {
+func sizes(t fixture) {
 	log := t.open()
 	for subject, size := range map[string]int{
 		slot("a", 1): 1, slot("a", 2): bus.MaxHead,
@@ -171,24 +171,24 @@ func sizes(t trial) {
 		part("b", 1): 0,
 		part("b", 2): bus.MaxRecord + 1,
 	} {
-		if err := log.Append(limited(t), subject, make([]byte, size)); !errors.Is(err, bus.ErrInvalid) {
+		if err := log.Append(timeoutContext(t), subject, make([]byte, size)); !errors.Is(err, bus.ErrInvalid) {
 			t.Fatalf("Append of %d bytes = %v, want ErrInvalid", size, err)
 		}
 		checkNone(t, log, subject)
 	}
 }
 
-func invalidArguments(t trial) {
+func invalidArguments(t fixture) {
 	log := t.open()
 	called := errors.New("called")
 	record, caughtUp := func(bus.Record) error { return called }, func() error { return called }
 	for _, subject := range []string{
 		"", "risk.*.p.1.all.a.head", "risk.s.p.1.all.a.>", "risk..p.1.all.a.head", "risk.s p.1.all.a.0.0", slot("ä", 1),
 	} {
-		if err := log.Append(limited(t), subject, []byte("x")); !errors.Is(err, bus.ErrInvalid) {
+		if err := log.Append(timeoutContext(t), subject, []byte("x")); !errors.Is(err, bus.ErrInvalid) {
 			t.Errorf("Append(%q) = %v, want ErrInvalid", subject, err)
 		}
-		if _, err := log.Get(limited(t), subject); !errors.Is(err, bus.ErrInvalid) {
+		if _, err := log.Get(timeoutContext(t), subject); !errors.Is(err, bus.ErrInvalid) {
 			t.Errorf("Get(%q) = %v, want ErrInvalid", subject, err)
 		}
 	}
@@ -196,15 +196,15 @@ func invalidArguments(t trial) {
 		"", ">", "risk.>", "risk..*.*.all.*.head", "risk.*.*.*.all.a*.head",
 		"*", "risk.*.*.*.*.*.*", "risk.*.*.*.*.*.head", "risk.s.*.*.all.*.*", "risk.s.p.1.all.a.0",
 	} {
-		if err := log.Tail(limited(t), 0, filter, record, caughtUp); !errors.Is(err, bus.ErrInvalid) {
+		if err := log.Tail(timeoutContext(t), 0, filter, record, caughtUp); !errors.Is(err, bus.ErrInvalid) {
 			t.Errorf("Tail(%q) = %v, want ErrInvalid", filter, err)
 		}
 	}
 }
 
-func endedContext(t trial) {
+func endedContext(t fixture) {
 	log := t.open()
-	ctx, cancel := context.WithCancel(limited(t))
+	ctx, cancel := context.WithCancel(timeoutContext(t))
 	cancel()
 	if err := log.Append(ctx, slot("a", 1), []byte("x")); !errors.Is(err, context.Canceled) {
 		t.Errorf("Append = %v, want the context's error", err)
@@ -217,7 +217,7 @@ func endedContext(t trial) {
 
 // parts checks that both broadcast and single-recipient parts are write-once and readable from
 // another handle, and that Tail does not deliver them.
-func parts(t trial) {
+func parts(t fixture) {
 	log, other := t.open(), t.open()
 	for _, to := range []string{"all", "b", "a"} {
 		subject := "risk.session.propagate.1." + to + ".a.0"
@@ -230,5 +230,5 @@ func parts(t trial) {
 		checkNone(t, log, subject)
 	}
 	appendSlots(t, log, "a", 1, 2)
-	checkSlots(t, followAll(t, other).until(2), "a", 1, 2)
+	checkSlots(t, followAll(t, other).collect(2), "a", 1, 2)
 }

@@ -37,8 +37,8 @@ func (u Use) Check(c tls.Certificate, now time.Time) (warnings []string, err err
 	}
 	intermediates := x509.NewCertPool()
 	for _, der := range c.Certificate[1:] {
-		if between, err := x509.ParseCertificate(der); err == nil {
-			intermediates.AddCert(between)
+		if intermediate, err := x509.ParseCertificate(der); err == nil {
+			intermediates.AddCert(intermediate)
 		}
 	}
 	_, err = leaf.Verify(x509.VerifyOptions{Roots: u.Roots, Intermediates: intermediates, CurrentTime: now})

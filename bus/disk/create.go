@@ -69,8 +69,8 @@ func MakeFolder(path string) error {
 // CreateAll creates dir with [MakeFolder] and writes files into it with [Create]. If a write fails,
 // it removes the files already written, and dir if it was new.
 func CreateAll(dir string, files []File) error {
-	_, missing := os.Lstat(dir)
-	made := errors.Is(missing, fs.ErrNotExist)
+	_, statErr := os.Lstat(dir)
+	made := errors.Is(statErr, fs.ErrNotExist)
 	if err := MakeFolder(dir); err != nil {
 		return err
 	}

@@ -99,7 +99,7 @@ func (s *staged) add(f File) error {
 		text := bufio.NewWriterSize(w, 1<<16)
 		err = errors.Join(f.Text(text), text.Flush())
 	}
-	if old, missing := os.Stat(path); s.KeepMode && missing == nil {
+	if old, statErr := os.Stat(path); s.KeepMode && statErr == nil {
 		err = errors.Join(err, w.Chmod(old.Mode().Perm()))
 	}
 	if err := errors.Join(err, w.Sync(), w.Close()); err != nil {
@@ -119,7 +119,7 @@ func (s *staged) create(path string) (*os.File, error) {
 	} else if err == nil && s.New {
 		return nil, errExists(path)
 	}
-	w, err := s.temporary(path)
+	w, err := s.openTemporary(path)
 	if err != nil {
 		return nil, fmt.Errorf("cannot write %s: %w", path, err)
 	}
@@ -127,7 +127,7 @@ func (s *staged) create(path string) (*os.File, error) {
 }
 
 // openTemporary creates a temporary file and queues it to be renamed to path.
-func (s *staged) temporary(path string) (*os.File, error) {
+func (s *staged) openTemporary(path string) (*os.File, error) {
 	t, err := reserve(path)
 	if err != nil {
 		return nil, err

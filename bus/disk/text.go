@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	textPiece = 16 << 20 // bytes scanned at a time; far larger than any row or value
+	textChunkSize = 16 << 20 // bytes scanned at a time; far larger than any row or value
 
 	// Maximum JSON file sizes in bytes, for OpenText and ReadText respectively. Only files that
 	// include the bank's labels grow large.
@@ -38,7 +38,7 @@ func ReadText(path string) ([]byte, error) {
 
 func checkText(path string, maxJSON int64) error {
 	info, err := os.Stat(path)
-	if err != nil || info.Size() < textPiece {
+	if err != nil || info.Size() < textChunkSize {
 		return nil // if Stat failed, the caller gets the error when it opens the file
 	}
 	file, err := os.Open(path)
@@ -47,8 +47,8 @@ func checkText(path string, maxJSON int64) error {
 	}
 	defer file.Close()
 	isJSON := filepath.Ext(path) == ".json"
-	piece := make([]byte, textPiece)
-	for i := range info.Size() / textPiece {
+	piece := make([]byte, textChunkSize)
+	for i := range info.Size() / textChunkSize {
 		if _, err := io.ReadFull(file, piece); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}

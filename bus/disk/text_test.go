@@ -9,20 +9,20 @@ import (
 )
 
 func TestReadText(t *testing.T) {
-	rows := strings.Repeat("a,1\n", textPiece/4)
+	rows := strings.Repeat("a,1\n", textChunkSize/4)
 	for name, c := range map[string]struct {
 		text  string
 		zeros int64
 		sound bool
 	}{
 		"large.csv":     {rows, 0, true},
-		"large.json":    {`{"a":[` + strings.Repeat(`"1",`, textPiece/4) + "1]}", 0, true},
-		"extended.csv":  {rows, textPiece, false},
-		"extended.json": {`{"a":1,"b":2}`, textPiece, false},
+		"large.json":    {`{"a":[` + strings.Repeat(`"1",`, textChunkSize/4) + "1]}", 0, true},
+		"extended.csv":  {rows, textChunkSize, false},
+		"extended.json": {`{"a":1,"b":2}`, textChunkSize, false},
 		"replaced.json": {rows, 0, false},
 		"appended.json": {`{"a":1}` + rows, 0, false},
-		"one-line.csv":  {strings.Repeat("a,", textPiece/2), 0, false},
-		"endless.json":  {`{"` + strings.Repeat("x", textPiece), 0, false},
+		"one-line.csv":  {strings.Repeat("a,", textChunkSize/2), 0, false},
+		"endless.json":  {`{"` + strings.Repeat("x", textChunkSize), 0, false},
 	} {
 		path := filepath.Join(t.TempDir(), name)
 		err := os.WriteFile(path, []byte(c.text), 0o600)

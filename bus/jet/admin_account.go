@@ -98,7 +98,7 @@ func (o *operator) grow(ctx context.Context) error {
 	if err := o.rules().checkMark(config.Metadata); err != nil {
 		return err
 	}
-	if isParked(config) || isForeign(config) || !stateOf("", info).AlmostFull() {
+	if isRestoring(config) || isForeign(config) || !stateOf("", info).AlmostFull() {
 		return nil
 	}
 	if err := o.readAccount(ctx); err != nil {
@@ -109,7 +109,7 @@ func (o *operator) grow(ctx context.Context) error {
 		return nil
 	}
 	_, err = o.js.UpdateStream(ctx, config)
-	if noRoom(apiError(err)) && o.account.Limits.MaxStore > 0 {
+	if isOutOfStorage(apiError(err)) && o.account.Limits.MaxStore > 0 {
 		return problem("the common stream cannot grow: "+
 			"the storage limit of the log's NATS account or of the servers is too low", raiseStorage, ErrLimit, err)
 	}
@@ -118,11 +118,11 @@ func (o *operator) grow(ctx context.Context) error {
 
 // checkRestoreLimits checks that the server and the account limits allow a restore. If streams must
 // have size limits, it also estimates the common stream's restored size in o.restored.
-func (o *operator) admitBackup(ctx context.Context, common Saved) error {
+func (o *operator) checkRestoreLimits(ctx context.Context, common Saved) error {
 	if err := CheckSnapshots(o.nc); err != nil {
 		return err
 	}
-	if err := o.admit(ctx); err != nil || !o.account.Limits.MaxBytesRequired {
+	if err := o.checkLimits(ctx); err != nil || !o.account.Limits.MaxBytesRequired {
 		return err
 	}
 	file, err := common.Open()
@@ -138,7 +138,7 @@ func (o *operator) admitBackup(ctx context.Context, common Saved) error {
 // checkLimits returns an error if Prepare would exceed the account's limits. Without this check,
 // Prepare would fail partway through, and the server would misreport the account's storage limit as
 // a lack of disk space.
-func (o *operator) admit(ctx context.Context) error {
+func (o *operator) checkLimits(ctx context.Context) error {
 	if err := o.loadAccount(ctx); err != nil {
 		return err
 	}
@@ -160,17 +160,17 @@ func (o *operator) admit(ctx context.Context) error {
 		return err
 	}
 	o.account.addReplicas(all)
-	have := o.own(all)
-	wanted := []jetstream.StreamConfig{o.common()}
+	have := o.ownStreams(all)
+	wanted := []jetstream.StreamConfig{o.commonConfig()}
 	for _, member := range o.want.Members {
-		wanted = append(wanted, o.heads(member), o.parts(member))
+		wanted = append(wanted, o.headsConfig(member), o.partsConfig(member))
 	}
 	var added, largest int64
 	streams, consumers := o.account.Streams, 0
 	for _, want := range wanted {
 		var before jetstream.StreamConfig
 		if info := find(have, want.Name); info != nil {
-			want, before = o.adapted(want, info), info.Config
+			want, before = o.mergeExisting(want, info), info.Config
 		} else {
 			streams++
 			if want.Name == o.want.Name && want.MaxBytes < 0 {
@@ -218,7 +218,7 @@ func (o *operator) checkStorage(added int64, isNew bool) error {
 	}
 	p := exceeded(codeAccountFull, "%d bytes of storage, but needs %d", limit, need)
 	p.Cause += fmt.Sprintf(" (%d MB, of which its existing streams reserve %d MB)", (need+mb-1)/mb, reserved/mb)
-	parts := o.parts("")
+	parts := o.partsConfig("")
 	if !isNew || parts.MaxBytes <= 0 || len(o.want.Members) == 0 {
 		p.Remedy += smallerQuota
 		return p
@@ -228,7 +228,7 @@ func (o *operator) checkStorage(added int64, isNew bool) error {
 	switch hundredths := quota / (10 * mb); {
 	case hundredths > 0:
 		p.Remedy += fmt.Sprintf(", or choose a smaller quota (riskprop log create --quota %g)", float64(hundredths)/100)
-	case o.heads("").MaxBytes > headsQuota: // a smaller parts quota would also reduce the heads quota
+	case o.headsConfig("").MaxBytes > headsQuota: // a smaller parts quota would also reduce the heads quota
 		p.Remedy += smallerQuota
 	}
 	return p
@@ -241,7 +241,7 @@ func CheckAccount(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	if err != nil {
 		return err
 	}
-	if err := o.admit(ctx); err != nil {
+	if err := o.checkLimits(ctx); err != nil {
 		return err
 	}
 	limits, used := o.account.Limits, int64(o.account.Store)

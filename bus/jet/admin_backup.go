@@ -21,7 +21,7 @@ import (
 const maxStall = 30 * time.Second
 
 // restoringPrefix starts the placeholder subject that marks a common stream as being restored.
-const restoring = "RESTORING."
+const restoringPrefix = "RESTORING."
 
 // Errors related to restoring a log.
 var (
@@ -58,7 +58,7 @@ func SavedStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, error
 		return nil, err
 	}
 	common := find(all, cfg.Name)
-	if common != nil && isParked(common.Config) {
+	if common != nil && isRestoring(common.Config) {
 		return nil, ErrRestoring
 	}
 	if err := checkComplete(cfg.Name, all); err != nil {
@@ -142,8 +142,8 @@ func CheckSaved(log string, names []string) error {
 
 // isRestoring reports whether c describes the common stream of a log whose restore has not
 // finished.
-func isParked(c jetstream.StreamConfig) bool {
-	return slices.Equal(c.Subjects, []string{restoring + c.Name})
+func isRestoring(c jetstream.StreamConfig) bool {
+	return slices.Equal(c.Subjects, []string{restoringPrefix + c.Name})
 }
 
 // Save writes the server's snapshot of stream to w, and returns a summary of its contents and the
@@ -173,10 +173,10 @@ func Save(
 	}()
 	err = receiveSnapshot(ctx, chunks, io.MultiWriter(w, out))
 	out.CloseWithError(err)
-	if wrong := <-read; errors.Is(wrong, errFormat) {
+	if readErr := <-read; errors.Is(readErr, errFormat) {
 		err = errors.New("this needs nats-server 2.15 or newer")
 	} else if err == nil {
-		err = wrong
+		err = readErr
 	}
 	// A reconnect can drop chunks, so a damaged snapshot does not imply a damaged stream.
 	if errors.Is(err, ErrSnapshot) && o.reconnects() != connection {
@@ -249,7 +249,7 @@ func receiveChunk(ctx context.Context, sub *nats.Subscription) (*nats.Msg, error
 	m, err := sub.NextMsgWithContext(wait)
 	switch {
 	case ctx.Err() != nil:
-		return nil, ended(ctx)
+		return nil, contextError(ctx)
 	case wait.Err() != nil:
 		return nil, fmt.Errorf("no response from the server for %v: %w", maxStall, err)
 	}

@@ -58,12 +58,12 @@ func (e *ConfigError) Error() string {
 
 // headsConfig returns the configuration of member's heads stream. The stream keeps a single message
 // per subject, and never removes or changes one.
-func (o *operator) heads(member string) jetstream.StreamConfig {
+func (o *operator) headsConfig(member string) jetstream.StreamConfig {
 	var quota int64
 	if cmp.Or(o.want.Quota, o.want.NewQuota) > 0 {
 		quota = o.headsSize()
 	}
-	c := o.stream(HeadsStream(o.want.Name, member), quota)
+	c := o.baseConfig(HeadsStream(o.want.Name, member), quota)
 	c.Subjects = []string{HeadsPrefix + o.want.Name + ".risk.*.*.*.all." + member + ".head"}
 	c.MaxMsgSize = MaxHeadMessage
 	c.DiscardNewPerSubject = true
@@ -83,8 +83,8 @@ func (o *operator) headsSize() int64 {
 }
 
 // partsConfig returns the configuration of the stream that holds member's records other than heads.
-func (o *operator) parts(member string) jetstream.StreamConfig {
-	c := o.stream(PartsStream(o.want.Name, member), cmp.Or(o.want.Quota, o.want.NewQuota))
+func (o *operator) partsConfig(member string) jetstream.StreamConfig {
+	c := o.baseConfig(PartsStream(o.want.Name, member), cmp.Or(o.want.Quota, o.want.NewQuota))
 	c.Subjects = []string{PartsPrefix + o.want.Name + ".risk.*.*.*.*." + member + ".*"}
 	c.MaxMsgSize = MaxPartMessage
 	c.DiscardNewPerSubject = true
@@ -97,28 +97,28 @@ func (o *operator) parts(member string) jetstream.StreamConfig {
 // setting certain headers, the member can cause all its heads to be copied again whenever a server
 // starts. The stream therefore gets twice the heads quota, to fit some duplicates and the headers
 // that the server adds.
-func (o *operator) copied(member, mark string, quota int64) jetstream.StreamConfig {
-	c := o.taking(CopyStream(o.want.Name, member, mark), HeadsStream(o.want.Name, member))
+func (o *operator) copyConfig(member, mark string, quota int64) jetstream.StreamConfig {
+	c := o.sourcingConfig(CopyStream(o.want.Name, member, mark), HeadsStream(o.want.Name, member))
 	c.MaxBytes = max(-1, 2*quota)
 	c.Metadata = nil // a repair does not record an owner for the log
 	return c
 }
 
 // commonConfig returns the configuration of the common stream.
-func (o *operator) common() jetstream.StreamConfig {
+func (o *operator) commonConfig() jetstream.StreamConfig {
 	var sources []string
 	for _, member := range o.want.Members {
 		sources = append(sources, HeadsStream(o.want.Name, member))
 	}
-	c := o.taking(o.want.Name, sources...)
+	c := o.sourcingConfig(o.want.Name, sources...)
 	c.MaxBytes = o.commonSize(len(sources), o.restored)
 	return c
 }
 
 // sourcingConfig returns the configuration of a stream that copies messages from other streams. It
 // must accept repeated subjects, because a rejected message would stall its source permanently.
-func (o *operator) taking(name string, from ...string) jetstream.StreamConfig {
-	c := o.stream(name, 0)
+func (o *operator) sourcingConfig(name string, from ...string) jetstream.StreamConfig {
+	c := o.baseConfig(name, 0)
 	for _, source := range from {
 		c.Sources = append(c.Sources, &jetstream.StreamSource{Name: source})
 	}
@@ -126,7 +126,7 @@ func (o *operator) taking(name string, from ...string) jetstream.StreamConfig {
 }
 
 // baseConfig returns the settings shared by all of a log's streams.
-func (o *operator) stream(name string, quota int64) jetstream.StreamConfig {
+func (o *operator) baseConfig(name string, quota int64) jetstream.StreamConfig {
 	return jetstream.StreamConfig{
 		Name:              name,
 		Storage:           jetstream.FileStorage,
@@ -146,7 +146,7 @@ func (o *operator) stream(name string, quota int64) jetstream.StreamConfig {
 }
 
 // consumerConfig returns the configuration of reader's consumer.
-func (o *operator) consumer(reader string) jetstream.ConsumerConfig {
+func (o *operator) consumerConfig(reader string) jetstream.ConsumerConfig {
 	return jetstream.ConsumerConfig{
 		Durable:        reader,
 		Name:           reader,
@@ -163,7 +163,7 @@ func (o *operator) consumer(reader string) jetstream.ConsumerConfig {
 // mergeExisting returns want, adjusted to preserve settings of the existing stream: the
 // ignoredFields, the quota unless a new one is requested, any extra replicas, and all current
 // sources, including former members' streams and copies of heads streams.
-func (o *operator) adapted(want jetstream.StreamConfig, info *jetstream.StreamInfo) jetstream.StreamConfig {
+func (o *operator) mergeExisting(want jetstream.StreamConfig, info *jetstream.StreamInfo) jetstream.StreamConfig {
 	have := info.Config
 	if o.want.Quota == 0 {
 		want.MaxBytes = have.MaxBytes
@@ -172,7 +172,7 @@ func (o *operator) adapted(want jetstream.StreamConfig, info *jetstream.StreamIn
 	sources := slices.Clone(have.Sources)
 	for _, s := range want.Sources {
 		if !slices.ContainsFunc(have.Sources, func(there *jetstream.StreamSource) bool {
-			return o.same(there.Name, s.Name)
+			return o.isHeadsOrCopy(there.Name, s.Name)
 		}) {
 			sources = append(sources, s)
 		}
@@ -210,14 +210,14 @@ func (o *operator) placement(ctx context.Context) (*jetstream.Placement, error) 
 }
 
 // isHeadsOrCopy reports whether stream is the given heads stream or a copy of it.
-func (o *operator) same(stream, heads string) bool {
+func (o *operator) isHeadsOrCopy(stream, heads string) bool {
 	member := strings.TrimPrefix(heads, HeadsStream(o.want.Name, ""))
 	mark, copied := strings.CutPrefix(stream, CopyStream(o.want.Name, member, ""))
 	return stream == heads || (copied && len(mark) == markLength)
 }
 
 // ignoredFields lists the configuration fields that an operator may set freely.
-var free = []string{"Description", "Placement", "Metadata", "Compression"}
+var ignoredFields = []string{"Description", "Placement", "Metadata", "Compression"}
 
 // differences returns the fields in which two stream or consumer configurations differ, except for
 // ignoredFields.
@@ -228,7 +228,7 @@ func differences[C any](want, have C) []Difference {
 		name := w.Type().Field(i).Name
 		wanted, _ := json.Marshal(w.Field(i).Interface())
 		there, _ := json.Marshal(h.Field(i).Interface())
-		if !bytes.Equal(wanted, there) && !slices.Contains(free, name) {
+		if !bytes.Equal(wanted, there) && !slices.Contains(ignoredFields, name) {
 			out = append(out, Difference{Field: name, Want: string(wanted), Have: string(there)})
 		}
 	}

@@ -28,7 +28,7 @@ func Delete(ctx context.Context, nc *Conn, name string) (size int64, err error) 
 	}
 	// Refuse an incomplete log, because its unlisted streams would stay on disk. The common stream
 	// is deleted first, so if it is missing, assume that an interrupted Delete is being resumed.
-	if common := find(streams, name); common != nil && !isParked(common.Config) {
+	if common := find(streams, name); common != nil && !isRestoring(common.Config) {
 		if err := checkComplete(name, streams); err != nil {
 			return 0, err
 		}

@@ -21,12 +21,12 @@ func isForeign(c jetstream.StreamConfig) bool {
 	}
 	if len(c.Subjects) > 0 {
 		takesRecords := func(subject string) bool { return strings.Contains(subject, recordTokens) }
-		return !isParked(c) && !slices.ContainsFunc(c.Subjects, takesRecords)
+		return !isRestoring(c) && !slices.ContainsFunc(c.Subjects, takesRecords)
 	}
 	log := logOf(c.Name)
 	return c.Mirror != nil || slices.ContainsFunc(c.Sources, func(source *jetstream.StreamSource) bool {
 		rest, ok := strings.CutPrefix(source.Name, log)
-		return !ok || !ofMember(rest)
+		return !ok || !isMemberSuffix(rest)
 	})
 }
 

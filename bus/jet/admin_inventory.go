@@ -25,14 +25,14 @@ const listTimeout = 4*time.Second + tryTimeout
 // client library discards that report, and a cluster omits such a stream or lists it as empty.
 func (o *operator) streams(ctx context.Context) ([]*jetstream.StreamInfo, error) {
 	all, err := o.accountStreams(ctx)
-	return o.own(all), err
+	return o.ownStreams(all), err
 }
 
 // accountStreams lists all streams in the account, including those of other logs and applications.
 // It fails if one of this log's streams is unavailable.
 func (o *operator) accountStreams(ctx context.Context) ([]*jetstream.StreamInfo, error) {
 	return o.listStreams(ctx, func(name string) error {
-		if belongs(name, o.want.Name) {
+		if belongsToLog(name, o.want.Name) {
 			return o.advise(name, errUnavailable(name))
 		}
 		return nil
@@ -40,9 +40,9 @@ func (o *operator) accountStreams(ctx context.Context) ([]*jetstream.StreamInfo,
 }
 
 // ownStreams returns the streams in all that belong to the log.
-func (o *operator) own(all []*jetstream.StreamInfo) []*jetstream.StreamInfo {
+func (o *operator) ownStreams(all []*jetstream.StreamInfo) []*jetstream.StreamInfo {
 	return slices.DeleteFunc(slices.Clone(all), func(s *jetstream.StreamInfo) bool {
-		return !belongs(s.Config.Name, o.want.Name) || isForeign(s.Config)
+		return !belongsToLog(s.Config.Name, o.want.Name) || isForeign(s.Config)
 	})
 }
 
@@ -142,8 +142,8 @@ func related(log, stream string) []string {
 // deleteCopy deletes the named copy of member's heads stream. It refuses if the copy's last head is
 // missing from the original.
 func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
-	heads := o.heads(member)
-	err := o.each(ctx, name, func(ctx context.Context) error {
+	heads := o.headsConfig(member)
+	err := o.retryStream(ctx, name, func(ctx context.Context) error {
 		last, err := o.last(ctx, name, heads.Subjects[0])
 		if err != nil || last.Seq == 0 {
 			return err
@@ -172,7 +172,7 @@ func WrittenSince(ctx context.Context, nc *Conn, cfg LogConfig, head, other stri
 		return false, err
 	}
 	var answer struct{ Message struct{ Time time.Time } }
-	err = o.each(ctx, at.stream, func(ctx context.Context) error {
+	err = o.retryStream(ctx, at.stream, func(ctx context.Context) error {
 		return o.call(ctx, "STREAM.MSG.GET."+at.stream, map[string]string{"last_by_subj": at.subject}, &answer)
 	})
 	if err != nil {

@@ -58,7 +58,7 @@ func (l *Log) Logs(ctx context.Context) (map[string]Stored, error) {
 // logOf returns the log to which a stream belongs.
 func logOf(stream string) string {
 	for i := range stream {
-		if belongs(stream, stream[:i]) {
+		if belongsToLog(stream, stream[:i]) {
 			return stream[:i]
 		}
 	}
@@ -67,7 +67,7 @@ func logOf(stream string) string {
 
 // memberOfStream returns the member whose heads or parts are stored in stream, or "" if there is
 // none.
-func ownerOf(log, stream string) string {
+func memberOfStream(log, stream string) string {
 	for _, prefix := range []string{HeadsStream(log, ""), PartsStream(log, "")} {
 		if member, ok := strings.CutPrefix(stream, prefix); ok {
 			return member
@@ -79,14 +79,14 @@ func ownerOf(log, stream string) string {
 func storedOf(log string, streams []*jetstream.StreamInfo) Stored {
 	stored := Stored{Err: checkComplete(log, streams)}
 	for _, s := range streams {
-		member := ownerOf(log, s.Config.Name)
+		member := memberOfStream(log, s.Config.Name)
 		if isMarked(s.Config.Metadata) && (stored.Owner == nil || s.Config.Name == log) {
-			stored.Owner = onlyMark(s.Config.Metadata)
+			stored.Owner = ownerMetadata(s.Config.Metadata)
 		}
 		stored.Bytes += int64(s.State.Bytes)
 		stored.Members = append(stored.Members, member)
 		for _, source := range s.Config.Sources {
-			stored.Members = append(stored.Members, ownerOf(log, source.Name))
+			stored.Members = append(stored.Members, memberOfStream(log, source.Name))
 		}
 		if member != "" || s.Config.Name == log {
 			stored.Streams = append(stored.Streams, stateOf(member, s))
@@ -94,7 +94,7 @@ func storedOf(log string, streams []*jetstream.StreamInfo) Stored {
 		if s.Config.Placement != nil && (stored.placement == nil || s.Config.Name == log) {
 			stored.placement = s.Config.Placement
 		}
-		if isParked(s.Config) {
+		if isRestoring(s.Config) {
 			stored.Err = ErrRestoring
 		}
 	}

@@ -61,7 +61,7 @@ func (w *Owner) mark(metadata map[string]string) map[string]string {
 }
 
 // ownerMetadata returns the entries of metadata that record the owner.
-func onlyMark(metadata map[string]string) map[string]string {
+func ownerMetadata(metadata map[string]string) map[string]string {
 	mark := maps.Clone(metadata)
 	maps.DeleteFunc(mark, func(key, _ string) bool { return key != ownerInvitationsKey && key != ownerKeysKey })
 	return mark
@@ -145,7 +145,7 @@ func (l *Log) CheckOwner(ctx context.Context) error {
 	if l.cfg.Owner == nil {
 		return nil
 	}
-	streams, err := l.describingStreams(ctx)
+	streams, err := l.ownershipConfigs(ctx)
 	if err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (l *Log) CheckOwner(ctx context.Context) error {
 // ownershipConfigs returns the stream configurations that CheckOwner examines. It normally returns
 // just the common stream's. If that stream is lost, unavailable or being restored, it returns those
 // of all the log's reachable streams.
-func (l *Log) describingStreams(ctx context.Context) (streams []jetstream.StreamConfig, err error) {
+func (l *Log) ownershipConfigs(ctx context.Context) (streams []jetstream.StreamConfig, err error) {
 	var common jetstream.StreamInfo
 	call := "STREAM.INFO." + l.cfg.Stream
 	err = l.once(ctx, func(ctx context.Context) error { return l.call(ctx, call, struct{}{}, &common) }, l.api(call))
@@ -170,13 +170,13 @@ func (l *Log) describingStreams(ctx context.Context) (streams []jetstream.Stream
 	missing := errors.Is(err, jetstream.ErrStreamNotFound)
 	var unavailable error
 	all, err := l.listStreams(ctx, func(name string) error {
-		if belongs(name, l.cfg.Stream) {
+		if belongsToLog(name, l.cfg.Stream) {
 			unavailable = errUnavailable(name)
 		}
 		return nil
 	})
 	for _, s := range all {
-		if belongs(s.Config.Name, l.cfg.Stream) && !isForeign(s.Config) {
+		if belongsToLog(s.Config.Name, l.cfg.Stream) && !isForeign(s.Config) {
 			streams = append(streams, s.Config)
 		}
 	}
@@ -235,7 +235,7 @@ func Claim(ctx context.Context, nc *Conn, cfg LogConfig) error {
 		return err
 	}
 	for _, name := range cfg.streamNames() {
-		if err := o.each(ctx, name, func(ctx context.Context) error { return o.claimStream(ctx, name) }); err != nil {
+		if err := o.retryStream(ctx, name, func(ctx context.Context) error { return o.claimStream(ctx, name) }); err != nil {
 			return err
 		}
 	}

@@ -148,7 +148,7 @@ func (r ownerRules) checkSavedOwner(streams []Saved) error {
 func membersOf(log string, streams []jetstream.StreamConfig) (members []string) {
 	add := func(stream string) {
 		if names := related(log, stream); names != nil {
-			members = append(members, ownerOf(log, names[1]))
+			members = append(members, memberOfStream(log, names[1]))
 		}
 	}
 	for _, c := range streams {

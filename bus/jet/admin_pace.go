@@ -17,9 +17,9 @@ const (
 
 	// fastFillTime is the threshold for a fast link: one that delivers narrowWindow chunks in this
 	// time delivers wideWindow chunks in 4 s.
-	fastLine = 500 * time.Millisecond
+	fastFillTime = 500 * time.Millisecond
 	// shortRoundTrip is the round-trip time below which narrowWindow does not limit throughput.
-	nearby = 5 * time.Millisecond
+	shortRoundTrip = 5 * time.Millisecond
 )
 
 // startSnapshot requests a snapshot with a window suited to the link. The window is fixed per
@@ -37,7 +37,7 @@ func (o *operator) startSnapshot(
 	}
 	roundTrip, _ := o.nc.RTT() // zero if disconnected
 	size, err := request(narrowWindow)
-	if err == nil && size > 4*narrowWindow*chunkSize && roundTrip > nearby && fillsQuickly(chunks) {
+	if err == nil && size > 4*narrowWindow*chunkSize && roundTrip > shortRoundTrip && fillsQuickly(chunks) {
 		_ = chunks.Unsubscribe() // if the connection is closed, the next request reports it
 		_, err = request(wideWindow)
 	}
@@ -47,7 +47,7 @@ func (o *operator) startSnapshot(
 // fillsQuickly reports whether narrowWindow chunks arrive within fastFillTime. It leaves them
 // queued.
 func fillsQuickly(chunks *nats.Subscription) bool {
-	for begun := time.Now(); time.Since(begun) < fastLine; time.Sleep(minWait) {
+	for begun := time.Now(); time.Since(begun) < fastFillTime; time.Sleep(minWait) {
 		if n, _, _ := chunks.Pending(); n >= narrowWindow {
 			return true
 		}

@@ -25,7 +25,7 @@ func (o *operator) rewriteStreams(ctx context.Context) error {
 		return nil
 	}
 	for _, name := range o.want.streamNames() {
-		if err := o.each(ctx, name, func(ctx context.Context) error { return o.rewriteStream(ctx, name) }); err != nil {
+		if err := o.retryStream(ctx, name, func(ctx context.Context) error { return o.rewriteStream(ctx, name) }); err != nil {
 			return err
 		}
 	}
@@ -51,7 +51,7 @@ func (o *operator) rewriteStream(ctx context.Context, name string) error {
 // prepareConsumer creates or updates reader's consumer. On a standalone server it also replaces
 // damaged consumer files, which is safe because they hold no records.
 func (o *operator) prepareConsumer(ctx context.Context, reader string) error {
-	_, err := o.js.CreateOrUpdatePushConsumer(ctx, o.want.Name, o.consumer(reader))
+	_, err := o.js.CreateOrUpdatePushConsumer(ctx, o.want.Name, o.consumerConfig(reader))
 	if o.cannotOpen(err) {
 		err = o.removeConsumerFiles(ctx, reader)
 	}
@@ -61,7 +61,7 @@ func (o *operator) prepareConsumer(ctx context.Context, reader string) error {
 		return errHAAssets(err)
 	}
 	if err == nil && !o.cluster { // only an update replaces damaged metadata
-		_, err = o.js.CreateOrUpdatePushConsumer(ctx, o.want.Name, o.consumer(reader))
+		_, err = o.js.CreateOrUpdatePushConsumer(ctx, o.want.Name, o.consumerConfig(reader))
 	}
 	return err
 }

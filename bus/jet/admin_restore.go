@@ -46,8 +46,8 @@ func Restore(
 	case err != nil:
 		return err
 	}
-	o.savedOwner = onlyMark(streams[0].Owner)
-	if err := o.admitBackup(ctx, streams[0]); err != nil {
+	o.savedOwner = ownerMetadata(streams[0].Owner)
+	if err := o.checkRestoreLimits(ctx, streams[0]); err != nil {
 		return err
 	}
 	if err := o.checkNames(ctx, cfg.streamNames()...); err != nil {
@@ -61,8 +61,8 @@ func Restore(
 			return fmt.Errorf("restore the stream %s: %w", s.Name, o.explainStorage(err, ""))
 		}
 	}
-	err = o.each(ctx, cfg.Name, func(ctx context.Context) error {
-		_, err := o.js.UpdateStream(ctx, o.common())
+	err = o.retryStream(ctx, cfg.Name, func(ctx context.Context) error {
+		_, err := o.js.UpdateStream(ctx, o.commonConfig())
 		return err
 	})
 	if err != nil {
@@ -87,7 +87,7 @@ func CheckUnused(ctx context.Context, nc *Conn, cfg LogConfig) error {
 // checkUnused returns an error if the log's streams hold records other than probes, unless they
 // belong to an unfinished restore.
 func (o *operator) checkUnused(ctx context.Context, all []*jetstream.StreamInfo) error {
-	if slices.ContainsFunc(all, func(s *jetstream.StreamInfo) bool { return isParked(s.Config) }) {
+	if slices.ContainsFunc(all, func(s *jetstream.StreamInfo) bool { return isRestoring(s.Config) }) {
 		return nil
 	}
 	for _, s := range all {
@@ -107,7 +107,7 @@ var probeSubject = regexp.MustCompile(`\.risk\.note-[0-9a-f]{12}\.keygen\.0\.(al
 func (o *operator) onlyProbes(ctx context.Context, s *jetstream.StreamInfo) bool {
 	const maxProbes = 5000 // bounds the size of the server's response
 	var info jetstream.StreamInfo
-	if s.State.LastSeq > maxProbes || o.each(ctx, s.Config.Name, func(ctx context.Context) error {
+	if s.State.LastSeq > maxProbes || o.retryStream(ctx, s.Config.Name, func(ctx context.Context) error {
 		return o.call(ctx, "STREAM.INFO."+s.Config.Name, map[string]string{"subjects_filter": ">"}, &info)
 	}) != nil {
 		return false
@@ -156,13 +156,13 @@ func (o *operator) restore(ctx context.Context, s Saved, progress func(int64)) e
 // restoreOnce makes one attempt to restore s. The common stream is created without sources and
 // marked as being restored.
 func (o *operator) restoreOnce(ctx context.Context, s Saved, progress func(int64)) error {
-	config := o.common()
+	config := o.commonConfig()
 	if member, ok := strings.CutPrefix(s.Name, HeadsStream(o.want.Name, "")); ok {
-		config = o.heads(member)
+		config = o.headsConfig(member)
 	} else if member, ok := strings.CutPrefix(s.Name, PartsStream(o.want.Name, "")); ok {
-		config = o.parts(member)
+		config = o.partsConfig(member)
 	} else {
-		config.Subjects, config.Sources = []string{restoring + s.Name}, nil
+		config.Subjects, config.Sources = []string{restoringPrefix + s.Name}, nil
 	}
 	var answer struct {
 		Chunks string `json:"deliver_subject"`
@@ -193,7 +193,7 @@ func (o *operator) restoreOnce(ctx context.Context, s Saved, progress func(int64
 // whose leader has not heard from all servers. A request rejected this way had no effect.
 func clusterStarting(err error) bool {
 	api := apiError(err)
-	return errors.Is(err, nats.ErrNoResponders) || (api.ErrorCode == codeNoPeers && !noRoom(api))
+	return errors.Is(err, nats.ErrNoResponders) || (api.ErrorCode == codeNoPeers && !isOutOfStorage(api))
 }
 
 // sendFirstChunk sends chunk, retrying while subject has no responders. In a cluster, the reply
@@ -206,7 +206,7 @@ func (o *operator) sendFirstChunk(ctx context.Context, subject string, chunk []b
 		switch {
 		case errors.Is(err, nats.ErrNoResponders) && pauses.pause(wait):
 		case ctx.Err() != nil:
-			return ended(ctx)
+			return contextError(ctx)
 		case err != nil || len(answer.Data) == 0:
 			return translate(err)
 		default:
@@ -228,9 +228,9 @@ func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader
 	chunk := make([]byte, min(chunkSize, o.nc.MaxPayload()))
 	var sent int64
 	var pace uploadPace
-	open, window := 0, narrowWindow
+	unacked, window := 0, narrowWindow
 	for last := false; ; {
-		for open < window && !last {
+		for unacked < window && !last {
 			n, err := io.ReadFull(r, chunk)
 			last = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 			if err != nil && !last {
@@ -251,9 +251,9 @@ func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader
 				return translate(err)
 			}
 			sent += int64(n)
-			open++
+			unacked++
 		}
-		if open == 0 {
+		if unacked == 0 {
 			break
 		}
 		answer, err := receiveChunk(ctx, answers)
@@ -263,7 +263,7 @@ func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader
 		if len(answer.Data) > 0 {
 			return readAnswer(answer.Data, &struct{}{})
 		}
-		open--
+		unacked--
 		window = pace.acknowledged(time.Now())
 		progress(sent)
 	}

@@ -12,7 +12,7 @@ const formerQuotaKey = "riskprop.quota"
 
 // shrinkHeadroom is the number of bytes left free in a member's shrunk stream, enough for a few
 // thousand events.
-const lateRoom = 2 << 20
+const shrinkHeadroom = 2 << 20
 
 // formerQuota returns the quota that a stream had before Shrink, or 0 if it is not shrunk.
 func formerQuota(metadata map[string]string) int64 {
@@ -32,7 +32,7 @@ func Shrink(ctx context.Context, nc *Conn, cfg LogConfig, streams []StreamState)
 		return err
 	}
 	for _, state := range streams {
-		err := o.each(ctx, state.Name, func(ctx context.Context) error {
+		err := o.retryStream(ctx, state.Name, func(ctx context.Context) error {
 			s, err := o.js.Stream(ctx, state.Name)
 			if err != nil {
 				return err
@@ -58,12 +58,12 @@ func (o *operator) shrink(ctx context.Context, info *jetstream.StreamInfo) error
 		config.Metadata = make(map[string]string)
 	}
 	config.Metadata[formerQuotaKey] = strconv.FormatInt(config.MaxBytes, 10)
-	room := int64(lateRoom)
+	headroom := int64(shrinkHeadroom)
 	// After a restore, the stream may copy all heads from its sources again.
 	if sources := int64(len(config.Sources)); sources > 0 {
-		room = room*commonShare*sources + int64(info.State.Bytes)
+		headroom = headroom*commonShare*sources + int64(info.State.Bytes)
 	}
-	config.MaxBytes = min(config.MaxBytes, int64(info.State.Bytes)+room)
+	config.MaxBytes = min(config.MaxBytes, int64(info.State.Bytes)+headroom)
 	_, err := o.js.UpdateStream(ctx, config)
 	return err
 }

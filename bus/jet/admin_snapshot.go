@@ -43,8 +43,8 @@ type Contents struct {
 // belongs to another stream.
 func ReadSnapshot(r io.Reader, log, stream string, each func(bus.Record) error) (Contents, error) {
 	in := bufio.NewReader(s2.NewReader(r))
-	s := &snapshot{in: in, entries: archive.NewReader(in), log: log, stream: stream}
-	if err := s.begin(); err != nil {
+	s := &snapshotReader{in: in, entries: archive.NewReader(in), log: log, stream: stream}
+	if err := s.readState(); err != nil {
 		return s.Contents, fmt.Errorf("%w of %s: %w", ErrSnapshot, stream, err)
 	}
 	for {
@@ -65,7 +65,7 @@ func ReadSnapshot(r io.Reader, log, stream string, each func(bus.Record) error) 
 
 // snapshotReader decodes a snapshot archive, which holds the stream's state, one entry per message,
 // and an empty entry that marks the end.
-type snapshot struct {
+type snapshotReader struct {
 	Contents
 	in          *bufio.Reader
 	entries     *archive.Reader // wraps the buffered reader above
@@ -75,7 +75,7 @@ type snapshot struct {
 }
 
 // readState reads and validates the first entry, which holds the stream's state.
-func (s *snapshot) begin() error {
+func (s *snapshotReader) readState() error {
 	if magic, err := s.in.Peek(len(archive.MagicBytes)); err == nil && string(magic) != archive.MagicBytes {
 		return errFormat
 	}
@@ -107,7 +107,7 @@ func (s *snapshot) begin() error {
 }
 
 // next reads the next message. The error is io.EOF at the end.
-func (s *snapshot) next() (bus.Record, error) {
+func (s *snapshotReader) next() (bus.Record, error) {
 	e, err := s.entries.Next()
 	switch {
 	case err != nil:
@@ -125,7 +125,7 @@ func (s *snapshot) next() (bus.Record, error) {
 		return bus.Record{}, fmt.Errorf("the next message is too large (header %d bytes, payload %d bytes)",
 			e.HeaderSize, e.PayloadSize)
 	}
-	subject, ok := recordIn(s.log, s.stream, e.Name)
+	subject, ok := recordSubject(s.log, s.stream, e.Name)
 	if !ok {
 		return bus.Record{}, fmt.Errorf("subject %.100q does not belong to this stream", e.Name)
 	}
@@ -145,7 +145,7 @@ func (s *snapshot) next() (bus.Record, error) {
 
 // read returns the header and payload of e in a buffer that the next call reuses. The caller must
 // have checked their sizes.
-func (s *snapshot) read(e *archive.Header) ([]byte, error) {
+func (s *snapshotReader) read(e *archive.Header) ([]byte, error) {
 	n := int(e.HeaderSize + e.PayloadSize)
 	s.buffer = slices.Grow(s.buffer[:0], n)[:n]
 	if _, err := io.ReadFull(s.entries, s.buffer); err != nil {
@@ -156,7 +156,7 @@ func (s *snapshot) read(e *archive.Header) ([]byte, error) {
 
 // cause returns the underlying reader's error, if any, in place of err, because package archive
 // does not distinguish read errors. It converts io.EOF to io.ErrUnexpectedEOF.
-func (s *snapshot) cause(err error) error {
+func (s *snapshotReader) cause(err error) error {
 	_, failed := s.in.Peek(1)
 	if err = cmp.Or(failed, err); errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
@@ -166,7 +166,7 @@ func (s *snapshot) cause(err error) error {
 
 // recordSubject converts the NATS subject of a message in stream to its record subject. It also
 // reports whether the subject is valid for that stream.
-func recordIn(log, stream, subject string) (record string, ok bool) {
+func recordSubject(log, stream, subject string) (record string, ok bool) {
 	prefix, filter := HeadsPrefix, bus.Heads
 	if member, ok := strings.CutPrefix(stream, HeadsStream(log, "")); ok {
 		filter = "risk.*.*.*.all." + member + ".head"

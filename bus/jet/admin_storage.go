@@ -10,9 +10,9 @@ import (
 // not tell its clients how much storage is available.
 func (o *operator) explainStorage(err error, alternative string) error {
 	const mb = 1_000_000
-	parts, heads := max(0, o.parts("").MaxBytes), max(0, o.heads("").MaxBytes)
-	need := (parts+heads)*int64(len(o.want.Members)) + max(0, o.common().MaxBytes)
-	if !noRoom(apiError(err)) || need == 0 {
+	parts, heads := max(0, o.partsConfig("").MaxBytes), max(0, o.headsConfig("").MaxBytes)
+	need := (parts+heads)*int64(len(o.want.Members)) + max(0, o.commonConfig().MaxBytes)
+	if !isOutOfStorage(apiError(err)) || need == 0 {
 		return err
 	}
 	needMB := (need + mb - 1) / mb

@@ -44,7 +44,7 @@ func (c LogConfig) Validate() error {
 		return err
 	}
 	for i := range c.Name {
-		if ofMember(c.Name[i:]) || c.Name[i:] == "-PRIVATE" {
+		if isMemberSuffix(c.Name[i:]) || c.Name[i:] == "-PRIVATE" {
 			return fmt.Errorf("%w: the log name %s could collide with another log's streams",
 				bus.ErrInvalid, c.Name)
 		}
@@ -109,7 +109,7 @@ func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 
 func (o *operator) prepare(ctx context.Context) error {
 	cfg := o.want
-	if err := o.admit(ctx); err != nil {
+	if err := o.checkLimits(ctx); err != nil {
 		return err
 	}
 	if err := o.checkNames(ctx, cfg.streamNames()...); err != nil {
@@ -124,16 +124,16 @@ func (o *operator) prepare(ctx context.Context) error {
 	for _, member := range cfg.Members {
 		// Create the parts stream first, so that if the quota is refused, no heads stream is left
 		// with a reservation derived from it.
-		wanted = append(wanted, o.parts(member), o.heads(member))
+		wanted = append(wanted, o.partsConfig(member), o.headsConfig(member))
 	}
-	for _, want := range append(wanted, o.common()) {
-		err := o.each(ctx, want.Name, func(ctx context.Context) error { return o.prepareStream(ctx, want) })
+	for _, want := range append(wanted, o.commonConfig()) {
+		err := o.retryStream(ctx, want.Name, func(ctx context.Context) error { return o.prepareStream(ctx, want) })
 		if err != nil {
 			return o.explainStorage(err, smallerQuota+"; until then, the members' quotas may differ")
 		}
 	}
 	for _, reader := range cfg.readers() {
-		err := o.eachConsumer(ctx, reader, func(ctx context.Context) error { return o.prepareConsumer(ctx, reader) })
+		err := o.retryConsumer(ctx, reader, func(ctx context.Context) error { return o.prepareConsumer(ctx, reader) })
 		if err != nil {
 			return err
 		}
@@ -156,16 +156,16 @@ func Check(ctx context.Context, nc *Conn, cfg LogConfig) ([]StreamState, error) 
 	var wanted []jetstream.StreamConfig
 	var owners []string
 	for _, member := range cfg.Members {
-		wanted, owners = append(wanted, o.heads(member), o.parts(member)), append(owners, member, member)
+		wanted, owners = append(wanted, o.headsConfig(member), o.partsConfig(member)), append(owners, member, member)
 	}
-	wanted, owners = append(wanted, o.common()), append(owners, "")
+	wanted, owners = append(wanted, o.commonConfig()), append(owners, "")
 	readers := cfg.readers()
 	states, behind := make([]StreamState, len(wanted)), make([]int, len(readers))
 	errs := make([]error, len(wanted)+len(readers))
 	var running sync.WaitGroup // check concurrently, so that an outage delays Check by only one RetryFor
 	for i, want := range wanted {
 		running.Go(func() {
-			errs[i] = o.each(ctx, want.Name, func(ctx context.Context) error {
+			errs[i] = o.retryStream(ctx, want.Name, func(ctx context.Context) error {
 				info, err := o.inspect(ctx, want)
 				if info != nil {
 					states[i] = stateOf(owners[i], info)
@@ -176,7 +176,7 @@ func Check(ctx context.Context, nc *Conn, cfg LogConfig) ([]StreamState, error) 
 	}
 	for i, reader := range readers {
 		running.Go(func() {
-			errs[len(wanted)+i] = o.eachConsumer(ctx, reader, func(ctx context.Context) (err error) {
+			errs[len(wanted)+i] = o.retryConsumer(ctx, reader, func(ctx context.Context) (err error) {
 				behind[i], err = o.inspectConsumer(ctx, reader)
 				return err
 			})
@@ -198,14 +198,14 @@ func ReadHead(ctx context.Context, nc *Conn, cfg LogConfig, subject string) (dat
 }
 
 // belongsToLog reports whether the named stream is part of log.
-func belongs(stream, log string) bool {
+func belongsToLog(stream, log string) bool {
 	rest, ok := strings.CutPrefix(stream, log)
-	return ok && (rest == "" || rest == "-PRIVATE" || ofMember(rest))
+	return ok && (rest == "" || rest == "-PRIVATE" || isMemberSuffix(rest))
 }
 
 // isMemberSuffix reports whether name, a stream name with the log name removed, has the form used
 // for per-member streams.
-func ofMember(name string) bool {
+func isMemberSuffix(name string) bool {
 	return strings.HasPrefix(name, HeadsStream("", "")) || strings.HasPrefix(name, PartsStream("", "")) ||
 		strings.HasPrefix(name, "-COPY-")
 }
@@ -249,7 +249,7 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 }
 
 // retryStream runs do, an operation on stream, and retries it after transient errors.
-func (o *operator) each(ctx context.Context, stream string, do func(context.Context) error) error {
+func (o *operator) retryStream(ctx context.Context, stream string, do func(context.Context) error) error {
 	err := o.persist(ctx, do,
 		o.api("STREAM.INFO."+stream), o.api("STREAM.CREATE."+stream), o.api("STREAM.UPDATE."+stream))
 	if err != nil {
@@ -270,7 +270,7 @@ func (o *operator) advise(stream string, err error) error {
 }
 
 // retryConsumer runs do, an operation on reader's consumer, and retries it after transient errors.
-func (o *operator) eachConsumer(ctx context.Context, reader string, do func(context.Context) error) error {
+func (o *operator) retryConsumer(ctx context.Context, reader string, do func(context.Context) error) error {
 	name := o.want.Name + "." + reader
 	if err := o.persist(ctx, do, o.api("CONSUMER.INFO."+name), o.api("CONSUMER.CREATE."+name)); err != nil {
 		return fmt.Errorf("consumer of %s: %w", reader, err)
@@ -288,7 +288,7 @@ func (o *operator) prepareStream(ctx context.Context, want jetstream.StreamConfi
 	case !errors.As(err, &wrong):
 		return err
 	}
-	_, err = o.js.UpdateStream(ctx, o.adapted(want, info))
+	_, err = o.js.UpdateStream(ctx, o.mergeExisting(want, info))
 	if apiError(err).ErrorCode == codeUpdateRefused {
 		return fmt.Errorf("%w (the server refused the update: %v)", wrong, err)
 	}
@@ -312,13 +312,13 @@ func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*j
 	if err := o.rules().checkMark(info.Config.Metadata); err != nil { // two consortia may be creating the log at once
 		return nil, err
 	}
-	if isParked(info.Config) {
+	if isRestoring(info.Config) {
 		return nil, ErrRestoring
 	}
 	if len(want.Subjects) == 0 && len(info.Config.Subjects) > 0 {
 		return nil, ErrOld
 	}
-	d := differences(o.adapted(want, info), info.Config)
+	d := differences(o.mergeExisting(want, info), info.Config)
 	if former := info.Config.Metadata[formerQuotaKey]; former != "" && o.want.Quota > 0 {
 		d = append(d, Difference{Field: "Metadata." + formerQuotaKey, Want: "null", Have: former})
 	}
@@ -341,10 +341,10 @@ func (o *operator) inspectConsumer(ctx context.Context, reader string) (behind i
 		return 0, err
 	}
 	info := consumer.CachedInfo()
-	if d := differences(o.consumer(reader), info.Config); len(d) > 0 {
+	if d := differences(o.consumerConfig(reader), info.Config); len(d) > 0 {
 		return 0, &ConfigError{Name: reader, Differences: d}
 	}
-	return behindOf(info.Cluster, o.replicas), nil
+	return replicasBehind(info.Cluster, o.replicas), nil
 }
 
 func stateOf(member string, info *jetstream.StreamInfo) StreamState {
@@ -364,12 +364,12 @@ func stateOf(member string, info *jetstream.StreamInfo) StreamState {
 	if info.Cluster != nil {
 		s.Leader = info.Cluster.Leader
 	}
-	s.Behind = behindOf(info.Cluster, s.Replicas)
+	s.Behind = replicasBehind(info.Cluster, s.Replicas)
 	return s
 }
 
 // replicasBehind returns the number of replicas that have not caught up with the leader.
-func behindOf(cluster *jetstream.ClusterInfo, replicas int) int {
+func replicasBehind(cluster *jetstream.ClusterInfo, replicas int) int {
 	if cluster == nil {
 		return 0
 	}

@@ -22,7 +22,7 @@ const (
 	scanBatch = 1000
 	// maxScanConsumers limits the number of consumers created for one batch. The cluster places
 	// each on a random replica, so reaching every replica can take many tries.
-	scanDraws = 50
+	maxScanConsumers = 50
 	// If an up-to-date replica delivers nothing for scanIdle heartbeats, sent scanBeat apart, the
 	// next message is considered lost.
 	scanBeat = 250 * time.Millisecond
@@ -58,7 +58,7 @@ func Verify(ctx context.Context, nc *Conn, cfg LogConfig, streams ...string) err
 	for _, name := range streams {
 		s := &scan{stream: name}
 		v.scans = append(v.scans, s)
-		v.skip(v.plan(ctx, s, ready))
+		v.recordSkipped(v.plan(ctx, s, ready))
 	}
 	for queue := slices.Clone(v.scans); len(queue) > 0; queue = queue[1:] {
 		s := queue[0]
@@ -71,7 +71,7 @@ func Verify(ctx context.Context, nc *Conn, cfg LogConfig, streams ...string) err
 			err = v.scanReplicas(ctx, s, first)
 		}
 		if err != nil {
-			v.skip(fmt.Errorf("stream %s: %w", s.stream, err))
+			v.recordSkipped(fmt.Errorf("stream %s: %w", s.stream, err))
 			continue
 		}
 		s.last, queue = first-1, append(queue, s)
@@ -98,7 +98,7 @@ type scan struct {
 	last     uint64
 }
 
-func (v *verifier) skip(err error) {
+func (v *verifier) recordSkipped(err error) {
 	if p, ok := errors.AsType[*Problem](err); ok && errors.Is(err, ErrLimit) {
 		v.unavailable = cmp.Or[error](v.unavailable, warning(p.Cause, p.Remedy, err))
 	} else if errors.Is(err, ErrDenied) {
@@ -125,7 +125,7 @@ func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
 	unready := func(r *jetstream.PeerInfo) bool { return offline(r) || !r.Current }
 	for pauses := new(backoff); ; {
 		var info jetstream.StreamInfo
-		err := v.each(ctx, s.stream, func(ctx context.Context) error {
+		err := v.retryStream(ctx, s.stream, func(ctx context.Context) error {
 			stream, err := v.js.Stream(ctx, s.stream)
 			if err != nil {
 				return err
@@ -160,8 +160,8 @@ func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
 // scanReplicas scans the messages from first to s.last on each server.
 func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) error {
 	left := slices.DeleteFunc(slices.Clone(s.servers), func(server string) bool { return v.behind[server] != "" })
-	for range scanDraws {
-		consumer, err := v.draw(ctx, s.stream, first)
+	for range maxScanConsumers {
+		consumer, err := v.createScanConsumer(ctx, s.stream, first)
 		if err != nil {
 			return err
 		}
@@ -192,7 +192,7 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 
 // createScanConsumer creates a consumer on a replica chosen by the cluster. Once it has a
 // subscriber, it delivers one batch, starting at sequence number first.
-func (v *verifier) draw(ctx context.Context, stream string, first uint64) (*jetstream.ConsumerInfo, error) {
+func (v *verifier) createScanConsumer(ctx context.Context, stream string, first uint64) (*jetstream.ConsumerInfo, error) {
 	name := "verify-" + rand.Text()
 	call := "CONSUMER.CREATE." + stream + "." + name
 	request := map[string]any{"stream_name": stream, "config": jetstream.ConsumerConfig{

@@ -15,13 +15,13 @@ import (
 const (
 	// Watch checks every second while heads are missing or requests fail. It backs off while the
 	// log is idle, because a check costs three or four requests per member.
-	lookEvery     = time.Second
-	idleLookEvery = 10 * time.Second
+	checkInterval     = time.Second
+	idleCheckInterval = 10 * time.Second
 	// firstRepairDelay is how long the common stream may stall before Watch attempts a repair.
 	// Further attempts are at least repairInterval apart, because frequent leader changes make the
 	// stream copy heads twice.
-	patience = 5 * time.Second
-	recovery = 15 * time.Second
+	firstRepairDelay = 5 * time.Second
+	repairInterval   = 15 * time.Second
 )
 
 // Progress describes how many of a member's heads have been copied to the common stream.
@@ -45,7 +45,7 @@ func Follow(ctx context.Context, nc *Conn, cfg LogConfig) (map[string]Progress, 
 func (o *operator) follow(ctx context.Context) (map[string]Progress, error) {
 	all := make(map[string]Progress)
 	for _, member := range o.want.Members {
-		err := o.each(ctx, HeadsStream(o.want.Name, member), func(ctx context.Context) (err error) {
+		err := o.retryStream(ctx, HeadsStream(o.want.Name, member), func(ctx context.Context) (err error) {
 			all[member], err = o.progress(ctx, member)
 			return err
 		})
@@ -58,7 +58,7 @@ func (o *operator) follow(ctx context.Context) (map[string]Progress, error) {
 
 // checkProgress queries each member's streams once, without retrying. It returns the progress it
 // could read, together with any errors.
-func (o *operator) look(ctx context.Context) (map[string]Progress, error) {
+func (o *operator) checkProgress(ctx context.Context) (map[string]Progress, error) {
 	all := make(map[string]Progress)
 	var errs []error
 	var lost error
@@ -107,7 +107,7 @@ func Settle(ctx context.Context, nc *Conn, cfg LogConfig) error {
 // progress returns how many heads member has written and how many have reached the common stream.
 func (o *operator) progress(ctx context.Context, member string) (p Progress, err error) {
 	var some bool
-	if p.Taken, some, err = o.taken(ctx, member); err != nil {
+	if p.Taken, some, err = o.lastCopied(ctx, member); err != nil {
 		return p, err
 	}
 	own, err := o.js.Stream(ctx, HeadsStream(o.want.Name, member))
@@ -123,8 +123,8 @@ func (o *operator) progress(ctx context.Context, member string) (p Progress, err
 
 // lastCopied finds member's last head in the common stream and returns its sequence number in the
 // member's own stream. The message headers also carry that number, but a member can forge them.
-func (o *operator) taken(ctx context.Context, member string) (seq uint64, found bool, err error) {
-	heads := o.heads(member)
+func (o *operator) lastCopied(ctx context.Context, member string) (seq uint64, found bool, err error) {
+	heads := o.headsConfig(member)
 	last, err := o.last(ctx, o.want.Name, heads.Subjects[0])
 	if err != nil || last.Seq == 0 {
 		return 0, false, err
@@ -169,27 +169,27 @@ func Watch(
 		return err
 	}
 	w := make(watcher)
-	var here stay
+	var silence silenceTimer
 	var pause time.Duration
 	var before map[string]Progress
 	for {
 		begun := time.Now()
-		all, err := o.look(ctx)
+		all, err := o.checkProgress(ctx)
 		if len(all) > 0 {
-			here = stay{}
+			silence = silenceTimer{}
 			err = errors.Join(err, o.once(ctx, o.grow))
 		} else if err != nil && !errors.Is(err, ErrIncomplete) { // ErrIncomplete means that the server did respond
-			o.noAnswer(&here, err)
+			o.failOverIfSilent(&silence, err)
 		}
 		if errors.Is(err, ErrOtherOwner) { // the log was deleted and another consortium reused its name
 			return err
 		}
-		mended, failed := o.mend(ctx, w.due(time.Now(), all))
+		mended, failed := o.repair(ctx, w.dueRepairs(time.Now(), all))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		report(all, mended, errors.Join(err, failed))
-		pause = nextLook(pause, before, all, err)
+		pause = nextCheckInterval(pause, before, all, err)
 		before = all
 		if !sleep(ctx, pause-time.Since(begun)) {
 			return ctx.Err()
@@ -199,26 +199,26 @@ func Watch(
 
 // nextCheckInterval returns the interval until Watch's next check, given the previous interval
 // pause. The interval doubles, up to a limit, while no heads are missing or being written.
-func nextLook(pause time.Duration, before, now map[string]Progress, err error) time.Duration {
+func nextCheckInterval(pause time.Duration, before, now map[string]Progress, err error) time.Duration {
 	idle := err == nil && maps.Equal(before, now)
 	for _, p := range now {
 		idle = idle && p.Missing() == 0
 	}
 	if !idle {
-		return lookEvery
+		return checkInterval
 	}
-	return min(max(2*pause, lookEvery), idleLookEvery)
+	return min(max(2*pause, checkInterval), idleCheckInterval)
 }
 
 // repair tries to restart the copying of heads for the members in due, which maps each to its
 // attempt number, starting at 1. With several replicas, every third attempt calls retake and the
 // others force a leader change. With one replica, every attempt but the first calls retake.
-func (o *operator) mend(ctx context.Context, due map[string]int) (mended bool, err error) {
-	lead := false
+func (o *operator) repair(ctx context.Context, due map[string]int) (mended bool, err error) {
+	changeLeader := false
 	for member, attempt := range due {
 		switch {
 		case o.replicas > 1 && attempt%3 != 0:
-			lead = true
+			changeLeader = true
 		case attempt > 1:
 			if err := o.retake(ctx, member); err != nil {
 				return mended, err
@@ -226,7 +226,7 @@ func (o *operator) mend(ctx context.Context, due map[string]int) (mended bool, e
 			mended = true
 		}
 	}
-	if lead {
+	if changeLeader {
 		stepDown := "STREAM.LEADER.STEPDOWN." + o.want.Name
 		err = o.once(ctx, func(ctx context.Context) error {
 			return o.call(ctx, stepDown, struct{}{}, &struct{}{})
@@ -259,28 +259,28 @@ func (o *operator) retake(ctx context.Context, member string) error {
 	rand.Read(random) // never fails
 	mark := hex.EncodeToString(random)
 	copied := CopyStream(o.want.Name, member, mark)
-	err := o.each(ctx, copied, func(ctx context.Context) error {
-		if _, err := o.inspect(ctx, o.common()); errors.Is(err, ErrRestoring) {
+	err := o.retryStream(ctx, copied, func(ctx context.Context) error {
+		if _, err := o.inspect(ctx, o.commonConfig()); errors.Is(err, ErrRestoring) {
 			return err
 		}
 		heads, err := o.js.Stream(ctx, HeadsStream(o.want.Name, member))
 		if err != nil {
 			return err
 		}
-		return o.prepareStream(ctx, o.copied(member, mark, heads.CachedInfo().Config.MaxBytes))
+		return o.prepareStream(ctx, o.copyConfig(member, mark, heads.CachedInfo().Config.MaxBytes))
 	})
 	if err != nil {
 		return err
 	}
 	var before string
-	err = o.each(ctx, o.want.Name, func(ctx context.Context) error {
+	err = o.retryStream(ctx, o.want.Name, func(ctx context.Context) error {
 		common, err := o.js.Stream(ctx, o.want.Name)
 		if err != nil {
 			return err
 		}
 		config := common.CachedInfo().Config
 		for _, source := range config.Sources {
-			if o.same(source.Name, HeadsStream(o.want.Name, member)) && source.Name != copied {
+			if o.isHeadsOrCopy(source.Name, HeadsStream(o.want.Name, member)) && source.Name != copied {
 				before, source.Name = source.Name, copied
 			}
 		}
@@ -295,10 +295,10 @@ func (o *operator) retake(ctx context.Context, member string) error {
 
 // watcher tracks, for each member, how long the copying of its heads to the common stream has been
 // stalled.
-type watcher map[string]standing
+type watcher map[string]stallState
 
 // stallState records a member's last observed progress and the repair attempts made since.
-type standing struct {
+type stallState struct {
 	taken    uint64
 	since    time.Time // when copying last advanced or was up to date, or a repair was last tried
 	attempts int
@@ -306,28 +306,28 @@ type standing struct {
 
 // dueRepairs updates w and returns the members that need a repair now, each with its attempt
 // number. Repeated attempts back off, because a member can write heads that will never be copied.
-func (w watcher) due(now time.Time, all map[string]Progress) map[string]int {
+func (w watcher) dueRepairs(now time.Time, all map[string]Progress) map[string]int {
 	members := make(map[string]int)
 	for member, p := range all {
 		s, known := w[member]
 		switch {
 		case !known || p.Missing() == 0 || p.Taken != s.taken:
-			w[member] = standing{taken: p.Taken, since: now}
-		case now.Sub(s.since) >= pauseBefore(s.attempts+1):
+			w[member] = stallState{taken: p.Taken, since: now}
+		case now.Sub(s.since) >= repairDelay(s.attempts+1):
 			members[member] = s.attempts + 1
-			w[member] = standing{s.taken, now, s.attempts + 1}
+			w[member] = stallState{s.taken, now, s.attempts + 1}
 		}
 	}
 	return members
 }
 
 // repairDelay returns how long to wait before the given repair attempt, counting from 1.
-func pauseBefore(attempt int) time.Duration {
+func repairDelay(attempt int) time.Duration {
 	switch {
 	case attempt == 1:
-		return patience
+		return firstRepairDelay
 	case attempt <= 6:
-		return recovery
+		return repairInterval
 	}
-	return min(recovery<<min(attempt-6, 20), 24*time.Hour)
+	return min(repairInterval<<min(attempt-6, 20), 24*time.Hour)
 }

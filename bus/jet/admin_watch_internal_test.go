@@ -22,7 +22,7 @@ func TestDue(t *testing.T) {
 			"never": {Written: 2, Taken: 1},
 			"once":  {Written: 2, Taken: 1 + at/30}, // until 30 s
 		}
-		for member, attempt := range w.due(begin.Add(time.Duration(second)*time.Second), all) {
+		for member, attempt := range w.dueRepairs(begin.Add(time.Duration(second)*time.Second), all) {
 			if got[member] = append(got[member], second); len(got[member]) != attempt {
 				t.Errorf("%s: attempt %d after %v", member, attempt, got[member])
 			}
@@ -38,8 +38,8 @@ func TestNextLook(t *testing.T) {
 	t.Parallel()
 	idle := map[string]Progress{"a": {Written: 3, Taken: 3}}
 	var pauses []time.Duration
-	for pause := lookEvery; len(pauses) < 5; pauses = append(pauses, pause/time.Second) {
-		pause = nextLook(pause, idle, idle, nil)
+	for pause := checkInterval; len(pauses) < 5; pauses = append(pauses, pause/time.Second) {
+		pause = nextCheckInterval(pause, idle, idle, nil)
 	}
 	if !slices.Equal(pauses, []time.Duration{2, 4, 8, 10, 10}) {
 		t.Errorf("an idle log: %d", pauses)
@@ -47,11 +47,11 @@ func TestNextLook(t *testing.T) {
 	busy := map[string]Progress{"a": {Written: 4, Taken: 4}}
 	stuck := map[string]Progress{"a": {Written: 4, Taken: 3}}
 	for name, pause := range map[string]time.Duration{
-		"busy":    nextLook(idleLookEvery, idle, busy, nil),
-		"stuck":   nextLook(idleLookEvery, stuck, stuck, nil),
-		"failing": nextLook(idleLookEvery, idle, idle, errAgain),
+		"busy":    nextCheckInterval(idleCheckInterval, idle, busy, nil),
+		"stuck":   nextCheckInterval(idleCheckInterval, stuck, stuck, nil),
+		"failing": nextCheckInterval(idleCheckInterval, idle, idle, errAgain),
 	} {
-		if pause != lookEvery {
+		if pause != checkInterval {
 			t.Errorf("%s: %v", name, pause)
 		}
 	}
@@ -69,7 +69,7 @@ func TestRefusedStepDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	o.replicas = clusterReplicas
-	if mended, err := o.mend(t.Context(), map[string]int{"a": 1}); mended || err == nil {
+	if mended, err := o.repair(t.Context(), map[string]int{"a": 1}); mended || err == nil {
 		t.Errorf("mended: %t, %v", mended, err)
 	}
 }

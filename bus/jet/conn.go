@@ -18,7 +18,7 @@ const (
 
 // reconnectDelay returns how long to wait after the given number of attempts. It adds jitter so
 // that the parties do not all reconnect at once.
-func pause(attempts int) time.Duration {
+func reconnectDelay(attempts int) time.Duration {
 	return min(time.Duration(attempts)*reconnectWait, longestWait) + rand.N(reconnectWait)
 }
 
@@ -47,7 +47,7 @@ func Options(name string, handlers ...func(error)) []nats.Option {
 	return []nats.Option{
 		nats.Name(name),
 		nats.MaxReconnects(-1),
-		nats.CustomReconnectDelay(pause),
+		nats.CustomReconnectDelay(reconnectDelay),
 		nats.ReconnectBufSize(-1),
 		nats.PingInterval(pingInterval),
 		nats.MaxPingsOutstanding(pingsUnanswered),

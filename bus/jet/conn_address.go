@@ -34,7 +34,7 @@ func checkServers(servers []string, allowNonTLS bool) (scheme string, err error)
 
 // checkTransport returns an error if host:port must not be reached without TLS.
 func checkTransport(scheme, address string, allowNonTLS bool) error {
-	if scheme == "nats" && !loopback(address) && !allowNonTLS {
+	if scheme == "nats" && !isLoopback(address) && !allowNonTLS {
 		return fmt.Errorf("%w: server %q is on another machine, so it needs tls://", bus.ErrInvalid, "nats://"+address)
 	}
 	return nil
@@ -83,7 +83,7 @@ func hostPort(u *url.URL) string {
 }
 
 // isLoopback reports whether address, a host:port, is on the loopback interface.
-func loopback(address string) bool {
+func isLoopback(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
 	addr, err := netip.ParseAddr(host)
 	return host == "localhost" || (err == nil && addr.IsLoopback())

@@ -40,7 +40,7 @@ func (d *dialer) certificateError(err error) error {
 	case alert:
 		return problem("not admitted: the server refuses the client certificate ("+op.Err.Error()+")",
 			askAdmin+"issue one for client authentication", ErrNotAdmitted, err)
-	case offer.certificate != nil && d.credentials.SharedAccount && d.credentials.Source == "" && refusesLogin(err):
+	case offer.certificate != nil && d.credentials.SharedAccount && d.credentials.Source == "" && isLoginRefused(err):
 		return problem("not admitted: the server does not accept the client certificate as a login",
 			"set a login such as NATS_CREDS, or "+askAdmin+"map the certificate to a user", ErrNotAdmitted, err)
 	}

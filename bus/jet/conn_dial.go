@@ -227,8 +227,8 @@ func (d *dialer) explain(err error) error {
 	meaning := ErrUnreachable
 	clientCertErr := d.certificateError(err)
 	switch {
-	case crowded(err) != nil:
-		return crowded(err)
+	case connectionLimitError(err) != nil:
+		return connectionLimitError(err)
 	case errors.Is(err, ErrUnreachable), errors.Is(err, ErrNoTLS), errors.Is(err, ErrProxy):
 		return err
 	case clientCertErr != nil:
@@ -236,9 +236,9 @@ func (d *dialer) explain(err error) error {
 	// This error also occurs if the server behind a reverse proxy is down.
 	case strings.Contains(err.Error(), "invalid websocket connection"):
 		err = fmt.Errorf("%w: check the path, and that proxies pass WebSocket upgrades", err)
-	case refusesLogin(err):
-		return d.credentials.refused(d.scheme, err)
-	case d.scheme == "tls" && d.verified.Load() && !d.heard.Load() && interrupted(err):
+	case isLoginRefused(err):
+		return d.credentials.explainRefusal(d.scheme, err)
+	case d.scheme == "tls" && d.verified.Load() && !d.heard.Load() && isNetworkError(err):
 		err = fmt.Errorf("%w: TLS works, but NATS does not answer: use wss:// if this is the WebSocket port", err)
 	case errors.As(err, &certificate):
 		meaning = ErrCertificate
@@ -256,7 +256,7 @@ func (d *dialer) explain(err error) error {
 			return err
 		}
 		meaning = ErrNoTLS
-	case errors.Is(err, nats.ErrNoServers), errors.Is(err, nats.ErrTimeout), interrupted(err):
+	case errors.Is(err, nats.ErrNoServers), errors.Is(err, nats.ErrTimeout), isNetworkError(err):
 	default:
 		return err
 	}

@@ -16,7 +16,7 @@ const chooseAccounts = "to use one account for all parties, set shared_account: 
 // connect connects to one server with the party's login.
 func (c Credentials) connect(server string, options []nats.Option) (*nats.Conn, error) {
 	nc, err := nats.Connect(server, append(slices.Clip(options), c.login())...)
-	if c.SharedAccount && c.Source == "" && refusesLogin(err) {
+	if c.SharedAccount && c.Source == "" && isLoginRefused(err) {
 		return nats.Connect(server, options...)
 	}
 	return nc, err
@@ -42,17 +42,17 @@ func (c Credentials) login() nats.Option {
 
 // isLoginRefused reports whether err means that the server rejected the login or does not support
 // its authentication method.
-func refusesLogin(err error) bool {
+func isLoginRefused(err error) bool {
 	return errors.Is(err, nats.ErrAuthorization) || errors.Is(err, nats.ErrAuthExpired) ||
 		errors.Is(err, nats.ErrNkeysNotSupported)
 }
 
 // explainRefusal adds a likely cause and remedy to err, a rejected login. The server itself gives
 // no reason.
-func (c Credentials) refused(scheme string, err error) error {
+func (c Credentials) explainRefusal(scheme string, err error) error {
 	switch {
 	case c.JWT != nil:
-		return refusedJWT(c.JWT, err)
+		return explainJWTRefusal(c.JWT, err)
 	case c.Source != "":
 		return problem("not admitted: the server refuses the login from "+c.Source,
 			"correct it, or ask the servers' administrator which kind of login they accept", ErrNotAdmitted, err)

@@ -71,13 +71,13 @@ const maxBehind = 10 * time.Second
 
 // pendingHeads tracks the heads that a Log has written but may not have read back yet. It is safe
 // for concurrent use.
-type underway struct {
+type pendingHeads struct {
 	mu    sync.Mutex
 	heads map[string]time.Time // write time of each head, keyed by subject
 }
 
 // add records that a head was just written to subject. It ignores other kinds of record.
-func (u *underway) add(subject string) {
+func (u *pendingHeads) add(subject string) {
 	if !bus.Match(bus.Heads, subject) {
 		return
 	}
@@ -92,7 +92,7 @@ func (u *underway) add(subject string) {
 // oldestOverdue removes the heads in seen, then returns the write time of the oldest head that
 // matches filter and is older than maxBehind, or the zero time. The caller must have read to the
 // end of the log.
-func (u *underway) late(filter string, seen map[string]bool) (first time.Time) {
+func (u *pendingHeads) oldestOverdue(filter string, seen map[string]bool) (first time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for subject, at := range u.heads {
@@ -124,12 +124,12 @@ func (l *Log) Outage() (Outage, bool) {
 	} else if !connected && errors.Is(l.nc.LastError(), nats.ErrAuthorization) {
 		present.Err = ErrNotAdmitted
 	}
-	if err := crowded(l.nc.LastError()); !connected && err != nil {
+	if err := connectionLimitError(l.nc.LastError()); !connected && err != nil {
 		present.Err = err
 	}
 	// Check the version again, because New checked only the server it was connected to at the time.
 	if version := l.nc.ConnectedServerVersion(); out && version != "" {
-		if old := oldServer(version, l.cfg.APIPrefix == MemberAPIPrefix, InCluster(l.nc)); old != nil {
+		if old := versionProblem(version, l.cfg.APIPrefix == MemberAPIPrefix, InCluster(l.nc)); old != nil {
 			present.Err = fmt.Errorf("%w (%w)", old, present.Err)
 		}
 	}

@@ -70,7 +70,7 @@ func (l *Log) permissions(cfg LogConfig) (all []permission) {
 			inbox = InboxPrefix(reader)
 		}
 		read := api("CONSUMER.RESET", cfg.Name+"."+reader)
-		if l.polls() {
+		if l.usesPolling() {
 			read = api("STREAM.MSG.GET", cfg.Name)
 		}
 		all = append(all, read,

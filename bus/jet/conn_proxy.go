@@ -72,7 +72,7 @@ func (p Proxy) secure(conn net.Conn, proxy *url.URL) (net.Conn, error) {
 	switch err := client.Handshake(); {
 	case err == nil:
 		return client, nil
-	case interrupted(err):
+	case isNetworkError(err):
 		return nil, proxyDown(proxy, err)
 	default: // do not wrap err, or a certificate error would be attributed to the NATS server
 		return nil, fmt.Errorf("%w %s: %v: check its CA (proxy_ca), or use http:// if it does not use TLS",
@@ -97,7 +97,7 @@ func requestTunnel(conn net.Conn, proxy *url.URL, address string) (net.Conn, err
 	}
 	r := bufio.NewReader(io.LimitReader(conn, maxProxyReply))
 	reply, err := http.ReadResponse(r, request)
-	if interrupted(err) {
+	if isNetworkError(err) {
 		return nil, proxyDown(proxy, err)
 	}
 	if err != nil {
@@ -127,7 +127,7 @@ func proxyDown(proxy *url.URL, err error) error {
 }
 
 // isNetworkError reports whether err is a network failure or EOF, as opposed to a protocol error.
-func interrupted(err error) bool {
+func isNetworkError(err error) bool {
 	_, network := errors.AsType[net.Error](err)
 	return network || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }

@@ -40,10 +40,10 @@ func (b *backoff) pause(ctx context.Context) bool {
 }
 
 // failoverTimeout is how long a server may be unresponsive before the client tries another.
-const silentFor = 10 * time.Second
+const failoverTimeout = 10 * time.Second
 
 // silenceTimer records when requests on a connection began to go unanswered.
-type stay struct {
+type silenceTimer struct {
 	since      time.Time
 	connection uint64
 }
@@ -52,14 +52,14 @@ type stay struct {
 // failoverTimeout. A server can accept connections while cut off from the servers that store the
 // log. If Tail is still receiving from the log, the server is not cut off and switching would not
 // help, so the connection is kept.
-func (l *Log) noAnswer(s *stay, err error) {
-	heard := l.heard.Load()
+func (l *Log) failOverIfSilent(s *silenceTimer, err error) {
+	heard := l.lastReceived.Load()
 	switch connection := l.reconnects(); {
 	case l.cfg.Borrowed: // reconnecting would fail the caller's own requests
 	case s.since.IsZero(), s.connection != connection:
 		s.since, s.connection = time.Now(), connection
 	case heard != nil && time.Since(*heard) < maxSilence:
-	case !errors.Is(err, ErrFull) && time.Since(s.since) >= silentFor && l.nc.IsConnected() && len(l.nc.Servers()) > 1:
+	case !errors.Is(err, ErrFull) && time.Since(s.since) >= failoverTimeout && l.nc.IsConnected() && len(l.nc.Servers()) > 1:
 		l.nc.ForceReconnect() // fails only on a closed connection
 	}
 }
@@ -90,7 +90,7 @@ func (l *Log) retry(
 	}
 	deadline := time.Now().Add(l.cfg.RetryFor)
 	var b backoff
-	var here stay
+	var silence silenceTimer
 	var last error // latest error other than a timeout, or else the first timeout
 	for ; ; l.retries.Add(1) {
 		var size int
@@ -111,7 +111,7 @@ func (l *Log) retry(
 		if !errors.Is(err, errAgain) {
 			l.outages.Met(err)
 		}
-		l.noAnswer(&here, err)
+		l.failOverIfSilent(&silence, err)
 		if last == nil || !timedOut {
 			last = err
 		}
@@ -167,14 +167,14 @@ func (l *Log) attempt(
 	defer done()
 	err := try(ctx)
 	if err != nil && ctx.Err() != nil {
-		return ended(ctx)
+		return contextError(ctx)
 	}
 	return l.explain(ctx, err)
 }
 
 // contextError returns the reason why ctx is done. If guard.watch cancelled it because of a
 // permission violation, the error wraps ErrDenied.
-func ended(ctx context.Context) error {
+func contextError(ctx context.Context) error {
 	if cause := context.Cause(ctx); errors.Is(cause, nats.ErrPermissionViolation) {
 		return fmt.Errorf("%w: %w", ErrDenied, cause)
 	} else if cause == context.DeadlineExceeded {

@@ -8,15 +8,15 @@ import (
 
 // A party leaves a server that gives no answer, but not while Tail hears from the log there.
 func TestNoAnswer(t *testing.T) {
-	for name, heard := range map[string]time.Duration{"Tail hears from the log": 0, "Tail hears nothing": silentFor} {
+	for name, heard := range map[string]time.Duration{"Tail hears from the log": 0, "Tail hears nothing": failoverTimeout} {
 		t.Run(name, func(t *testing.T) {
 			nc := ConnectBare(t)
 			if err := nc.SetServerPool([]string{"nats://127.0.0.1:1", "nats://127.0.0.1:2"}); err != nil {
 				t.Fatal(err)
 			}
 			l, last := &Log{nc: nc}, time.Now().Add(-heard)
-			l.heard.Store(&last)
-			l.noAnswer(&stay{since: time.Now().Add(-silentFor)}, context.DeadlineExceeded)
+			l.lastReceived.Store(&last)
+			l.failOverIfSilent(&silenceTimer{since: time.Now().Add(-failoverTimeout)}, context.DeadlineExceeded)
 			if stays := nc.IsConnected(); stays != (heard == 0) {
 				t.Errorf("stays: %t", stays)
 			}

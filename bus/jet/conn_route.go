@@ -42,7 +42,7 @@ func (l link) close() {
 // reach connects to the server directly or through its proxy.
 func (t target) reach(ctx context.Context) link {
 	direct := func(ctx context.Context) link { return t.open(ctx, nil) }
-	if t.proxy.URL == nil || (t.scheme == "nats" && loopback(t.address)) {
+	if t.proxy.URL == nil || (t.scheme == "nats" && isLoopback(t.address)) {
 		return direct(ctx)
 	}
 	proxy, err := t.proxy.URL(t.address)
@@ -58,15 +58,15 @@ func (t target) reach(ctx context.Context) link {
 	case !t.proxy.Optional:
 		return proxied(ctx)
 	case t.scheme == "wss":
-		return either(ctx, proxied, direct)
+		return raceRoutes(ctx, proxied, direct)
 	}
-	return either(ctx, direct, proxied)
+	return raceRoutes(ctx, direct, proxied)
 }
 
 // raceRoutes returns the first link that connects. It starts fallback when preferred fails or after
 // headStart. If both fail, the error describes both failures but wraps only the one from preferred,
 // so that the fallback never determines whether a caller retries.
-func either(ctx context.Context, preferred, fallback func(context.Context) link) link {
+func raceRoutes(ctx context.Context, preferred, fallback func(context.Context) link) link {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	failed, result := make(chan struct{}), make(chan link)
@@ -174,7 +174,7 @@ func Probe(ctx context.Context, server string, proxy Proxy) (Route, error) {
 	if l.tls == nil {
 		defer context.AfterFunc(ctx, l.close)()
 		if err := l.secure(t.config); err != nil {
-			return route, cmp.Or(crowded(err), err)
+			return route, cmp.Or(connectionLimitError(err), err)
 		}
 	}
 	if g := l.greeted; g != nil && g.line != nil {

@@ -14,7 +14,7 @@ var ErrVersion = errors.New("this needs a newer nats-server")
 
 // maxAppendHeaders is an upper bound on the header bytes that Append sends. Headers count towards
 // max_payload.
-const headerRoom = 64
+const maxAppendHeaders = 64
 
 // InCluster reports whether the connected server belongs to a cluster. A standalone server with a
 // leaf node connection reports its own name as the cluster name, and is not considered a cluster.
@@ -24,7 +24,7 @@ func InCluster(nc *Conn) bool {
 }
 
 // requireVersion returns a Problem if version is malformed or older than 2.minor.patch.
-func needVersion(version string, minor, patch int, purpose string) *Problem {
+func requireVersion(version string, minor, patch int, purpose string) *Problem {
 	have := make([]int, 3)
 	_, err := fmt.Sscanf(version, "%d.%d.%d", &have[0], &have[1], &have[2])
 	if err == nil && slices.Compare(have, []int{2, minor, patch}) >= 0 {
@@ -40,12 +40,12 @@ func needVersion(version string, minor, patch int, purpose string) *Problem {
 // that does not drop the reply to a cross-account reset (2.14.4). In a cluster, dropped replies are
 // only a warning: they affect just the server that leads the consumer, and Tail tries each server
 // in turn.
-func oldServer(version string, member, cluster bool) *Problem {
+func versionProblem(version string, member, cluster bool) *Problem {
 	if !member {
-		return needVersion(version, 10, 0, "a log needs")
+		return requireVersion(version, 10, 0, "a log needs")
 	}
-	p := needVersion(version, 14, 0, "a log needs")
-	reset := needVersion(version, 14, 4, "reading from a member's account needs")
+	p := requireVersion(version, 14, 0, "a log needs")
+	reset := requireVersion(version, 14, 4, "reading from a member's account needs")
 	if p == nil && reset != nil && cluster {
 		reset.Cause += " (it stalls while a party is connected to the leader of its consumer)"
 		reset.Warning = true
@@ -57,7 +57,7 @@ func oldServer(version string, member, cluster bool) *Problem {
 // [Save] and [Restore].
 func CheckSnapshots(nc *Conn) error {
 	version := nc.ConnectedServerVersion() // empty while reconnecting
-	if p := needVersion(version, 15, 0, "log backup, log check and log restore need"); p != nil && version != "" {
+	if p := requireVersion(version, 15, 0, "log backup, log check and log restore need"); p != nil && version != "" {
 		return p
 	}
 	return nil
@@ -73,12 +73,12 @@ func serverProblems(nc *Conn, size int, sharedAccount bool) (problems []*Problem
 	if err != nil || version == "" {
 		return nil // the next request reports the outage
 	}
-	if p := oldServer(version, !sharedAccount, InCluster(nc)); p != nil {
+	if p := versionProblem(version, !sharedAccount, InCluster(nc)); p != nil {
 		problems = append(problems, p)
 	}
-	if have := nc.MaxPayload(); have < int64(size+headerRoom) {
+	if have := nc.MaxPayload(); have < int64(size+maxAppendHeaders) {
 		cause := fmt.Sprintf("max_payload is %d bytes, but a full part needs %d, so only small sessions work",
-			have, size+headerRoom)
+			have, size+maxAppendHeaders)
 		problems = append(problems, warning(cause, raisePayload, ErrLimit))
 	}
 	return problems

@@ -158,30 +158,30 @@ type Stats struct {
 
 // Log is one party's handle on a log. It is safe for concurrent use.
 type Log struct {
-	nc       *nats.Conn
-	js       jetstream.JetStream
-	cfg      Config
-	guard    *guard
-	inFlight chan struct{} // semaphore that limits concurrent Appends
-	reads    *partWindow
-	writes   *partWindow
-	absences absences
-	cache    headCache
-	damage   atomic.Pointer[damage] // nil unless Tail is stuck at a gap
-	idleOn   atomic.Uint64          // reconnect count + 1 while Tail waits at the end of the log; otherwise 0
-	ignored  atomic.Uint64
-	rebuilt  atomic.Uint64
-	retries  atomic.Uint64
-	outages  Outages
-	underway underway
-	usable   atomic.Bool               // checkUsable has succeeded
-	single   atomic.Bool               // the log is in a cluster but has only one replica
-	heard    atomic.Pointer[time.Time] // when Tail last received something; nil if it has not
+	nc           *nats.Conn
+	js           jetstream.JetStream
+	cfg          Config
+	guard        *guard
+	inFlight     chan struct{} // semaphore that limits concurrent Appends
+	reads        *partWindow
+	writes       *partWindow
+	absences     absences
+	cache        headCache
+	damage       atomic.Pointer[damage] // nil unless Tail is stuck at a gap
+	idleOn       atomic.Uint64          // reconnect count + 1 while Tail waits at the end of the log; otherwise 0
+	ignored      atomic.Uint64
+	rebuilt      atomic.Uint64
+	retries      atomic.Uint64
+	outages      Outages
+	underway     pendingHeads
+	usable       atomic.Bool               // checkUsable has succeeded
+	unreplicated atomic.Bool               // the log is in a cluster but has only one replica
+	lastReceived atomic.Pointer[time.Time] // when Tail last received something; nil if it has not
 	// behind is the time since which one of this party's heads has been missing from the common
 	// stream, or nil if none is overdue.
 	behind atomic.Pointer[time.Time]
 
-	metOldServer atomic.Bool // a server older than 2.14 was seen; see usesPolling
+	sawOldServer atomic.Bool // a server older than 2.14 was seen; see usesPolling
 
 	origin   *Log        // for a handle created by Sibling, the original handle from New; otherwise nil
 	answered atomic.Bool // this log or a sibling has replied to a probe; see Answers
@@ -210,7 +210,7 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 		}
 		cluster, version = InCluster(nc), nc.ConnectedServerVersion()
 	}
-	if old := oldServer(version, cfg.APIPrefix == MemberAPIPrefix, cluster); old != nil && !old.Warning {
+	if old := versionProblem(version, cfg.APIPrefix == MemberAPIPrefix, cluster); old != nil && !old.Warning {
 		return nil, old
 	}
 	js, err := jetstream.NewWithAPIPrefix(nc, cfg.APIPrefix)
@@ -240,7 +240,7 @@ func (l *Log) Stats() Stats {
 // Unreplicated reports whether the log was stored on only one server of a cluster when Tail last
 // checked. The operator can fix this with Prepare. It returns false for a trial (demo) log, which
 // is allowed a single replica.
-func (l *Log) Unreplicated() bool { return l.single.Load() && !l.isTrial() }
+func (l *Log) Unreplicated() bool { return l.unreplicated.Load() && !l.isTrial() }
 
 // api returns the subject for the given JetStream API call.
 func (l *Log) api(call string) string {

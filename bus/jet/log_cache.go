@@ -59,7 +59,7 @@ func (r *reader) replayCached(stored bus.Record) error {
 		return nil
 	}
 	for _, record := range r.cached {
-		r.own.seen = r.own.seen || record.Subject == r.own.last
+		r.own.seen = r.own.seen || record.Subject == r.own.subject
 		if err := r.deliver(record); err != nil {
 			return err
 		}
@@ -84,13 +84,13 @@ func (r *reader) cacheInTransit(ctx context.Context) {
 	for more := r.synced && r.last+1 < r.end; more; {
 		r.log.barrier(ctx)
 		before := len(r.log.cache.prefix())
-		for r.pending() {
+		for r.hasPending() {
 			m, err := r.sub.NextMsgWithContext(ctx)
 			if err != nil || r.log.reconnects() != r.connection {
 				return
 			}
 			if meta, err := m.Metadata(); err == nil {
-				if record, whole := r.recordOf(m, meta); whole {
+				if record, isHead := r.recordOf(m, meta); isHead {
 					r.log.cache.add(record)
 				}
 			}

@@ -33,7 +33,7 @@ type damage struct {
 // reset to request it again. skipped means that the server provably never sent it. Readers must not
 // skip a gap, or they would disagree on the order of the log. recordMiss returns an error once the
 // damage has lasted for Config.RetryFor.
-func (r *reader) missed(skipped bool) error {
+func (r *reader) recordMiss(skipped bool) error {
 	r.synced = false
 	r.gap.misses++
 	if r.gap.misses == 1 {
@@ -61,7 +61,7 @@ func (r *reader) missed(skipped bool) error {
 }
 
 // markIntact clears the reader's gap and any damage recorded at or before seq.
-func (r *reader) intact(seq uint64) {
+func (r *reader) markIntact(seq uint64) {
 	r.gap = gap{}
 	if d := r.log.damage.Load(); d != nil && d.seq <= seq {
 		r.log.damage.CompareAndSwap(d, nil)

@@ -23,15 +23,15 @@ type guard struct {
 	nc       *nats.Conn
 	borrowed bool // poll nc.LastError, because the error handler belongs to the caller
 
-	mu     sync.Mutex
-	ops    map[*guarded]struct{}
-	last   error  // most recently handled permission violation
-	deaf   error  // error from a denied inbox subscription, or nil
-	deafAt uint64 // reconnect count when inboxErr was set
+	mu           sync.Mutex
+	ops          map[*guardedOp]struct{}
+	last         error  // most recently handled permission violation
+	inboxErr     error  // error from a denied inbox subscription, or nil
+	inboxErrConn uint64 // reconnect count when inboxErr was set
 }
 
 // guardedOp is a running operation that a guard can cancel.
-type guarded struct {
+type guardedOp struct {
 	subjects []string // subjects in use, quoted as in the server's error messages
 	cancel   context.CancelCauseFunc
 }
@@ -44,13 +44,13 @@ func newGuard(nc *nats.Conn, borrowed bool) *guard {
 		reply := nc.NewRespInbox()
 		prefix = reply[:strings.LastIndex(reply, ".")]
 	}
-	g := &guard{nc: nc, borrowed: borrowed, inbox: `Subscription to "` + prefix + ".", ops: make(map[*guarded]struct{})}
+	g := &guard{nc: nc, borrowed: borrowed, inbox: `Subscription to "` + prefix + ".", ops: make(map[*guardedOp]struct{})}
 	if borrowed {
 		return g
 	}
 	previous := nc.ErrorHandler()
 	nc.SetErrorHandler(func(nc *nats.Conn, sub *nats.Subscription, err error) {
-		g.violation(err)
+		g.handleViolation(err)
 		if previous != nil {
 			previous(nc, sub, err)
 		}
@@ -61,7 +61,7 @@ func newGuard(nc *nats.Conn, borrowed bool) *guard {
 // handleViolation cancels the operations affected by err, if err is a new permission violation. The
 // error text quotes the denied subject. If that is one of our inboxes, no reply can be received, so
 // all operations are cancelled.
-func (g *guard) violation(err error) {
+func (g *guard) handleViolation(err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !errors.Is(err, nats.ErrPermissionViolation) || err == g.last {
@@ -75,7 +75,7 @@ func (g *guard) violation(err error) {
 			setting = "nats.CustomInboxPrefix"
 		}
 		err = fmt.Errorf("%w (to receive replies on other subjects, set %s)", err, setting)
-		g.deaf, g.deafAt = err, g.nc.Stats().Reconnects
+		g.inboxErr, g.inboxErrConn = err, g.nc.Stats().Reconnects
 	}
 	for op := range g.ops {
 		for _, named := range append(op.subjects, g.inbox) {
@@ -91,23 +91,23 @@ func (g *guard) violation(err error) {
 // is done.
 func (g *guard) watch(ctx context.Context, subjects ...string) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	op := &guarded{cancel: cancel}
+	op := &guardedOp{cancel: cancel}
 	for _, s := range subjects {
 		op.subjects = append(op.subjects, `"`+s+`"`)
 	}
 	if g.borrowed {
-		g.violation(g.nc.LastError()) // handle any earlier violation first, so that it does not cancel op
+		g.handleViolation(g.nc.LastError()) // handle any earlier violation first, so that it does not cancel op
 		go func() {
 			for sleep(ctx, violationPoll) {
-				g.violation(g.nc.LastError())
+				g.handleViolation(g.nc.LastError())
 			}
 		}()
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.ops[op] = struct{}{}
-	if g.deaf != nil && g.deafAt == g.nc.Stats().Reconnects {
-		cancel(g.deaf)
+	if g.inboxErr != nil && g.inboxErrConn == g.nc.Stats().Reconnects {
+		cancel(g.inboxErr)
 	}
 	return ctx, func() {
 		g.mu.Lock()

@@ -23,12 +23,12 @@ const leaderLease = 3 * time.Second
 // usesPolling reports whether the handle reads by polling instead of resetting its consumer. It
 // stays true once an old server has been seen, because polling also works on the newer servers of a
 // partly upgraded cluster.
-func (l *Log) polls() bool {
+func (l *Log) usesPolling() bool {
 	version := l.nc.ConnectedServerVersion() // empty while reconnecting
-	if l.cfg.APIPrefix == DefaultAPIPrefix && version != "" && needVersion(version, 14, 0, "") != nil {
-		l.metOldServer.Store(true)
+	if l.cfg.APIPrefix == DefaultAPIPrefix && version != "" && requireVersion(version, 14, 0, "") != nil {
+		l.sawOldServer.Store(true)
 	}
-	return l.metOldServer.Load()
+	return l.sawOldServer.Load()
 }
 
 // currentInfo returns the state of the common stream, as reported by a leader that has a quorum.
@@ -73,13 +73,13 @@ func (r *reader) pollAsParty(ctx context.Context) (err error) {
 	r.verified = false
 	for {
 		err := r.pollOnce(ctx)
-		_, fromCallback := errors.AsType[*userError](err)
+		_, fromCallback := errors.AsType[*callbackError](err)
 		interrupted := transient(err) || errors.Is(err, jetstream.ErrStreamNotFound)
 		switch {
 		case fromCallback:
 			return err
 		case ctx.Err() != nil:
-			return ended(ctx)
+			return contextError(ctx)
 		case r.answered && interrupted:
 			r.verified = false
 		case err != nil:
@@ -104,8 +104,8 @@ func (r *reader) pollOnce(ctx context.Context) error {
 	}
 	l.idleOn.Store(0)
 	// Call caughtUp again after an interruption, since its last call may have seen stale data.
-	r.due = r.due || !r.verified
-	if err := l.persist(ctx, r.findOwn); err != nil {
+	r.needCaughtUp = r.needCaughtUp || !r.verified
+	if err := l.persist(ctx, r.findOwnHead); err != nil {
 		return err
 	}
 	if err := r.fetchNew(ctx); err != nil {
@@ -113,7 +113,7 @@ func (r *reader) pollOnce(ctx context.Context) error {
 	}
 	r.verified = true
 	if r.last < r.end { // a different leader replied and has fewer messages
-		r.trouble.pause(ctx)
+		r.resetBackoff.pause(ctx)
 	}
 	return r.reportEnd()
 }
@@ -139,8 +139,8 @@ func (r *reader) findEnd(ctx context.Context) error {
 	r.connection = connection
 	r.created = info.Created
 	r.end = info.State.LastSeq
-	l.heard.Store(new(time.Now()))
-	l.single.Store(InCluster(l.nc) && info.Config.Replicas == 1)
+	l.lastReceived.Store(new(time.Now()))
+	l.unreplicated.Store(InCluster(l.nc) && info.Config.Replicas == 1)
 	return nil
 }
 
@@ -155,7 +155,7 @@ func (r *reader) awaitDelivery(ctx context.Context) {
 		}
 		meta, err := m.Metadata()
 		if err != nil { // heartbeat or flow control message
-			r.answer(m)
+			r.ackFlowControl(m)
 		} else if meta.Sequence.Stream > r.last {
 			r.log.idleOn.Store(0)
 			return

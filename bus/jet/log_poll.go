@@ -23,15 +23,15 @@ const pollBatch = 256
 // consumer limit. The common stream does not allow direct gets, so poll requests messages from its
 // leader by sequence number.
 func (r *reader) poll(ctx context.Context) error {
-	r.due = true
+	r.needCaughtUp = true
 	for {
 		if err := r.fetchNew(ctx); err != nil {
 			return err
 		}
-		if r.due {
-			r.due = false
+		if r.needCaughtUp {
+			r.needCaughtUp = false
 			if err := r.caughtUp(); err != nil {
-				return &userError{err}
+				return &callbackError{err}
 			}
 		}
 		if !sleep(ctx, heartbeat) {
@@ -64,7 +64,7 @@ func (r *reader) fetchNew(ctx context.Context) error {
 			return err
 		}
 		for _, next := range records {
-			r.own.seen = r.own.seen || next.Subject == r.own.last
+			r.own.seen = r.own.seen || next.Subject == r.own.subject
 			r.log.cache.add(next)
 			if err := r.deliver(next); err != nil {
 				return err

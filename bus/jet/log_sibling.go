@@ -58,11 +58,11 @@ func (l *Log) answers(ctx context.Context, members []string) (bool, error) {
 	if !InCluster(l.nc) && l.nc.IsConnected() {
 		return false, nil
 	}
-	origin, patience := cmp.Or(l.origin, l), electionTime
+	origin, timeout := cmp.Or(l.origin, l), electionTime
 	if up, _ := origin.probe(ctx, members); up { // a persistent error is reported by the probes below
-		patience = electionSpread
+		timeout = electionSpread
 	}
-	for pauses := new(backoff); time.Since(begun) < patience; {
+	for pauses := new(backoff); time.Since(begun) < timeout; {
 		if !pauses.pause(ctx) {
 			return false, ctx.Err()
 		}

@@ -15,7 +15,7 @@ type absences struct {
 
 // observe records that subject is empty and reports whether it has been for at least maxMissing. If
 // so, it clears all recorded absences.
-func (a *absences) lasting(subject string) bool {
+func (a *absences) observe(subject string) bool {
 	const maxSubjects = 1 << 14
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -33,15 +33,15 @@ func (a *absences) lasting(subject string) bool {
 // needsQuorum reports whether Get should check for a quorum before trusting that subject is empty.
 // A server that is cut off from its cluster keeps serving direct gets from its stale replica.
 func (l *Log) needsQuorum(subject string) bool {
-	hasConsumer := l.heard.Load() != nil
-	return hasConsumer && InCluster(l.nc) && l.absences.lasting(subject)
+	hasConsumer := l.lastReceived.Load() != nil
+	return hasConsumer && InCluster(l.nc) && l.absences.observe(subject)
 }
 
 // awaitQuorum waits until the connected server is part of a quorum, switching servers if necessary.
 // Unless the handle uses polling, it tests this by resetting the party's consumer to its current
 // position, a no-op that must be replicated.
 func (l *Log) awaitQuorum(ctx context.Context) error {
-	if l.polls() {
+	if l.usesPolling() {
 		_, err := l.currentInfo(ctx)
 		return err
 	}

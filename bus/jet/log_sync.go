@@ -17,16 +17,16 @@ import (
 // sync asks the server to resume delivery at the last handled message, and retries after transient
 // errors. If the server cannot reset consumers, sync returns nil and leaves r.synced false.
 func (r *reader) sync(ctx context.Context) error {
-	var here stay
+	var here silenceTimer
 	for first := true; ; first = false {
-		if r.log.polls() {
+		if r.log.usesPolling() {
 			r.synced = false
 			return nil
 		}
 		if !first || r.answered {
 			r.log.rebuilt.Add(1)
-			if !r.trouble.pause(ctx) {
-				return ended(ctx)
+			if !r.resetBackoff.pause(ctx) {
+				return contextError(ctx)
 			}
 		}
 		err := r.reset(ctx)
@@ -39,7 +39,7 @@ func (r *reader) sync(ctx context.Context) error {
 			return fmt.Errorf("gave up after %v: %w", r.log.cfg.RetryFor, err)
 		}
 		r.log.outages.Met(err)
-		r.log.noAnswer(&here, err)
+		r.log.failOverIfSilent(&here, err)
 	}
 }
 
@@ -49,7 +49,7 @@ func (r *reader) reset(ctx context.Context) error {
 	l := r.log
 	connection := l.reconnects()
 	r.unsubscribe()
-	if err := r.findOwn(ctx); err != nil {
+	if err := r.findOwnHead(ctx); err != nil {
 		return err
 	}
 	info, err := r.subscribe(ctx)
@@ -63,7 +63,7 @@ func (r *reader) reset(ctx context.Context) error {
 		return err
 	}
 	l.outages.Over()
-	l.single.Store(info.Cluster != nil && info.Cluster.Name != "" && len(info.Cluster.Replicas) == 0)
+	l.unreplicated.Store(info.Cluster != nil && info.Cluster.Name != "" && len(info.Cluster.Replicas) == 0)
 	r.end = info.Delivered.Stream + info.NumPending
 	if info.Cluster != nil {
 		r.leader, r.replicated = info.Cluster.Leader, len(info.Cluster.Replicas) > 0
@@ -73,10 +73,10 @@ func (r *reader) reset(ctx context.Context) error {
 		return r.reset(ctx)
 	}
 	if need := max(r.last, r.after); r.end < need {
-		if r.tooShort.IsZero() {
-			r.tooShort = time.Now()
+		if r.tooShortSince.IsZero() {
+			r.tooShortSince = time.Now()
 		}
-		if time.Since(r.tooShort) >= l.cfg.ReplicaLag {
+		if time.Since(r.tooShortSince) >= l.cfg.ReplicaLag {
 			return fmt.Errorf("%w: record %d is missing", bus.ErrRollback, need)
 		}
 		return fmt.Errorf("%w: record %d is missing, perhaps because a replica lags behind", errLost, need)
@@ -84,10 +84,10 @@ func (r *reader) reset(ctx context.Context) error {
 	// Schedule another call of caughtUp, since its last call may have seen stale data.
 	r.synced = true
 	r.verified = r.last == 0
-	r.due = true
-	r.tooShort = time.Time{}
+	r.needCaughtUp = true
+	r.tooShortSince = time.Time{}
 	r.connection = connection
-	r.moved = time.Now()
+	r.lastProgress = time.Now()
 	return nil
 }
 
@@ -133,10 +133,10 @@ func (r *reader) unsubscribe() {
 // end of the log, and a party must not forget what it has published. The lookup is repeated before
 // each reset until the reader has handled a message, because a partitioned server can return stale
 // heads for several seconds.
-func (r *reader) findOwn(ctx context.Context) error {
+func (r *reader) findOwnHead(ctx context.Context) error {
 	l := r.log
 	if (r.last > 0 && r.cached == nil) || l.cfg.Auditor {
-		r.own.seen = r.own.seen || r.own.last == ""
+		r.own.seen = r.own.seen || r.own.subject == ""
 		return nil
 	}
 	at, err := l.placeOf("risk.*.*.*.all." + l.cfg.Party + ".head")
@@ -150,13 +150,13 @@ func (r *reader) findOwn(ctx context.Context) error {
 		}
 		if seq, _ := strconv.ParseUint(m.Header.Get(jetstream.SequenceHeader), 10, 64); seq >= r.own.seq {
 			r.own.seq = seq
-			r.own.last, _ = strings.CutPrefix(m.Header.Get(jetstream.SubjectHeader), HeadsPrefix+l.cfg.Stream+".")
+			r.own.subject, _ = strings.CutPrefix(m.Header.Get(jetstream.SubjectHeader), HeadsPrefix+l.cfg.Stream+".")
 		}
 		return nil
 	}
 	if err := l.once(ctx, try, l.directGet(at)); err != nil && !errors.Is(err, bus.ErrNone) {
 		return err
 	}
-	r.own.seen = r.own.last == ""
+	r.own.seen = r.own.subject == ""
 	return nil
 }

@@ -62,7 +62,7 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 	r.skipCached()
 	defer r.unsubscribe()
 	err := r.run(ctx)
-	var own *userError
+	var own *callbackError
 	if errors.As(err, &own) {
 		r.cacheInTransit(ctx)
 		return own.err
@@ -74,9 +74,9 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 }
 
 // callbackError wraps an error from one of Tail's callbacks, so that Tail can return it unchanged.
-type userError struct{ err error }
+type callbackError struct{ err error }
 
-func (e *userError) Error() string { return e.err.Error() }
+func (e *callbackError) Error() string { return e.err.Error() }
 
 // reader holds the state of one Tail call. The common stream's sequence numbers are contiguous, so
 // the last one handled identifies the reader's position. A reader always starts at the first
@@ -90,22 +90,22 @@ type reader struct {
 	sub      *nats.Subscription // subscription to the consumer's deliveries; non-nil while synced
 	cached   []bus.Record       // cached messages to deliver once the last of them is verified
 
-	last       uint64          // all messages up to this sequence number were handled
-	digest     []byte          // SHA-256 of the data of the last message
-	seen       map[string]bool // subjects seen so far that match filter, for skipping duplicates
-	end        uint64          // server's latest estimate of the number of messages in the log
-	own        ownHead
-	due        bool      // caughtUp must be called at the end of the log
-	synced     bool      // the consumer has been reset to this reader's position
-	verified   bool      // the log is known to still contain the last handled message
-	connection uint64    // reconnect count when the reader last synced or polled
-	moved      time.Time // when the reader last handled a message or reset the consumer
+	last         uint64          // all messages up to this sequence number were handled
+	digest       []byte          // SHA-256 of the data of the last message
+	seen         map[string]bool // subjects seen so far that match filter, for skipping duplicates
+	end          uint64          // server's latest estimate of the number of messages in the log
+	own          ownHead
+	needCaughtUp bool      // caughtUp must be called at the end of the log
+	synced       bool      // the consumer has been reset to this reader's position
+	verified     bool      // the log is known to still contain the last handled message
+	connection   uint64    // reconnect count when the reader last synced or polled
+	lastProgress time.Time // when the reader last handled a message or reset the consumer
 
-	begun    time.Time
-	created  time.Time // creation time of the common stream, as last seen by findEnd
-	trouble  backoff   // delay before the next consumer reset; cleared when a message is handled
-	answered bool      // the log has answered at least once
-	tooShort time.Time // when the log was first found shorter than expected; zero after a sync
+	begun         time.Time
+	created       time.Time // creation time of the common stream, as last seen by findEnd
+	resetBackoff  backoff   // delay before the next consumer reset; cleared when a message is handled
+	answered      bool      // the log has answered at least once
+	tooShortSince time.Time // when the log was first found shorter than expected; zero after a sync
 
 	gap        gap
 	previous   nats.SequencePair // sequence numbers of the previous delivery; zero after a reset
@@ -117,9 +117,9 @@ type reader struct {
 
 // ownHead identifies the last head that this party wrote before Tail started.
 type ownHead struct {
-	last string // subject of the head; empty if the party has written none
-	seq  uint64 // sequence number in this party's head stream
-	seen bool   // the reader has received the head, or there is none
+	subject string // subject of the head; empty if the party has written none
+	seq     uint64 // sequence number in this party's head stream
+	seen    bool   // the reader has received the head, or there is none
 }
 
 // run reads the log until a callback fails, ctx is done or a permanent error occurs.
@@ -150,12 +150,12 @@ func (r *reader) run(ctx context.Context) error {
 
 // reportEnd calls caughtUp if a call is pending and the reader is at the end of the log.
 func (r *reader) reportEnd() error {
-	if !r.due || !r.atEnd() {
+	if !r.needCaughtUp || !r.atEnd() {
 		return nil
 	}
-	r.due = false
+	r.needCaughtUp = false
 	if err := r.caughtUp(); err != nil {
-		return &userError{err}
+		return &callbackError{err}
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func (r *reader) receive(ctx context.Context) error {
 	m, err := r.next(ctx)
 	switch {
 	case ctx.Err() != nil:
-		return ended(ctx)
+		return contextError(ctx)
 	case errors.Is(err, nats.ErrConnectionClosed), errors.Is(err, nats.ErrBadSubscription):
 		// The connection was closed or drained.
 		return errClosed
@@ -177,19 +177,19 @@ func (r *reader) receive(ctx context.Context) error {
 		return nil
 	}
 	now := time.Now()
-	r.log.heard.Store(&now)
+	r.log.lastReceived.Store(&now)
 	meta, err := m.Metadata()
 	if err != nil { // only the server's status messages have no metadata
-		return r.report(m)
+		return r.handleStatus(m)
 	}
 	if err := r.handle(m, meta); err != nil {
 		return err
 	}
 	// If messages arrive but the reader makes no progress, the consumer is serving another process
 	// of this party and must be reset.
-	if (!r.verified || r.last < r.end) && time.Since(r.moved) > maxSilence {
+	if (!r.verified || r.last < r.end) && time.Since(r.lastProgress) > maxSilence {
 		if r.synced && meta.Sequence.Stream > r.last {
-			return r.missed(false)
+			return r.recordMiss(false)
 		}
 		r.synced = false
 	}
@@ -201,15 +201,15 @@ func (r *reader) receive(ctx context.Context) error {
 func (r *reader) next(ctx context.Context) (*nats.Msg, error) {
 	wait, cancel := context.WithTimeout(ctx, maxSilence)
 	defer cancel()
-	if r.atEnd() && !r.rewound && !r.pending() {
+	if r.atEnd() && !r.rewound && !r.hasPending() {
 		r.log.idleOn.Store(r.connection + 1)
 	}
 	m, err := r.sub.NextMsgWithContext(wait)
 	r.log.idleOn.Store(0)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		r.log.barrier(ctx)
-		if r.pending() {
-			r.moved = time.Now()
+		if r.hasPending() {
+			r.lastProgress = time.Now()
 			return r.sub.NextMsgWithContext(ctx)
 		}
 	}
@@ -217,13 +217,13 @@ func (r *reader) next(ctx context.Context) (*nats.Msg, error) {
 }
 
 // hasPending reports whether the subscription has a buffered message.
-func (r *reader) pending() bool {
+func (r *reader) hasPending() bool {
 	n, _, err := r.sub.Pending()
 	return err == nil && n > 0
 }
 
 // ackFlowControl sends a flow control reply if the status message m requests one.
-func (r *reader) answer(m *nats.Msg) {
+func (r *reader) ackFlowControl(m *nats.Msg) {
 	for _, answer := range []string{m.Reply, m.Header.Get(stalledHeader)} {
 		if answer != "" {
 			if err := r.log.nc.Publish(answer, nil); err != nil {
@@ -234,24 +234,24 @@ func (r *reader) answer(m *nats.Msg) {
 }
 
 // handleStatus handles a status message from the server: a heartbeat or a flow control request.
-func (r *reader) report(m *nats.Msg) error {
+func (r *reader) handleStatus(m *nats.Msg) error {
 	last, err := strconv.ParseUint(m.Header.Get(lastHeader), 10, 64)
 	stalled := m.Header.Get(stalledHeader) != ""
 	switch {
 	case err != nil:
-		r.answer(m)
+		r.ackFlowControl(m)
 	case last > r.last, last == r.last && !r.verified:
 		// A message was missed. A flow control reply would only release the messages after the gap.
-		return r.missed(false)
+		return r.recordMiss(false)
 	case stalled: // paused by flow control
-		r.answer(m)
+		r.ackFlowControl(m)
 	case last < r.last:
 		r.synced = false
 	case last < r.end: // delivery paused for another reason, or r.end was overestimated
-		return r.missed(false)
+		return r.recordMiss(false)
 	default: // the reader is at the end of the log
 		r.end, r.rewound = last, false
-		r.intact(last + 1)
+		r.markIntact(last + 1)
 		r.recordDelay()
 	}
 	return nil
@@ -260,7 +260,7 @@ func (r *reader) report(m *nats.Msg) error {
 // recordDelay records whether one of this party's heads is overdue in the common stream. The reader
 // must be at the end of the log.
 func (r *reader) recordDelay() {
-	late := r.log.underway.late(r.filter, r.seen)
+	late := r.log.underway.oldestOverdue(r.filter, r.seen)
 	if !r.own.seen && time.Since(r.begun) > maxBehind {
 		late = r.begun
 	}
@@ -274,14 +274,14 @@ func (r *reader) recordDelay() {
 func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	seq := meta.Sequence.Stream
 	r.end = seq + meta.NumPending
-	next, whole := r.recordOf(m, meta)
+	next, isHead := r.recordOf(m, meta)
 	// Consumer sequence numbers are contiguous, and restart at 1 after each reset.
 	follows := r.previous.Consumer > 0 &&
 		r.previous == nats.SequencePair{Consumer: meta.Sequence.Consumer - 1, Stream: r.last}
 	r.previous = meta.Sequence
 	r.rewound = seq < r.last
 	r.diverted = seq > r.last+1 && (r.diverted || meta.Sequence.Consumer == 1)
-	r.own.seen = r.own.seen || next.Subject == r.own.last
+	r.own.seen = r.own.seen || next.Subject == r.own.subject
 	switch {
 	case r.cached != nil && seq == r.last:
 		return r.replayCached(next)
@@ -298,14 +298,14 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 		// interrupt that process, so wait. If it does not rewind far enough, a heartbeat or
 		// maxSilence ends the wait.
 		return nil
-	case seq > r.last+1, !whole:
+	case seq > r.last+1, !isHead:
 		if r.last == 0 { // a delivery for another process, sent before this reader's first sync
 			return nil
 		}
-		return r.missed(follows)
+		return r.recordMiss(follows)
 	}
 	r.log.cache.add(next)
-	r.intact(seq)
+	r.markIntact(seq)
 	if err := r.deliver(next); err != nil {
 		return err
 	}
@@ -317,16 +317,16 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 func (r *reader) recordOf(m *nats.Msg, meta *nats.MsgMetadata) (bus.Record, bool) {
 	// Rely on the subject, which is the one that the member's stream accepted. The headers are
 	// controlled by the member and cannot be trusted.
-	subject, whole := strings.CutPrefix(m.Subject, HeadsPrefix+r.log.cfg.Stream+".")
-	return bus.Record{Seq: meta.Sequence.Stream, Subject: subject, Data: m.Data, Time: meta.Timestamp}, whole
+	subject, isHead := strings.CutPrefix(m.Subject, HeadsPrefix+r.log.cfg.Stream+".")
+	return bus.Record{Seq: meta.Sequence.Stream, Subject: subject, Data: m.Data, Time: meta.Timestamp}, isHead
 }
 
 // advance moves the reader's position to a record that has just been handled.
 func (r *reader) advance(to bus.Record) {
 	r.last = to.Seq
 	r.digest = digest(to.Data)
-	r.moved = time.Now()
-	r.trouble = backoff{}
+	r.lastProgress = time.Now()
+	r.resetBackoff = backoff{}
 }
 
 // deliver passes next to the callback if it is valid, matches the filter, is not a duplicate and
@@ -343,9 +343,9 @@ func (r *reader) deliver(next bus.Record) error {
 	if next.Seq <= r.after {
 		return nil
 	}
-	r.due = true
+	r.needCaughtUp = true
 	if err := r.record(next); err != nil {
-		return &userError{err}
+		return &callbackError{err}
 	}
 	return nil
 }

@@ -104,7 +104,7 @@ var accountLimits = map[jetstream.ErrorCode]struct{ cause, remedy string }{
 
 // connectionLimitError returns an error that wraps ErrCrowded if err was caused by a connection
 // limit, and nil otherwise.
-func crowded(err error) error {
+func connectionLimitError(err error) error {
 	// A server at its connection limit sends a plaintext error before the TLS handshake.
 	header, plain := errors.AsType[tls.RecordHeaderError](err)
 	switch {
@@ -119,7 +119,7 @@ func crowded(err error) error {
 
 // explainJWTRefusal adds a likely cause to err, a failed JWT login. The server gives no reason, so
 // it checks whether the token returned by read has expired.
-func refusedJWT(read func() (string, error), err error) error {
+func explainJWTRefusal(read func() (string, error), err error) error {
 	token, _ := read()
 	_, rest, _ := strings.Cut(token, ".")
 	payload, _, _ := strings.Cut(rest, ".")
@@ -157,7 +157,7 @@ func translate(err error) error {
 		return problem("the message is larger than the server's max_payload", raisePayload, ErrLimit, err)
 	case noResponders(err):
 		return errNoResponse("the log", err)
-	case noRoom(api):
+	case isOutOfStorage(api):
 		return fmt.Errorf("%s of all open logs: %s%s, or delete old logs (riskprop forget): %w",
 			disksTooSmall, enlargeDisks, smallerQuota, err)
 	case api.ErrorCode == codeNoPeers && strings.Contains(api.Description, "miscellaneous issue"):
@@ -202,6 +202,6 @@ func errHAAssets(err error) error {
 
 // isOutOfStorage reports whether api means that there is too little disk space for a stream. A
 // cluster reports this as codeNoPeers, so the description is checked too.
-func noRoom(api jetstream.APIError) bool {
+func isOutOfStorage(api jetstream.APIError) bool {
 	return api.ErrorCode == codeNoRoom || strings.Contains(api.Description, "insufficient storage")
 }

@@ -128,7 +128,7 @@ type segment struct {
 // closes when done.
 func (l *Link) transmit(ctx context.Context, d *direction, from net.Conn, out chan<- segment) {
 	buffer := make([]byte, maxSegment)
-	for l.passable(ctx) {
+	for l.waitUntilUp(ctx) {
 		size := maxSegment
 		if mbit := l.shape.Load().Mbit; mbit > 0 {
 			size = min(size, 1+int(mbit*1e6/8*segmentTime.Seconds()))
@@ -163,7 +163,7 @@ func (d *direction) reserve(n int, mbit float64) time.Time {
 // deliver writes each segment to the connection at its scheduled arrival time.
 func (l *Link) deliver(ctx context.Context, d *direction, in <-chan segment, to net.Conn) {
 	for s := range in {
-		if !sleep(ctx, time.Until(s.arrival)) || !l.passable(ctx) {
+		if !sleep(ctx, time.Until(s.arrival)) || !l.waitUntilUp(ctx) {
 			return
 		}
 		d.bytes.Add(int64(len(s.data)))
@@ -174,7 +174,7 @@ func (l *Link) deliver(ctx context.Context, d *direction, in <-chan segment, to 
 }
 
 // waitUntilUp blocks while the link is cut. It returns false if ctx is done.
-func (l *Link) passable(ctx context.Context) bool {
+func (l *Link) waitUntilUp(ctx context.Context) bool {
 	for l.shape.Load().Cut && sleep(ctx, backlog) {
 	}
 	return ctx.Err() == nil

@@ -23,7 +23,7 @@ var (
 func FreePorts(n int) (int, error) {
 	for range 1000 {
 		end := portOffset + portsTaken.Add(int64(n))
-		if first := firstPort + int((end-int64(n))%portCount); free(first, n) {
+		if first := firstPort + int((end-int64(n))%portCount); portsAreFree(first, n) {
 			return first, nil
 		}
 	}
@@ -31,7 +31,7 @@ func FreePorts(n int) (int, error) {
 }
 
 // portsAreFree reports whether the n ports starting at first are all unused.
-func free(first, n int) bool {
+func portsAreFree(first, n int) bool {
 	// Block forks, because a child would inherit the test listener and hold its port until exec.
 	// This is limited to Linux: on some systems net.Listen takes ForkLock itself, and taking it
 	// twice can deadlock.

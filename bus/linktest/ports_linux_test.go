@@ -26,7 +26,7 @@ func TestProbeLeavesThePortFreeWhileChildrenStart(t *testing.T) {
 		}
 	})
 	for i := range 500 {
-		if !free(port, 1) {
+		if !portsAreFree(port, 1) {
 			t.Fatalf("the port is in use after %d probes", i)
 		}
 	}

@@ -24,7 +24,7 @@ func TestFreePorts(t *testing.T) {
 		}
 		defer l.Close()
 	}
-	if free(first, 1) {
+	if portsAreFree(first, 1) {
 		t.Errorf("%d is not free", first)
 	}
 }

@@ -36,7 +36,7 @@ type Step struct {
 type Hook func(Step) error
 
 // withHook runs effect between the hook's Before and After phases.
-func (l *Log) around(op Op, subject string, effect func() error) error {
+func (l *Log) withHook(op Op, subject string, effect func() error) error {
 	if err := l.hook(Step{Op: op, Phase: Before, Subject: subject}); err != nil {
 		return err
 	}

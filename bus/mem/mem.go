@@ -52,7 +52,7 @@ func (s *Store) Records() []bus.Record {
 	defer s.mu.Unlock()
 	out := make([]bus.Record, len(s.records))
 	for i, r := range s.records {
-		out[i] = owned(r)
+		out[i] = cloneRecord(r)
 	}
 	return out
 }
@@ -91,7 +91,7 @@ func (s *Store) get(subject string) ([]byte, error) {
 
 // headsAfter returns the heads with Seq > after, and a channel that is closed when the next head is
 // added.
-func (s *Store) from(after uint64) ([]bus.Record, <-chan struct{}) {
+func (s *Store) headsAfter(after uint64) ([]bus.Record, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	first := sort.Search(len(s.heads), func(i int) bool { return s.heads[i].Seq > after })
@@ -109,7 +109,7 @@ func (s *Store) last() uint64 {
 }
 
 // cloneRecord returns r with a copy of its data.
-func owned(r bus.Record) bus.Record {
+func cloneRecord(r bus.Record) bus.Record {
 	r.Data = bytes.Clone(r.Data)
 	return r
 }
@@ -135,10 +135,10 @@ func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 	if err := bus.CheckRecord(subject, data); err != nil {
 		return err
 	}
-	if err := l.usable(ctx); err != nil {
+	if err := l.checkUsable(ctx); err != nil {
 		return fmt.Errorf("append %s: %w", subject, err)
 	}
-	return l.around(Append, subject, func() error { return l.store.put(subject, data) })
+	return l.withHook(Append, subject, func() error { return l.store.put(subject, data) })
 }
 
 // Get implements bus.Log.
@@ -146,10 +146,10 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 	if err := bus.CheckSubject(subject); err != nil {
 		return nil, err
 	}
-	if err := l.usable(ctx); err != nil {
+	if err := l.checkUsable(ctx); err != nil {
 		return nil, fmt.Errorf("get %s: %w", subject, err)
 	}
-	err = l.around(Get, subject, func() (err error) {
+	err = l.withHook(Get, subject, func() (err error) {
 		data, err = l.store.get(subject)
 		return err
 	})
@@ -170,23 +170,23 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 		return fmt.Errorf("tail %s after head %d, but the log ends at %d: %w", filter, after, last, bus.ErrRollback)
 	}
 	for {
-		heads, grown := l.store.from(after)
+		heads, grown := l.store.headsAfter(after)
 		for _, r := range heads {
-			if err := l.usable(ctx); err != nil {
+			if err := l.checkUsable(ctx); err != nil {
 				return err
 			}
 			after = r.Seq
 			if !bus.Match(filter, r.Subject) {
 				continue
 			}
-			if err := l.around(Deliver, r.Subject, func() error { return record(owned(r)) }); err != nil {
+			if err := l.withHook(Deliver, r.Subject, func() error { return record(cloneRecord(r)) }); err != nil {
 				return err
 			}
 		}
 		if len(heads) > 0 {
 			continue // heads may have been added in the meantime
 		}
-		if err := l.usable(ctx); err != nil {
+		if err := l.checkUsable(ctx); err != nil {
 			return err
 		}
 		if err := caughtUp(); err != nil {
@@ -203,7 +203,7 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 }
 
 // checkUsable returns bus.ErrClosed if the handle is closed, and ctx.Err() otherwise.
-func (l *Log) usable(ctx context.Context) error {
+func (l *Log) checkUsable(ctx context.Context) error {
 	select {
 	case <-l.closed:
 		return bus.ErrClosed

@@ -42,7 +42,7 @@ func (k keeper) folders(parent string) []string {
 }
 
 // counterpart maps the stream directory <account>/<any>/<stream> to <account>/<parent>/<stream>.
-func twin(folder, parent string) string {
+func counterpart(folder, parent string) string {
 	return filepath.Join(folder, "..", "..", parent, filepath.Base(folder))
 }
 
@@ -52,15 +52,15 @@ func (k keeper) keep() error {
 	if err := os.MkdirAll(k.root, 0o700); err != nil {
 		return err
 	}
-	if err := walk(k.root, tryWriting); err != nil {
+	if err := walk(k.root, checkWritable); err != nil {
 		return err
 	}
-	if err := k.putBack(); err != nil {
+	if err := k.restore(); err != nil {
 		return err
 	}
 	for _, stream := range k.folders("streams") {
 		err := walk(stream, func(path string, entry fs.DirEntry) error {
-			link := twin(stream, keptName) + strings.TrimPrefix(path, stream)
+			link := counterpart(stream, keptName) + strings.TrimPrefix(path, stream)
 			if entry.IsDir() {
 				return os.MkdirAll(link, 0o700)
 			}
@@ -97,7 +97,7 @@ func isDeletedStream(path string) bool {
 
 // checkWritable tests write access to path without changing its contents. It opens a regular file
 // for reading and writing, or creates and removes a temporary file in a directory.
-func tryWriting(path string, entry fs.DirEntry) error {
+func checkWritable(path string, entry fs.DirEntry) error {
 	if entry.IsDir() {
 		probe, err := os.CreateTemp(path, ".probe")
 		if err != nil {
@@ -117,11 +117,11 @@ func tryWriting(path string, entry fs.DirEntry) error {
 
 // restore recovers deleted streams from their hard links. It removes the links of intact streams
 // and moves aside the links of replaced streams. The server must not be running.
-func (k keeper) putBack() error {
+func (k keeper) restore() error {
 	for _, kept := range k.folders(keptName) {
-		stream := twin(kept, "streams")
-		intact, err := contains(stream, kept)
-		deleted, otherErr := contains(kept, stream)
+		stream := counterpart(kept, "streams")
+		intact, err := containsBlocks(stream, kept)
+		deleted, otherErr := containsBlocks(kept, stream)
 		switch {
 		case err != nil || otherErr != nil:
 			err = errors.Join(err, otherErr)
@@ -131,7 +131,7 @@ func (k keeper) putBack() error {
 			k.logger.Warn().Str("stream", stream).Msg("restoring a stream that nats-server deleted")
 			err = errors.Join(os.RemoveAll(stream), move(kept, stream))
 		default:
-			aside := twin(kept, fmt.Sprint("riskprop.replaced-", time.Now().Unix()))
+			aside := counterpart(kept, fmt.Sprint("riskprop.replaced-", time.Now().Unix()))
 			k.logger.Warn().Str("folder", aside).
 				Msg("a stream was replaced: keep its old files until riskprop log check passes")
 			err = move(kept, aside)
@@ -148,8 +148,8 @@ func (k keeper) putBack() error {
 func (k keeper) release(ns *server.Server) (left bool) {
 	for _, kept := range k.folders(keptName) {
 		account := filepath.Base(filepath.Join(kept, "..", ".."))
-		intact, _ := contains(twin(kept, "streams"), kept) // an error is treated as not intact
-		if !intact || !loaded(ns, account, filepath.Base(kept)) || drop(kept) != nil {
+		intact, _ := containsBlocks(counterpart(kept, "streams"), kept) // an error is treated as not intact
+		if !intact || !isLoaded(ns, account, filepath.Base(kept)) || drop(kept) != nil {
 			left = true
 		}
 	}
@@ -157,7 +157,7 @@ func (k keeper) release(ns *server.Server) (left bool) {
 }
 
 // isLoaded reports whether ns has opened the given stream of account.
-func loaded(ns *server.Server, account, stream string) bool {
+func isLoaded(ns *server.Server, account, stream string) bool {
 	info, _ := ns.JszAccount(&server.JSzOptions{Account: account, Streams: true})
 	if info == nil {
 		return false
@@ -167,7 +167,7 @@ func loaded(ns *server.Server, account, stream string) bool {
 
 // containsBlocks reports whether the stream directory folder exists and holds a hard link to every
 // non-empty message block file in the stream directory other.
-func contains(folder, other string) (bool, error) {
+func containsBlocks(folder, other string) (bool, error) {
 	blocks, err := os.ReadDir(filepath.Join(other, "msgs"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return false, err

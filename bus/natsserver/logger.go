@@ -16,32 +16,32 @@ import (
 // but does not exit the process, which belongs to the caller.
 type logger struct {
 	to      zerolog.Logger
-	trouble zerolog.Logger // rate-limited, since clients can trigger any number of warnings and errors
+	sampled zerolog.Logger // rate-limited, since clients can trigger any number of warnings and errors
 
-	mu     sync.Mutex
-	fatals []error
-	minute time.Time      // start of the current one-minute window
-	said   map[string]int // occurrences of each message in the current window
+	mu          sync.Mutex
+	fatals      []error
+	windowStart time.Time      // start of the current one-minute window
+	counts      map[string]int // occurrences of each message in the current window
 }
 
 // maxLinesPerSecond limits the combined rate of logged warnings and errors.
-const troubleLines = 50
+const maxLinesPerSecond = 50
 
 // maxRepeats limits how often the same warning or error is logged per minute. A rejected server or
 // party retries several times a second.
-const sameLines = 3
+const maxRepeats = 3
 
 // maxDistinctMessages bounds the size of logger.counts, since clients control part of the message
 // text.
-const troubles = 1000
+const maxDistinctMessages = 1000
 
 // variableFields matches ports, connection IDs and durations, which vary between otherwise
 // identical log messages.
-var passing = regexp.MustCompile(`:[0-9]+|[0-9]+ms`)
+var variableFields = regexp.MustCompile(`:[0-9]+|[0-9]+ms`)
 
 func newLogger(to zerolog.Logger) *logger {
 	named := to.With().Str("component", "nats-server").Logger()
-	return &logger{to: named, trouble: named.Sample(&zerolog.BurstSampler{Burst: troubleLines, Period: time.Second})}
+	return &logger{to: named, sampled: named.Sample(&zerolog.BurstSampler{Burst: maxLinesPerSecond, Period: time.Second})}
 }
 
 // Noticef logs at level info.
@@ -53,29 +53,29 @@ func (l *logger) Warnf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
 	for _, value := range v {
 		if err, ok := value.(error); ok && server.IsNatsErr(err, server.JSStreamStoreFailedF) {
-			l.remember(strings.TrimSpace(text) + ": " + storeRemedy)
+			l.recordFatal(strings.TrimSpace(text) + ": " + storeRemedy)
 		}
 	}
-	l.report(l.trouble.Warn, text)
+	l.report(l.sampled.Warn, text)
 }
 
 // Errorf logs at level error.
 func (l *logger) Errorf(format string, v ...any) {
-	l.report(l.trouble.Error, fmt.Sprintf(format, v...))
+	l.report(l.sampled.Error, fmt.Sprintf(format, v...))
 }
 
 // report logs text unless the same message has already occurred maxRepeats times in the current
 // one-minute window.
 func (l *logger) report(line func() *zerolog.Event, text string) {
-	same := passing.ReplaceAllString(text, "")
+	key := variableFields.ReplaceAllString(text, "")
 	l.mu.Lock()
-	if now := time.Now(); l.said == nil || now.Sub(l.minute) >= time.Minute || len(l.said) > troubles {
-		l.minute, l.said = now, make(map[string]int)
+	if now := time.Now(); l.counts == nil || now.Sub(l.windowStart) >= time.Minute || len(l.counts) > maxDistinctMessages {
+		l.windowStart, l.counts = now, make(map[string]int)
 	}
-	l.said[same]++
-	often := l.said[same] > sameLines
+	l.counts[key]++
+	suppress := l.counts[key] > maxRepeats
 	l.mu.Unlock()
-	if !often {
+	if !suppress {
 		line().Msg(text)
 	}
 }
@@ -90,11 +90,11 @@ func (l *logger) Tracef(format string, v ...any) { l.to.Trace().Msgf(format, v..
 func (l *logger) Fatalf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
 	l.to.Error().Bool("fatal", true).Msg(text)
-	l.remember(text)
+	l.recordFatal(text)
 }
 
 // recordFatal records text as an error that makes startup fail.
-func (l *logger) remember(text string) {
+func (l *logger) recordFatal(text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.fatals = append(l.fatals, errors.New(text))

@@ -55,7 +55,7 @@ const (
 	lockName     = "riskprop.lock"
 	// releaseInterval is how often to check whether a stream that was skipped at startup has since
 	// been repaired, so that its hard links can be removed.
-	releaseEvery = time.Second
+	releaseInterval = time.Second
 )
 
 // Errors that callers can test for with [errors.Is].
@@ -128,7 +128,7 @@ func StartFile(path string, logger zerolog.Logger) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	if opts.Cluster.Port != 0 && !forWorkers(opts) {
+	if opts.Cluster.Port != 0 && !isWorkerServer(opts) {
 		logger.Info().Str("component", "nats-server").Int("routes", len(opts.Routes)).
 			Msg("accepting connections; the log will be available once a majority of the servers is up")
 	}
@@ -174,7 +174,7 @@ func readFile(path string) (*server.Options, error) {
 	opts.ReconnectErrorReports = reconnectReports
 	var problem string
 	switch {
-	case !forWorkers(opts) && !opts.JetStream:
+	case !isWorkerServer(opts) && !opts.JetStream:
 		problem = "no jetstream block; a server for workers needs none if its server_name begins " +
 			"with riskprop-workers"
 	case opts.JetStream && opts.StoreDir == "":
@@ -182,11 +182,11 @@ func readFile(path string) (*server.Options, error) {
 	case opts.JetStream && !opts.SyncAlways:
 		problem = "set sync_interval to always in the jetstream block: " +
 			"otherwise acknowledged records can be lost"
-	case admitsAnybody(opts):
+	case allowsAnonymous(opts):
 		problem = "it admits clients without a key: check that the accounts file is complete"
-	case (opts.TLSConfig == nil || opts.AllowNonTLS) && !loopback(opts.Host):
+	case (opts.TLSConfig == nil || opts.AllowNonTLS) && !isLoopback(opts.Host):
 		problem = "remote clients need TLS: set tls, and remove any allow_non_tls"
-	case opts.Websocket.Port != 0 && opts.Websocket.TLSConfig == nil && !loopback(opts.Websocket.Host):
+	case opts.Websocket.Port != 0 && opts.Websocket.TLSConfig == nil && !isLoopback(opts.Websocket.Host):
 		problem = "remote clients need TLS: set tls in the websocket block"
 	default:
 		return opts, nil
@@ -196,12 +196,12 @@ func readFile(path string) (*server.Options, error) {
 
 // isWorkerServer reports whether opts describes a server that relays jobs between a bank's party
 // and its workers.
-func forWorkers(opts *server.Options) bool {
+func isWorkerServer(opts *server.Options) bool {
 	return !opts.JetStream && strings.HasPrefix(opts.ServerName, "riskprop-workers")
 }
 
 // allowsAnonymous reports whether opts lets clients connect without authenticating.
-func admitsAnybody(opts *server.Options) bool {
+func allowsAnonymous(opts *server.Options) bool {
 	users := len(opts.Nkeys) + len(opts.Users) + len(opts.TrustedOperators) + len(opts.TrustedKeys)
 	hasDefaultUser := opts.NoAuthUser != "" || opts.Websocket.NoAuthUser != ""
 	noCredentials := users == 0 && opts.Username == "" && opts.Authorization == ""
@@ -209,7 +209,7 @@ func admitsAnybody(opts *server.Options) bool {
 }
 
 // isLoopback reports whether host is "localhost" or a loopback address.
-func loopback(host string) bool {
+func isLoopback(host string) bool {
 	address, err := netip.ParseAddr(host)
 	return host == "localhost" || (err == nil && address.IsLoopback())
 }
@@ -300,7 +300,7 @@ func options(cfg Config) *server.Options {
 // start locks the store directory and runs a server on it. If the server fails, start unlocks the
 // directory.
 func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
-	if forWorkers(opts) {
+	if isWorkerServer(opts) {
 		return run(opts, logger)
 	}
 	if err := os.MkdirAll(opts.StoreDir, 0o700); err != nil {
@@ -330,12 +330,12 @@ func runOnStore(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	}
 	s, err := run(opts, logger)
 	if err != nil {
-		return nil, errors.Join(err, k.putBack())
+		return nil, errors.Join(err, k.restore())
 	}
 	if k.release(s.nats) {
 		s.releasing.Go(func() {
 			for s.nats.Running() && k.release(s.nats) {
-				time.Sleep(releaseEvery)
+				time.Sleep(releaseInterval)
 			}
 		})
 	}
@@ -352,7 +352,7 @@ func run(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	log := newLogger(logger)
 	ns.SetLoggerV2(log, logger.GetLevel() <= zerolog.DebugLevel, logger.GetLevel() <= zerolog.TraceLevel, false)
 	ns.Start()
-	if err := ready(ns, log, !forWorkers(opts)); err != nil {
+	if err := waitReady(ns, log, !isWorkerServer(opts)); err != nil {
 		s.Shutdown()
 		return nil, fmt.Errorf("%w: %w", ErrStart, err)
 	}
@@ -361,7 +361,7 @@ func run(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 
 // waitReady waits until ns accepts connections. If hasStore is set, it also checks that JetStream
 // is enabled and syncs every write.
-func ready(ns *server.Server, log *logger, stores bool) error {
+func waitReady(ns *server.Server, log *logger, hasStore bool) error {
 	for deadline := time.Now().Add(startTimeout); !ns.ReadyForConnections(startPoll); {
 		if err := log.fatal(); err != nil {
 			return err
@@ -370,7 +370,7 @@ func ready(ns *server.Server, log *logger, stores bool) error {
 			return fmt.Errorf("not ready after %v", startTimeout)
 		}
 	}
-	if err := log.fatal(); err != nil || !stores {
+	if err := log.fatal(); err != nil || !hasStore {
 		return err
 	}
 	if !ns.JetStreamEnabled() {

@@ -188,7 +188,7 @@ func TestTheSameTroubleIsLoggedAFewTimes(t *testing.T) {
 			log.Errorf("10.0.0.2:%d - rid:%d - bad certificate", 40000+i, i)
 			log.Errorf("10.0.0.3:%d - rid:%d - bad certificate", 40000+i, i)
 		}
-		if n := strings.Count(out.String(), "10.0.0.2:"); n != sameLines || strings.Count(out.String(), "10.0.0.3:") != n {
+		if n := strings.Count(out.String(), "10.0.0.2:"); n != maxRepeats || strings.Count(out.String(), "10.0.0.3:") != n {
 			t.Errorf("logged:\n%s", &out)
 		}
 		time.Sleep(time.Minute)

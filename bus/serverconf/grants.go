@@ -72,8 +72,8 @@ func getSent(u User) string { return get + parts + "*." + u.Name + ".*" }
 // a list of recipients would miss former members. To avoid duplicate replies, a subject mapping in
 // the account swaps the stream ($1) and recipient ($6) tokens of these requests so that they match
 // no other import, and this import swaps them back. The swapped subject needs no extra permission.
-func imported(u User, service string) string {
-	subject := numbered(local(service))
+func importSubject(u User, service string) string {
+	subject := numberWildcards(localSubject(service))
 	if service == getSent(u) {
 		return strings.NewReplacer("$1", "$6", "$6", "$1").Replace(subject)
 	}
@@ -81,7 +81,7 @@ func imported(u User, service string) string {
 }
 
 // localSubject returns the subject that a party uses for service within its own account.
-func local(service string) string {
+func localSubject(service string) string {
 	if call, ok := strings.CutPrefix(service, jet.DefaultAPIPrefix); ok {
 		return jet.MemberAPIPrefix + call
 	}
@@ -92,7 +92,7 @@ func local(service string) string {
 func (g Grants) publish() []string {
 	var subjects []string
 	for _, s := range g.Services {
-		subjects = append(subjects, local(s))
+		subjects = append(subjects, localSubject(s))
 	}
 	return append(subjects, jet.AskServer)
 }
@@ -104,7 +104,7 @@ func (g Grants) subscribe(u User) []string {
 
 // operatorSubjects returns the subjects to which the operator may publish. They allow managing
 // streams and consumers, but not purging streams or deleting individual messages.
-func operatorMay() []string {
+func operatorSubjects() []string {
 	subjects := []string{jet.DefaultAPIPrefix + ".INFO"}
 	for _, call := range []string{
 		"STREAM.CREATE.*", "STREAM.UPDATE.*", "STREAM.INFO.*", "STREAM.DELETE.*", "STREAM.NAMES", "STREAM.LIST",

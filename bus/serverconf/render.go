@@ -141,7 +141,7 @@ func (c Config) cluster(w *writer, server int) {
 // owner writes the account that owns the streams.
 func (c Config) owner(w *writer) {
 	w.line("jetstream: enabled")
-	w.user(c.Operator, operatorMay(), []string{jet.InboxPrefix(c.Operator.Name) + ".>"})
+	w.user(c.Operator, operatorSubjects(), []string{jet.InboxPrefix(c.Operator.Name) + ".>"})
 	w.list("exports", func() {
 		for _, u := range c.readers() {
 			g := c.grants(u)
@@ -162,12 +162,12 @@ func (c Config) account(w *writer, u User) {
 	w.line("limits: {max_connections: %d, max_subscriptions: %d, max_payload: %d}",
 		accountConnections, accountSubscriptions, jet.MaxPartMessage)
 	if sent := getSent(u); slices.Contains(g.Services, sent) {
-		w.line("mappings: {%s: %s}", quote(local(sent)), quote(imported(u, sent)))
+		w.line("mappings: {%s: %s}", quote(localSubject(sent)), quote(importSubject(u, sent)))
 	}
 	w.list("imports", func() {
 		for _, subject := range g.Services {
 			w.line("{service: {account: %s, subject: %s}, to: %s}",
-				quote(Owner), quote(subject), quote(imported(u, subject)))
+				quote(Owner), quote(subject), quote(importSubject(u, subject)))
 		}
 		for _, subject := range g.Streams {
 			w.line("{stream: {account: %s, subject: %s}}", quote(Owner), quote(subject))
@@ -177,7 +177,7 @@ func (c Config) account(w *writer, u User) {
 
 // numberWildcards replaces the * wildcards in subject with $1, $2 and so on. In an import, these
 // placeholders pass the matched tokens unchanged between the two accounts.
-func numbered(subject string) string {
+func numberWildcards(subject string) string {
 	tokens := strings.Split(subject, ".")
 	n := 0
 	for i := range tokens {
@@ -228,7 +228,7 @@ func (w *writer) user(u User, publish, subscribe []string) {
 	w.list("users", func() {
 		w.line("{nkey: %s, permissions: {publish: [%s], subscribe: [%s]}, allowed_connection_types: "+
 			"[STANDARD, WEBSOCKET]}",
-			quote(u.NKey), quotes(publish), quotes(subscribe))
+			quote(u.NKey), quoteList(publish), quoteList(subscribe))
 	})
 }
 
@@ -242,7 +242,7 @@ func quote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"`
 }
 
-func quotes(list []string) string {
+func quoteList(list []string) string {
 	out := make([]string, len(list))
 	for i, s := range list {
 		out[i] = quote(s)

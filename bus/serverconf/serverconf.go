@@ -156,7 +156,7 @@ func (c Config) checkUsers() (wrong problems) {
 	names, keys := map[string]bool{}, map[string]bool{}
 	for _, m := range append(c.readers(), c.Operator) {
 		switch {
-		case !token(m.Name) || m.Name == "all":
+		case !isToken(m.Name) || m.Name == "all":
 			wrong.add("user name %q, want letters, digits, _ and - only, and not \"all\"", m.Name)
 		case !regexp.MustCompile(`^U[A-Z2-7]{55}$`).MatchString(m.NKey):
 			wrong.add("nkey %q of %s, want a user's public key: U and 55 more letters and digits", m.NKey, m.Name)
@@ -189,7 +189,7 @@ func (c Config) checkServers() (wrong problems) {
 			wrong.add("server %d: either all servers or none must have a certificate", i+1)
 		}
 	}
-	if !plain(c.CA) {
+	if !isQuotable(c.CA) {
 		wrong.add("CA file %q, want a path without control characters", c.CA)
 	}
 	if len(c.Servers) > 1 {
@@ -202,13 +202,13 @@ func (c Config) checkServers() (wrong problems) {
 
 // check returns an error if a field of s is invalid. clustered indicates that s is one of several
 // servers.
-func (s Server) check(routes bool) error {
-	_, noAddress := netip.ParseAddr(s.Host)
+func (s Server) check(clustered bool) error {
+	_, hostErr := netip.ParseAddr(s.Host)
 	_, err := netip.ParseAddr(s.Listen)
 	switch {
-	case s.Host == "" || !plain(s.Host) || strings.ContainsAny(s.Host, " /@[]"):
+	case s.Host == "" || !isQuotable(s.Host) || strings.ContainsAny(s.Host, " /@[]"):
 		return fmt.Errorf("host %q, want a name or an address", s.Host)
-	case noAddress != nil && strings.Contains(s.Host, ":"):
+	case hostErr != nil && strings.Contains(s.Host, ":"):
 		return fmt.Errorf("host %q, want a name or an address without a port", s.Host)
 	case s.Listen != "" && err != nil:
 		return fmt.Errorf("listen address %q is not an IP address", s.Listen)
@@ -220,15 +220,15 @@ func (s Server) check(routes bool) error {
 		return errors.New("no certificate for the websocket port")
 	case s.MaxStore < 0:
 		return fmt.Errorf("storage limit of %d bytes, want 0 or more", s.MaxStore)
-	case routes && s.RoutePort == 0:
+	case clustered && s.RoutePort == 0:
 		return errors.New("no port for routes")
-	case s.StoreDir == "" || !plain(s.StoreDir):
+	case s.StoreDir == "" || !isQuotable(s.StoreDir):
 		return fmt.Errorf("store folder %q, want a path", s.StoreDir)
-	case (s.Cert == "") != (s.Key == "") || !plain(s.Cert) || !plain(s.Key):
+	case (s.Cert == "") != (s.Key == "") || !isQuotable(s.Cert) || !isQuotable(s.Key):
 		return fmt.Errorf("certificate %q and key %q, want two files or none", s.Cert, s.Key)
-	case (routes && (s.Cert == "") != (s.RouteCert == "")) || !plain(s.RouteCert):
+	case (clustered && (s.Cert == "") != (s.RouteCert == "")) || !isQuotable(s.RouteCert):
 		return fmt.Errorf("certificate %q for clients and %q for routes, want both or none", s.Cert, s.RouteCert)
-	case s.Cert == "" && !loopback(s.listen()):
+	case s.Cert == "" && !isLoopback(s.listen()):
 		return fmt.Errorf("no certificate: without TLS a server may listen on the loopback interface only, not on %s",
 			s.listen())
 	}
@@ -262,13 +262,13 @@ func (c Config) readers() []User {
 }
 
 // isToken reports whether s is a valid single token of a NATS subject.
-func token(s string) bool { return bus.CheckSubject(s) == nil && bus.Match("*", s) }
+func isToken(s string) bool { return bus.CheckSubject(s) == nil && bus.Match("*", s) }
 
 // isQuotable reports whether s is free of control characters, as quote requires.
-func plain(s string) bool { return !strings.ContainsFunc(s, unicode.IsControl) }
+func isQuotable(s string) bool { return !strings.ContainsFunc(s, unicode.IsControl) }
 
 // isLoopback reports whether address is a loopback IP address.
-func loopback(address string) bool {
+func isLoopback(address string) bool {
 	a, err := netip.ParseAddr(address)
 	return err == nil && a.IsLoopback()
 }

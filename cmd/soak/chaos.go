@@ -20,16 +20,16 @@ type chaos struct {
 	soak   *soak
 	random *rand.Rand // used by disturb only
 
-	mu    sync.Mutex
-	kills map[kill]int // number of faults of each kind so far
+	mu     sync.Mutex
+	faults map[faultKind]int // number of faults of each kind so far
 }
 
 // faultKind classifies a fault by its target and the session phase in which it occurred.
-type kill struct{ target, phase string }
+type faultKind struct{ target, phase string }
 
 // maxCooldown bounds the random delay before servers may be disturbed again. They need about ten
 // seconds to recover from a failure, so some faults hit during recovery.
-const recovery = 20 * time.Second
+const maxCooldown = 20 * time.Second
 
 // disturb kills and restarts parties and servers until ctx is done. It also injects link faults, if
 // enabled.
@@ -47,7 +47,7 @@ func (c *chaos) disturb(ctx context.Context) {
 			continue
 		}
 		c.disturbServers(ctx)
-		next = time.Now().Add(c.upTo(recovery))
+		next = time.Now().Add(c.upTo(maxCooldown))
 	}
 }
 
@@ -70,13 +70,13 @@ func (c *chaos) disturbServers(ctx context.Context) {
 // freeze stops a server for up to ten seconds, without killing it.
 func (c *chaos) freeze(ctx context.Context, server *cluster.Process) {
 	if server.Freeze(func() { pause(ctx, c.upTo(10*time.Second)) }) {
-		c.count(kill{"a server frozen", c.soak.phase("")})
+		c.count(faultKind{"a server frozen", c.soak.phase("")})
 	}
 }
 
 // restart kills servers and starts them again after a pause.
 func (c *chaos) restart(ctx context.Context, target string, servers []*cluster.Process) {
-	c.kill(kill{target, c.soak.phase("")}, servers...)
+	c.kill(faultKind{target, c.soak.phase("")}, servers...)
 	pause(ctx, c.upTo(2*time.Second))
 	for _, server := range servers {
 		server.Start()
@@ -91,12 +91,12 @@ func (c *chaos) disturbParty(ctx context.Context, bank string) {
 		away += 3 * c.soak.options.Grace
 	}
 	away = c.upTo(away)
-	party := c.soak.now.Parties[bank]
-	if !c.kill(kill{"party", c.soak.phase(bank)}, party) {
+	party := c.soak.current.Parties[bank]
+	if !c.kill(faultKind{"party", c.soak.phase(bank)}, party) {
 		return // the party has already exited
 	}
 	if forget {
-		_ = os.RemoveAll(c.soak.Path(c.soak.now.ID, "scores", bank)) // files that remain are overwritten
+		_ = os.RemoveAll(c.soak.Path(c.soak.current.ID, "scores", bank)) // files that remain are overwritten
 	}
 	pause(ctx, away)
 	party.Start()
@@ -104,7 +104,7 @@ func (c *chaos) disturbParty(ctx context.Context, bank string) {
 
 // kill kills processes and reports whether any of them was running. If so, it records a single
 // fault.
-func (c *chaos) kill(kind kill, processes ...*cluster.Process) bool {
+func (c *chaos) kill(kind faultKind, processes ...*cluster.Process) bool {
 	var wait sync.WaitGroup
 	running := make([]bool, len(processes))
 	for i, p := range processes {
@@ -118,10 +118,10 @@ func (c *chaos) kill(kind kill, processes ...*cluster.Process) bool {
 	return true
 }
 
-func (c *chaos) count(kind kill) {
+func (c *chaos) count(kind faultKind) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.kills[kind]++
+	c.faults[kind]++
 }
 
 // upTo returns a random duration in [0, limit).
@@ -144,7 +144,7 @@ func (c *chaos) total() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := 0
-	for _, count := range c.kills {
+	for _, count := range c.faults {
 		n += count
 	}
 	return n
@@ -155,7 +155,7 @@ func (c *chaos) summary() string {
 	text, target := fmt.Sprintf("%d faults", c.total()), ""
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	order := slices.SortedFunc(maps.Keys(c.kills), func(a, b kill) int {
+	order := slices.SortedFunc(maps.Keys(c.faults), func(a, b faultKind) int {
 		return cmp.Or(strings.Compare(a.target, b.target), strings.Compare(a.phase, b.phase))
 	})
 	for _, kind := range order {
@@ -163,7 +163,7 @@ func (c *chaos) summary() string {
 			target = kind.target
 			text += "\n  " + target + ":"
 		}
-		text += fmt.Sprintf(" %d %s;", c.kills[kind], kind.phase)
+		text += fmt.Sprintf(" %d %s;", c.faults[kind], kind.phase)
 	}
 	return text + "\n"
 }

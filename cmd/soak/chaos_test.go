@@ -29,8 +29,8 @@ func TestDisturb(t *testing.T) {
 		up = append(up, parties[bank])
 	}
 	now := newSession(&cluster.Session{Parties: parties}, func() {})
-	s := &soak{Cluster: inner, options: options{Grace: time.Millisecond, Pace: time.Second}, now: now}
-	c := &chaos{soak: s, random: rand.New(rand.NewPCG(1, 0)), kills: make(map[kill]int)}
+	s := &soak{Cluster: inner, options: options{Grace: time.Millisecond, Pace: time.Second}, current: now}
+	c := &chaos{soak: s, random: rand.New(rand.NewPCG(1, 0)), faults: make(map[faultKind]int)}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	over := make(chan struct{})
 	go func() {
@@ -50,8 +50,8 @@ func TestDisturb(t *testing.T) {
 		}
 		p.Start()
 	}
-	end := kill{"everything", "in the end"}
-	if !c.kill(end, up...) || c.kills[end] != 1 {
+	end := faultKind{"everything", "in the end"}
+	if !c.kill(end, up...) || c.faults[end] != 1 {
 		t.Error("not counted once")
 	}
 	if left, err := filepath.Glob(filepath.Join(dir, "work", "*")); err != nil || len(left) != 0 {
@@ -71,7 +71,7 @@ func TestPhaseAfter(t *testing.T) {
 }
 
 func TestSummary(t *testing.T) {
-	c := &chaos{kills: map[kill]int{
+	c := &chaos{faults: map[faultKind]int{
 		{"server", "after final"}: 1, {"party", "after share"}: 20, {"party", "after agree"}: 300,
 	}}
 	const want = "321 faults\n  party: 300 after agree; 20 after share;\n  server: 1 after final;\n"

@@ -33,7 +33,7 @@ func (s *soak) check(done *session) error {
 		if err != nil {
 			return err
 		}
-		if err := same(got, want, limit); err != nil {
+		if err := compareScores(got, want, limit); err != nil {
 			return fmt.Errorf("%s: %w", bank, err)
 		}
 	}
@@ -42,7 +42,7 @@ func (s *soak) check(done *session) error {
 
 // compareScores checks that got and want list the same accounts, with scores that differ by at most
 // limit. Empty lists are an error.
-func same(got, want []ledger.Score, limit float64) error {
+func compareScores(got, want []ledger.Score, limit float64) error {
 	if len(got) != len(want) || len(want) == 0 {
 		return fmt.Errorf("got %d scores, expected %d", len(got), len(want))
 	}
@@ -70,7 +70,7 @@ func (s *soak) checkLog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return allVerified([]byte(text), s.finished)
+	return checkAudit([]byte(text), s.finished)
 }
 
 // lastRound matches the rounds in which a party gets its result.
@@ -79,7 +79,7 @@ var lastRound = regexp.MustCompile(`^(open|release)`)
 // checkAudit checks that audit, the JSON output of "audit sessions", verifies every session in
 // want. An unfinished session is accepted if it reached decryption, because parties exit once they
 // have their result.
-func allVerified(audit []byte, want []string) error {
+func checkAudit(audit []byte, want []string) error {
 	var sessions []struct {
 		Session           string
 		Holds, Unfinished bool

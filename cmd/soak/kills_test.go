@@ -136,7 +136,7 @@ func (p *plan) carryOut(ctx context.Context) {
 // strike kills the processes of a phase and starts them again.
 func (s *soak) strike(ctx context.Context, now phase) error {
 	var err error
-	party := s.now.Parties[now.bank]
+	party := s.current.Parties[now.bank]
 	if !party.Kill() {
 		err = fmt.Errorf("after %s: %s was not running", now.after, now.bank)
 	}

@@ -86,7 +86,7 @@ func (o options) run(ctx context.Context) error {
 		return err
 	}
 	defer s.Stop()
-	chaos := &chaos{soak: s, random: rand.New(rand.NewPCG(o.Seed, 0)), kills: make(map[kill]int)}
+	chaos := &chaos{soak: s, random: rand.New(rand.NewPCG(o.Seed, 0)), faults: make(map[faultKind]int)}
 	end := time.Now().Add(time.Duration(o.Minutes) * time.Minute)
 	sessions := 0
 	for keys := 0; err == nil && time.Now().Before(end); keys++ {

@@ -94,7 +94,7 @@ func (c *chaos) disturbLinks(ctx context.Context, random *rand.Rand) {
 		if fault.server {
 			name = cluster.ServerName(random.IntN(len(c.soak.Servers)))
 		}
-		c.count(kill{fault.name, c.soak.phase("")})
+		c.count(faultKind{fault.name, c.soak.phase("")})
 		c.soak.network.set(name, fault.shape, fault.reset)
 		pause(ctx, upTo(longestFault))
 		c.soak.network.set(name, linktest.Shape{}, false)

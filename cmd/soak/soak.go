@@ -24,8 +24,8 @@ const (
 )
 
 const (
-	stillLimit = 3 * time.Minute // longest time allowed without a completed round
-	maxRetries = 100             // number of times that parties may fail in one session
+	stallTimeout = 3 * time.Minute // longest time allowed without a completed round
+	maxRetries   = 100             // number of times that parties may fail in one session
 )
 
 // soak runs sessions under fault injection and checks their results.
@@ -37,7 +37,7 @@ type soak struct {
 	finished  []string        // the sessions that all parties have finished
 
 	mu       sync.Mutex
-	now      *session
+	current  *session
 	retries  int // number of times that a party failed and was started again
 	excluded int // number of results decrypted with some members absent
 }
@@ -101,7 +101,7 @@ func newSoak(ctx context.Context, o options) (*soak, error) {
 // concurrently; disturb must return promptly once its context is done, leaving all servers running.
 func (s *soak) runSession(ctx context.Context, id, key string, disturb func(context.Context)) error {
 	config := cluster.SessionConfig{ID: id, KeyBits: s.options.KeyBits, Data: "../data", Grace: s.options.Grace,
-		AlertShare: s.options.AlertShare, Line: s.read, Retry: s.retry}
+		AlertShare: s.options.AlertShare, Line: s.handleLine, Retry: s.retry}
 	if id != key {
 		config.KeySession = key
 		config.Periods = periods
@@ -114,18 +114,18 @@ func (s *soak) runSession(ctx context.Context, id, key string, disturb func(cont
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	still := time.AfterFunc(stillLimit, func() { cancel(fmt.Errorf("no round was completed for %v", stillLimit)) })
-	defer still.Stop()
-	now := newSession(c, func() { still.Reset(stillLimit) })
+	watchdog := time.AfterFunc(stallTimeout, func() { cancel(fmt.Errorf("no round was completed for %v", stallTimeout)) })
+	defer watchdog.Stop()
+	now := newSession(c, func() { watchdog.Reset(stallTimeout) })
 	s.mu.Lock()
-	s.now = now
+	s.current = now
 	s.mu.Unlock()
 
-	disturbed, calm := context.WithCancel(ctx)
+	disturbed, stopFaults := context.WithCancel(ctx)
 	var disturbance sync.WaitGroup
 	disturbance.Go(func() { disturb(disturbed) })
 	err = now.Run(ctx)
-	calm()
+	stopFaults()
 	disturbance.Wait()
 	if err != nil {
 		return fmt.Errorf("%w; the last completed rounds were %v", err, now.rounds)
@@ -135,11 +135,11 @@ func (s *soak) runSession(ctx context.Context, id, key string, disturb func(cont
 }
 
 // handleLine records any completed round or result in a line of output from bank's party.
-func (s *soak) read(bank, line string) {
+func (s *soak) handleLine(bank, line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if round, ok := cluster.ParseRound([]byte(line)); ok && round.Session == s.now.ID {
-		s.now.complete(bank, round)
+	if round, ok := cluster.ParseRound([]byte(line)); ok && round.Session == s.current.ID {
+		s.current.complete(bank, round)
 		select {
 		case s.completed <- completion{round.Session, bank, round.Name}:
 		default:
@@ -152,7 +152,7 @@ func (s *soak) read(bank, line string) {
 	if json.Unmarshal([]byte(line), &outcome) != nil || outcome.Key == "" {
 		return // not a result line
 	}
-	s.now.keys[bank] = outcome.Key
+	s.current.keys[bank] = outcome.Key
 	if len(outcome.Excluded) > 0 {
 		s.excluded++
 	}
@@ -172,7 +172,7 @@ func (n *session) complete(bank string, round cluster.Round) {
 func (s *soak) phase(bank string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return phaseAfter(s.now.rounds[bank])
+	return phaseAfter(s.current.rounds[bank])
 }
 
 // retry reports whether to restart a party that failed with err. Exit status 1 means that it can
@@ -181,10 +181,10 @@ func (s *soak) retry(_ string, err error) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	exit, ok := errors.AsType[*exec.ExitError](err)
-	if !ok || exit.ExitCode() != 1 || s.now.retries == maxRetries {
+	if !ok || exit.ExitCode() != 1 || s.current.retries == maxRetries {
 		return false
 	}
-	s.now.retries++
+	s.current.retries++
 	s.retries++
 	return true
 }

@@ -27,11 +27,11 @@ func TestSameScores(t *testing.T) {
 		"other id": {[]ledger.Score{{ID: "a", Final: 0.25}, {ID: "c", Final: 1}}, false},
 		"none":     {[]ledger.Score{{ID: "a", Final: math.NaN()}, {ID: "b", Final: 1}}, false},
 	} {
-		if err := same(c.got, want, 1e-9); (err == nil) != c.ok {
+		if err := compareScores(c.got, want, 1e-9); (err == nil) != c.ok {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if same(nil, nil, 1e-9) == nil {
+	if compareScores(nil, nil, 1e-9) == nil {
 		t.Error("no scores pass for the right ones")
 	}
 }
@@ -49,7 +49,7 @@ func TestNoTime(t *testing.T) {
 func TestRead(t *testing.T) {
 	progress := 0
 	run := &cluster.Session{SessionConfig: cluster.SessionConfig{ID: "run"}}
-	s := &soak{now: newSession(run, func() { progress++ }), completed: make(chan completion, 1)}
+	s := &soak{current: newSession(run, func() { progress++ }), completed: make(chan completion, 1)}
 	for _, line := range []string{
 		`alice takes part in propagate run with bob, charlie.`,
 		`{"level":"info","session":"key","round":9,"name":"prove","message":"round complete"}`,
@@ -57,9 +57,9 @@ func TestRead(t *testing.T) {
 		`{"level":"info","session":"run","round":2,"name":"scores.0.1","message":"waiting"}`,
 		`{"party":"alice","session":"run","key":"77","excluded":["bob"]}`,
 	} {
-		s.read("alice", line)
+		s.handleLine("alice", line)
 	}
-	s.read("bob", `{"session":"run","round":0,"name":"agree","message":"round complete"}`)
+	s.handleLine("bob", `{"session":"run","round":0,"name":"agree","message":"round complete"}`)
 	if got := s.phase("alice") + ", " + s.phase("bob") + ", " + s.phase("charlie") + ", " + s.phase(""); got !=
 		"after scores, after agree, at the start, after scores" {
 		t.Error(got)
@@ -67,14 +67,14 @@ func TestRead(t *testing.T) {
 	if got := <-s.completed; got != (completion{"run", "alice", "scores.0.0"}) {
 		t.Error(got)
 	}
-	if s.now.keys["alice"] != "77" || s.excluded != 1 || s.now.furthest != 1 || progress != 1 {
-		t.Errorf("%+v, %d excluded, progress %d times", s.now, s.excluded, progress)
+	if s.current.keys["alice"] != "77" || s.excluded != 1 || s.current.furthest != 1 || progress != 1 {
+		t.Errorf("%+v, %d excluded, progress %d times", s.current, s.excluded, progress)
 	}
 }
 
 // TestRetry: a party is started again after status 1 alone, and not without end.
 func TestRetry(t *testing.T) {
-	s := &soak{now: newSession(new(cluster.Session), nil)}
+	s := &soak{current: newSession(new(cluster.Session), nil)}
 	status1, status3 := exec.Command("sh", "-c", "exit 1").Run(), exec.Command("sh", "-c", "exit 3").Run()
 	if s.retry("bob", status3) || s.retry("bob", errors.New("no such file")) {
 		t.Error("started again after another end")
@@ -94,7 +94,7 @@ func TestAllVerified(t *testing.T) {
 		{"session":"opened","unfinished":true,"rounds":[{"name":"final"},{"name":"open"}]},
 		{"session":"truncated","unfinished":true,"rounds":[{"name":"agree"}]}]`
 	for id, ok := range map[string]bool{"ended": true, "opened": true, "refuted": false, "truncated": false, "lost": false} {
-		if err := allVerified([]byte(audit), []string{"ended", id}); (err == nil) != ok {
+		if err := checkAudit([]byte(audit), []string{"ended", id}); (err == nil) != ok {
 			t.Errorf("%s: %v", id, err)
 		}
 	}

@@ -39,28 +39,28 @@ func ScreenBase() *big.Int { return big.NewInt(4) }
 // Bases panics unless all ns are odd and above 3 and index is not negative.
 func Bases(seed []byte, ns []*big.Int, index int) []*big.Int {
 	streams := make([]io.Reader, len(ns))
-	open := make([]int, len(ns))
+	pending := make([]int, len(ns))
 	for k, n := range ns {
 		if n.Cmp(big.NewInt(3)) <= 0 || n.Bit(0) == 0 {
 			panic(fmt.Sprintf("biprime: the modulus %v is not odd and above 3", n))
 		}
 		streams[k] = baseStream(seed, n, index)
-		open[k] = k
+		pending[k] = k
 	}
 	bases := make([]*big.Int, len(ns))
-	for len(open) > 0 {
-		drawn, mods := make([]*big.Int, len(open)), make([]*big.Int, len(open))
-		for i, k := range open {
+	for len(pending) > 0 {
+		drawn, mods := make([]*big.Int, len(pending)), make([]*big.Int, len(pending))
+		for i, k := range pending {
 			bases[k] = drawBase(streams[k], ns[k])
 			drawn[i], mods[i] = bases[k], ns[k]
 		}
-		var still []int
+		var retry []int
 		for i, symbol := range modular.JacobiBatch(drawn, mods) {
 			if symbol != 1 {
-				still = append(still, open[i])
+				retry = append(retry, pending[i])
 			}
 		}
-		open = still
+		pending = retry
 	}
 	return bases
 }

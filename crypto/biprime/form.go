@@ -47,7 +47,7 @@ const (
 	testMargin   = 96
 
 	// maxFixedPrime is the largest prime factor of M0 for keys of at least secureBits bits.
-	lastFixed = 31
+	maxFixedPrime = 31
 )
 
 // ErrForm is returned for a modulus that cannot be the product of two factors of the required
@@ -118,7 +118,7 @@ func NewForm(bits, n int) (*Form, error) {
 
 // choosePrimes sets M0, M and B1. It reports whether at least one prime fits into M.
 func (f *Form) choosePrimes() bool {
-	fixed, length := lastFixed, f.Bits/4-secureMargin
+	fixed, length := maxFixedPrime, f.Bits/4-secureMargin
 	if f.Bits < secureBits {
 		fixed, length = f.Parties, f.Bits/2-testMargin
 	}
@@ -163,7 +163,7 @@ func (f *Form) setExpected(excluded []int) {
 // W, so their sum lies in (lo, 2^(Bits/2)).
 func (f *Form) chooseRanges() {
 	one := big.NewInt(1)
-	lo := f.smallest()
+	lo := f.minFactor()
 	width := new(big.Int).Lsh(one, uint(f.Bits/2))
 	width.Sub(width, lo)
 	width.Quo(width, big.NewInt(int64(f.Parties)))
@@ -181,7 +181,7 @@ func (f *Form) chooseRanges() {
 
 // minFactor returns the smallest allowed factor, isqrt(2^(Bits-1))+1, whose square exceeds
 // 2^(Bits-1).
-func (f *Form) smallest() *big.Int {
+func (f *Form) minFactor() *big.Int {
 	lo := new(big.Int).Lsh(big.NewInt(1), uint(f.Bits-1))
 	lo.Sqrt(lo)
 	return lo.Add(lo, big.NewInt(1))

@@ -24,7 +24,7 @@ type Amount struct{ hi, lo uint64 }
 // four more digits. The number can be at most 2^63, and the text can have at most 40 characters.
 // Signs, exponents and spaces are not allowed. Errors say what is wrong without repeating the text.
 func ParseAmount(s string) (Amount, error) {
-	if units := shortUnits(s); units > 0 {
+	if units := parseShort(s); units > 0 {
 		return Units(units), nil
 	}
 	return parseAmount(s)
@@ -32,7 +32,7 @@ func ParseAmount(s string) (Amount, error) {
 
 // parseShort is the fast path of ParseAmount. It returns s in ten-thousandths, or 0 if s is invalid
 // or long enough to risk overflowing a uint64.
-func shortUnits(s string) (units uint64) {
+func parseShort(s string) (units uint64) {
 	if len(s) > 15 {
 		return 0
 	}
@@ -77,12 +77,12 @@ func parseAmount(s string) (Amount, error) {
 	case len(fraction) > fractionDigits:
 		return Amount{}, errors.New("amount must have at most 4 decimal places")
 	}
-	return unitsOf(whole + fraction + "0000"[len(fraction):])
+	return parseUnits(whole + fraction + "0000"[len(fraction):])
 }
 
 // parseUnits parses digits as a decimal number of ten-thousandths. It returns an error unless 0 <
 // amount <= 2^63.
-func unitsOf(digits string) (Amount, error) {
+func parseUnits(digits string) (Amount, error) {
 	units, ok := new(big.Int).SetString(digits, 10)
 	if !ok {
 		panic("fixed: not a string of digits")

@@ -148,7 +148,7 @@ func TestImpossibleArgumentsPanic(t *testing.T) {
 		"weights of delta 1":       func() { Weights(1<<40, one, 40) },
 		"income of no money":       func() { Weights(1, []Amount{{}, {}}, 40) },
 		"overflow of a sum":        func() { Amount{math.MaxUint64, math.MaxUint64}.Add(one[0]) },
-		"no digits":                func() { unitsOf("x") },
+		"no digits":                func() { parseUnits("x") },
 		"negative plaintext":       func() { Packing{32, 40, 3}.Unpack(big.NewInt(-1), 1) },
 		"negative count":           func() { Packing{32, 40, 3}.Unpack(big.NewInt(1), -1) },
 		"no iterations":            func() { Schedule{}.Resolve(0) },

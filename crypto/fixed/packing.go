@@ -53,8 +53,8 @@ func (l Packing) PerCiphertext(modulusBits int) (int, error) {
 	problem := fmt.Sprintf("a score of %d bits "+
 		"(%d score bits + %d weight bits · %d total iterations + %d guard bits) does not fit a %d-bit key",
 		l.SlotBits(), l.ScoreBits, l.WeightBits, l.Steps, guardBits, modulusBits)
-	room := modulusBits - 1 - guardBits - l.ScoreBits
-	switch weight, steps := room/l.Steps, room/l.WeightBits; {
+	availableBits := modulusBits - 1 - guardBits - l.ScoreBits
+	switch weight, steps := availableBits/l.Steps, availableBits/l.WeightBits; {
 	case weight > 0 && steps > 0:
 		return 0, fmt.Errorf("%s: lower weight bits to %d, or iterations times periods to %d, or use a longer key",
 			problem, weight, steps)

@@ -56,7 +56,7 @@ func Weights(delta uint64, amounts []Amount, bits int) []uint64 {
 		left -= w
 		remainders[j] = amountOf(remainder)
 	}
-	for _, j := range largest(remainders)[:left] {
+	for _, j := range descendingOrder(remainders)[:left] {
 		weights[1+j]++
 	}
 	return weights
@@ -64,7 +64,7 @@ func Weights(delta uint64, amounts []Amount, bits int) []uint64 {
 
 // descendingOrder returns the indices of values, sorted from largest value to smallest. Ties are
 // ordered by index.
-func largest(values []Amount) []int {
+func descendingOrder(values []Amount) []int {
 	order := make([]int, len(values))
 	for i := range order {
 		order[i] = i

@@ -23,11 +23,11 @@ func NewCircuit(terms [][]Vector) Circuit {
 
 // needsQuarters reports whether the round for bit also computes the flags for quarters 1 to 3. This
 // starts one bit below the lowest rungs, because they reuse a product from that round.
-func prepares(bit int) bool { return split(bit) || split(bit+1) }
+func needsQuarters(bit int) bool { return hasFourRungs(bit) || hasFourRungs(bit+1) }
 
 // Products returns the number of vector multiplications in the round for the given bit.
 func Products(terms, bit int) int {
-	if prepares(bit) {
+	if needsQuarters(bit) {
 		return terms + 2
 	}
 	return terms - 1
@@ -52,7 +52,7 @@ func (c Circuit) add() (mask, sum Vector, products []Vector) {
 // degree 2t, which the first 2t+1 parties reshare to reduce the degree.
 func (c Circuit) Multiply() Vector {
 	_, sum, products := c.add()
-	if bit := len(c.rungs); prepares(bit) {
+	if bit := len(c.rungs); needsQuarters(bit) {
 		first, second := c.rungs[bit-1], c.rungs[bit-2]
 		products = append(products, sum.times(second[0]), sum.times(first[0]), sum.times(first[2]))
 	}
@@ -69,7 +69,7 @@ func (c Circuit) Next(products Vector) Circuit {
 		next.carries = append(next.carries, carry.plus(product(i)))
 	}
 	quarters := [4]Vector{sum, sum, sum, sum} // bits with a single rung use only quarter 0
-	for quarter := 1; quarter < 4 && prepares(len(c.rungs)); quarter++ {
+	for quarter := 1; quarter < 4 && needsQuarters(len(c.rungs)); quarter++ {
 		quarters[quarter] = product(len(c.carries) + quarter - 1)
 	}
 	next.rungs = append(slices.Clip(c.rungs), quarters)

@@ -14,7 +14,7 @@ const (
 	lowestBit = 6
 	// tieBreakBits is how far below a rung's leading bit numbers are compared when more candidates
 	// reach the rung than the budget allows.
-	depth = 12
+	tieBreakBits = 12
 )
 
 // Rung is the threshold 2^Bit·(1 + Quarter/4). The ladder has four rungs per power of two below
@@ -25,14 +25,14 @@ type Rung struct{ Bit, Quarter int }
 func (r Rung) value() uint64 { return uint64(4+r.Quarter) << (r.Bit - 2) }
 
 // hasFourRungs reports whether the ladder has four rungs with the given leading bit.
-func split(bit int) bool { return lowestBit <= bit && bit < Fraction }
+func hasFourRungs(bit int) bool { return lowestBit <= bit && bit < Fraction }
 
 // below returns the next lower rung.
 func (r Rung) below() Rung {
 	switch {
 	case r.Quarter > 0:
 		return Rung{r.Bit, r.Quarter - 1}
-	case split(r.Bit - 1):
+	case hasFourRungs(r.Bit - 1):
 		return Rung{r.Bit - 1, 3}
 	}
 	return Rung{r.Bit - 1, 0}
@@ -105,22 +105,22 @@ func (d Descent) Next(flag func(i int) bool) Descent {
 		next.rung = d.rung.below()
 	case d.floor == 0: // first step to exceed the budget
 		next.Crowded = len(above)
-		next.last = max(lowestBit, d.rung.Bit-depth)
+		next.last = max(lowestBit, d.rung.Bit-tieBreakBits)
 		next.rung = Rung{Bit: d.rung.Bit - 1}
-		if split(d.rung.Bit) {
+		if hasFourRungs(d.rung.Bit) {
 			// The rung's Quarter has already determined the next two bits.
 			next.rung.Bit -= 2
 		}
 	default:
 		next.rung.Bit--
 	}
-	room := d.budget - len(next.Chosen)
-	if room > 0 && next.rung.Bit >= next.last {
+	remaining := d.budget - len(next.Chosen)
+	if remaining > 0 && next.rung.Bit >= next.last {
 		return next
 	}
-	if next.floor > 0 && room > 0 {
-		next = next.choose(next.Candidates[:room], next.floor)
-		next.Tied = len(next.Candidates) - room
+	if next.floor > 0 && remaining > 0 {
+		next = next.choose(next.Candidates[:remaining], next.floor)
+		next.Tied = len(next.Candidates) - remaining
 	}
 	next.Candidates = nil
 	return next

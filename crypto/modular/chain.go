@@ -26,7 +26,7 @@ type term struct {
 
 // halvingRatio is the minimum ratio between the two largest weights at which a chain halves the
 // larger one instead of subtracting the smaller.
-const halving = 3
+const halvingRatio = 3
 
 // start resets c to compute the product of v[index[i]]^weights[i] into out.
 func (c *chain) start(out []uint64, v *Vector, index []uint32, weights []uint64) {
@@ -38,7 +38,7 @@ func (c *chain) start(out []uint64, v *Vector, index []uint32, weights []uint64)
 		}
 	}
 	for i := len(c.heap)/2 - 1; i >= 0; i-- {
-		c.sink(i)
+		c.siftDown(i)
 	}
 	c.memory = slices.Grow(c.memory[:0], len(c.bases)*len(out))
 	c.out, c.empty = out, true
@@ -57,7 +57,7 @@ func (c *chain) next() (z, x, y []uint64) {
 		}
 		x = c.bases[first.base]
 		switch {
-		case first.weight/halving < second.weight:
+		case first.weight/halvingRatio < second.weight:
 			c.lower(first.weight - second.weight)
 			y = c.bases[second.base]
 			return c.replace(second.base), x, y
@@ -89,11 +89,11 @@ func (c *chain) lower(weight uint64) {
 		last := len(c.heap) - 1
 		c.heap[0], c.heap = c.heap[last], c.heap[:last]
 	}
-	c.sink(0)
+	c.siftDown(0)
 }
 
 // siftDown moves term i down until the heap order is restored.
-func (c *chain) sink(i int) {
+func (c *chain) siftDown(i int) {
 	h := c.heap
 	for child := 2*i + 1; child < len(h); i, child = child, 2*child+1 {
 		if child+1 < len(h) && h[child+1].weight > h[child].weight {
@@ -108,7 +108,7 @@ func (c *chain) sink(i int) {
 
 // runChains runs chains to completion, one per lane. Whenever a lane is idle it calls start to set
 // up another chain, until start returns false. It uses two packs of scratch memory.
-func (w *worker) follow(start func(c *chain) bool) {
+func (w *worker) runChains(start func(c *chain) bool) {
 	var chains [maxLanes]chain
 	var others [maxLanes][]uint64
 	xs, ys := w.take(1), w.take(1)

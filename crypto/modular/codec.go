@@ -22,7 +22,7 @@ type Codec struct {
 
 // numberBuffer holds one half of a pair in big-endian form, padded so that even the top digit can
 // be accessed as a 64-bit word. On every backend, a digit spans at most eight bytes.
-type room [MaxBits/16 + 128]byte
+type numberBuffer [MaxBits/16 + 128]byte
 
 // Radix returns the base-2 logarithm of the ring's native Montgomery radix, for which a [Codec]
 // needs no conversion. It depends on the backend. Radix panics unless the modulus is a square.
@@ -53,15 +53,15 @@ func (c *Codec) Width() int { return 2 * len(c.limit) }
 func (c *Codec) Append(dst []byte, v *Vector) []byte {
 	require(c.ring.same(v.ring), "encode a vector of another ring")
 	dst = slices.Grow(dst, v.n*c.Width())
-	room, bits := new(room), uint(c.ring.context.e.digitBits)
+	buf, bits := new(numberBuffer), uint(c.ring.context.e.digitBits)
 	for number := range slices.Chunk(v.scaled(c.out).words, c.ring.context.digits/2) {
 		var lower uint64
 		for d, digit := range number {
 			at := uint(d) * bits
-			binary.BigEndian.PutUint64(room[len(room)-8-int(at/8):], digit<<(at%8)|lower>>(bits-at%8))
+			binary.BigEndian.PutUint64(buf[len(buf)-8-int(at/8):], digit<<(at%8)|lower>>(bits-at%8))
 			lower = digit
 		}
-		dst = append(dst, room[len(room)-len(c.limit):]...)
+		dst = append(dst, buf[len(buf)-len(c.limit):]...)
 	}
 	return dst
 }
@@ -75,7 +75,7 @@ func (c *Codec) Decode(blob []byte) (*Vector, error) {
 		return nil, fmt.Errorf("modular: decode %d bytes with residues of %d: %w", len(blob), c.Width(), ErrLength)
 	}
 	v, context := c.ring.empty(len(blob)/c.Width()), c.ring.context
-	room := new(room)
+	buf := new(numberBuffer)
 	bits := uint(context.e.digitBits)
 	mask := context.mask()
 	size := context.digits / 2
@@ -84,10 +84,10 @@ func (c *Codec) Decode(blob []byte) (*Vector, error) {
 		if bytes.Compare(encoded, c.limit) >= 0 {
 			return nil, &ElementError{Index: i / 2, Err: ErrRange}
 		}
-		copy(room[len(room)-len(encoded):], encoded)
+		copy(buf[len(buf)-len(encoded):], encoded)
 		for d := range number {
 			at := uint(d) * bits
-			number[d] = binary.BigEndian.Uint64(room[len(room)-8-int(at/8):]) >> (at % 8) & mask
+			number[d] = binary.BigEndian.Uint64(buf[len(buf)-8-int(at/8):]) >> (at % 8) & mask
 		}
 	}
 	return v.scaled(c.in), nil

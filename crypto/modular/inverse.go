@@ -17,14 +17,14 @@ func (v *Vector) NonUnit() int {
 	if v.productIsUnit() {
 		return -1
 	}
-	first := v
+	span := v
 	index := 0
-	for first.n > 1 { // binary search: span starts at v[index] and contains the first non-unit
-		half := first.n / 2
-		if left := first.Slice(0, half); !left.productIsUnit() {
-			first = left
+	for span.n > 1 { // binary search: span starts at v[index] and contains the first non-unit
+		half := span.n / 2
+		if left := span.Slice(0, half); !left.productIsUnit() {
+			span = left
 		} else {
-			first, index = first.Slice(half, first.n), index+half
+			span, index = span.Slice(half, span.n), index+half
 		}
 	}
 	return index

@@ -55,7 +55,7 @@ func classify(e *engine, n int, exps, mods []*big.Int) []*class {
 	var classes []*class
 	for i := range n {
 		bitLen := pick(mods, i).BitLen()
-		e := e.suited(bitLen)
+		e := e.forBits(bitLen)
 		digits := e.digits(bitLen)
 		k := slices.IndexFunc(classes, func(c *class) bool { return c.e == e && c.digits == digits })
 		if k < 0 {

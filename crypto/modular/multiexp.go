@@ -79,7 +79,7 @@ func (v *Vector) MultiExp(s Sums) *Vector {
 	// The chunk iterator is unused, because each lane claims its next segment by calling start.
 	spread(len(segments), c.e.lanes, func(iter.Seq2[int, int]) {
 		w := c.worker(2)
-		w.follow(start)
+		w.runChains(start)
 		c.pool.Put(w)
 	})
 	if len(segments) == s.Rows() {

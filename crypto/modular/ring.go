@@ -28,9 +28,9 @@ func newRing(m *big.Int, e *engine) *Ring {
 	require(validModulus(m), "modulus must be odd, at least 3 and at most %d bits long", MaxBits)
 	root := rootOf(m)
 	if root == nil {
-		return ringOf(m, ringContext(e.suited(m.BitLen()), m, m.BitLen()))
+		return ringOf(m, ringContext(e.forBits(m.BitLen()), m, m.BitLen()))
 	}
-	e = e.suited(root.BitLen())
+	e = e.forBits(root.BitLen())
 	r := ringOf(m, pairContext(e, root))
 	r.root = ringOf(root, ringContext(e, root, root.BitLen()+spareBits))
 	return r

@@ -64,13 +64,13 @@ func (v *Vector) Append(dst []byte) []byte {
 
 // convert converts the residues out of Montgomery form, one pack at a time, and calls visit for
 // each index i with the result in lane l of z.
-func (v *Vector) convert(take func(w *worker, z []uint64, l, i int)) {
+func (v *Vector) convert(visit func(w *worker, z []uint64, l, i int)) {
 	v.ring.context.eachPack(v.n, cheapPacks, 1, func(w *worker, from, to int) {
 		z := w.take(1)
 		w.load(z, v.residues(from, to))
 		w.fromMontgomery(z)
 		for i := from; i < to; i++ {
-			take(w, z, i-from, i)
+			visit(w, z, i-from, i)
 		}
 	})
 }

@@ -33,12 +33,12 @@ func (k *Key) ShareBits() int { return k.shareBits }
 // PartialDecrypt panics if share has more than ShareBits bits, or if share is negative and a value
 // of v is not a unit.
 func (k *Key) PartialDecrypt(share *big.Int, v *modular.Vector) *modular.Vector {
-	return power(v, share, k.shareBits)
+	return secretPower(v, share, k.shareBits)
 }
 
 // secretPower returns v^share, treating |share| as secret. bits is a public bound on the bit length
 // of share.
-func power(v *modular.Vector, share *big.Int, bits int) *modular.Vector {
+func secretPower(v *modular.Vector, share *big.Int, bits int) *modular.Vector {
 	if share.BitLen() > bits {
 		panic(fmt.Sprintf("paillier: a key share of %d bits exceeds the bound of %d", share.BitLen(), bits))
 	}

@@ -153,7 +153,7 @@ func (d Derivation) Rescale(beta, theta *big.Int) *big.Int {
 // a polynomial P of degree t with P(0) = Δ^-1 mod N. Otherwise it returns ErrInconsistent.
 func (d Derivation) CheckRescaled(published []*big.Int) error {
 	theta, err := d.Theta(published)
-	if err != nil || theta.Cmp(d.unit()) != 0 {
+	if err != nil || theta.Cmp(d.deltaInverse()) != 0 {
 		return ErrInconsistent
 	}
 	return nil
@@ -173,7 +173,7 @@ func (d Derivation) CheckRescaled(published []*big.Int) error {
 // argument s is S_j. KeyShare panics if it is inconsistent with published.
 func (d Derivation) KeyShare(j int, s *big.Int, published []*big.Int) *big.Int {
 	d.checkParty(j, d.Parties)
-	u, rest := new(big.Int).QuoRem(new(big.Int).Sub(s, d.public(j, published)), d.N, new(big.Int))
+	u, rest := new(big.Int).QuoRem(new(big.Int).Sub(s, d.publicPolynomial(j, published)), d.N, new(big.Int))
 	if rest.Sign() != 0 {
 		panic("paillier: the published values are not those of this share")
 	}
@@ -184,14 +184,14 @@ func (d Derivation) KeyShare(j int, s *big.Int, published []*big.Int) *big.Int {
 // every share of the same sign; see Key.PartialDecrypt.
 func (d Derivation) VerificationKey(y, share *big.Int) *big.Int {
 	base := modular.NewRing(d.N).Vector([]*big.Int{y}).Exp(d.N)
-	return power(base, share, d.KeyShareBound().BitLen()).At(0)
+	return secretPower(base, share, d.KeyShareBound().BitLen()).At(0)
 }
 
 // publicPolynomial evaluates the polynomial P (see KeyShare) at j with Newton's interpolation
 // formula, P(x) = Σ b_k·binomial(x, k). Each b_k is the k-th forward difference of P(0), ..., P(t),
 // reduced to [0, N).
-func (d Derivation) public(j int, published []*big.Int) *big.Int {
-	row := append([]*big.Int{d.unit()}, published[:d.Threshold]...)
+func (d Derivation) publicPolynomial(j int, published []*big.Int) *big.Int {
+	row := append([]*big.Int{d.deltaInverse()}, published[:d.Threshold]...)
 	value := new(big.Int)
 	for k := range d.Threshold + 1 {
 		binomial := new(big.Int).Binomial(int64(j), int64(k))
@@ -207,7 +207,7 @@ func (d Derivation) public(j int, published []*big.Int) *big.Int {
 }
 
 // deltaInverse returns Δ^-1 mod N.
-func (d Derivation) unit() *big.Int {
+func (d Derivation) deltaInverse() *big.Int {
 	delta := d.sharing().Delta()
 	return delta.ModInverse(delta, d.N)
 }

@@ -137,7 +137,7 @@ func NewKey(p Params) (*Key, error) {
 		p.Verification[j] = new(big.Int).Set(v)
 	}
 	d := p.derivation()
-	correction := new(big.Int).Mul(d.sharing().Delta(), d.unit())
+	correction := new(big.Int).Mul(d.sharing().Delta(), d.deltaInverse())
 	k := &Key{
 		Params:     p,
 		ring:       modular.NewRing(new(big.Int).Mul(p.N, p.N)),
@@ -147,7 +147,7 @@ func NewKey(p Params) (*Key, error) {
 	}
 	k.randomizer = sync.OnceValue(func() *modular.FixedBase { return k.ring.FixedBase(k.HS, RandomizerBits(k.N)) })
 	k.base = k.residues.Vector([]*big.Int{k.Y}).Exp(k.N)
-	if !k.verificationFits() {
+	if !k.hasConsistentVerificationKeys() {
 		return nil, ErrVerification
 	}
 	return k, nil
@@ -214,30 +214,30 @@ func (k *Key) Check(v *modular.Vector) error {
 // CheckResidues is like Check but takes encoded residues or partial decryptions. It also checks
 // that they are less than N.
 func (k *Key) CheckResidues(data []byte) error {
-	before := 0
-	for piece := range k.pieces(data) {
-		v, err := k.residues.Decode(piece)
+	offset := 0
+	for chunk := range k.chunks(data) {
+		v, err := k.residues.Decode(chunk)
 		if err == nil {
 			err = k.Check(v)
 		}
 		if element := (*modular.ElementError)(nil); errors.As(err, &element) {
-			element.Index += before
+			element.Index += offset
 		}
 		if err != nil {
 			return err
 		}
-		before += pieceLength
+		offset += chunkLength
 	}
 	return nil
 }
 
 // chunkLength is the number of residues decoded at a time. Larger chunks would use more memory and
 // save little time.
-const pieceLength = 1 << 15
+const chunkLength = 1 << 15
 
 // chunks splits data into slices of at most chunkLength encoded residues.
-func (k *Key) pieces(data []byte) iter.Seq[[]byte] {
-	return slices.Chunk(data, pieceLength*k.residues.Width())
+func (k *Key) chunks(data []byte) iter.Seq[[]byte] {
+	return slices.Chunk(data, chunkLength*k.residues.Width())
 }
 
 // RandomizerBits returns the bit length of the exponent α in a randomizer h_s^α mod n².

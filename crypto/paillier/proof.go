@@ -95,7 +95,7 @@ func (k *Key) HasShare(party int, share *big.Int) bool {
 	if share == nil || share.BitLen() > k.shareBits {
 		return false
 	}
-	key := power(k.base, share, k.shareBits)
+	key := secretPower(k.base, share, k.shareBits)
 	want := k.residues.Vector(k.Verification[party-1 : party])
 	return k.squares(key).At(0).Cmp(k.squares(want).At(0)) == 0
 }
@@ -135,8 +135,8 @@ func (k *Key) challenge(digest [32]byte, commitments *modular.Vector) *big.Int {
 func (k *Key) combine(digest [32]byte, data []byte) *modular.Vector {
 	stream := sample.Hash("riskprop/v1 decryption batch", digest[:])
 	halves := k.residues.Vector([]*big.Int{big.NewInt(1), big.NewInt(1)})
-	for piece := range k.pieces(data) {
-		v, err := k.residues.Decode(piece)
+	for chunk := range k.chunks(data) {
+		v, err := k.residues.Decode(chunk)
 		if err != nil {
 			panic("paillier: unchecked residues: " + err.Error())
 		}
@@ -157,7 +157,7 @@ func (k *Key) combine(digest [32]byte, data []byte) *modular.Vector {
 // hasConsistentVerificationKeys reports whether the first t verification keys, combined with each
 // remaining key in turn, recover y, the N-th root of v, up to sign. At least t+1 keys come from
 // honest parties and are correct, so passing this check implies that the others are correct too.
-func (k *Key) verificationFits() bool {
+func (k *Key) hasConsistentVerificationKeys() bool {
 	keys, want := k.squares(k.residues.Vector(k.Verification)), k.squares(k.residues.Vector([]*big.Int{k.Y}))
 	correction := k.squares(k.base).Exp(k.correction)
 	points := shamir.Points(k.Parties)

@@ -73,8 +73,8 @@ func draw(r io.Reader, buf []byte, bits int, x *big.Int) *big.Int {
 	if _, err := io.ReadFull(r, buf); err != nil {
 		panic(fmt.Sprintf("sample: the random stream failed: %v", err))
 	}
-	if surplus := bits % 8; surplus != 0 {
-		buf[0] &= 1<<surplus - 1
+	if topBits := bits % 8; topBits != 0 {
+		buf[0] &= 1<<topBits - 1
 	}
 	return x.SetBytes(buf)
 }

@@ -104,7 +104,7 @@ func (Pair) Format(f fmt.State, _ rune) { fmt.Fprint(f, "seal.Pair") }
 // context. A Pair is symmetric, so it is the subject, which names sender and recipient, that fixes
 // the direction.
 func (p *Pair) Seal(plaintext []byte, context ...[]byte) []byte {
-	vector := p.vector(plaintext, context)
+	vector := p.syntheticIV(plaintext, context)
 	out := make([]byte, sha256.Size, len(plaintext)+Overhead)
 	copy(out, vector[:])
 	return p.aead(vector, context).Seal(out, make([]byte, 12), plaintext, nil)
@@ -121,7 +121,7 @@ func (p *Pair) Open(box []byte, context ...[]byte) ([]byte, error) {
 	if err != nil {
 		return nil, ErrOpen
 	}
-	want := p.vector(plaintext, context)
+	want := p.syntheticIV(plaintext, context)
 	if !hmac.Equal(vector[:], want[:]) {
 		return nil, ErrOpen
 	}
@@ -140,7 +140,7 @@ func (p *Pair) Key(label string, context ...[]byte) [32]byte {
 
 // syntheticIV returns the synthetic initialization vector, an HMAC of plaintext. The HMAC key is
 // secret, so the vector cannot be used to confirm a guess at the plaintext.
-func (p *Pair) vector(plaintext []byte, context [][]byte) [32]byte {
+func (p *Pair) syntheticIV(plaintext []byte, context [][]byte) [32]byte {
 	key := Derive(p.secret[:], "riskprop/v1 box vector", context...)
 	mac := hmac.New(sha256.New, key[:])
 	mac.Write(plaintext)

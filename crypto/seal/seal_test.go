@@ -105,11 +105,11 @@ func TestOpenRefusesChosenVectors(t *testing.T) {
 	p := pair(t, "alice", "bob")
 	context := [][]byte{[]byte("slot")}
 	text := []byte("text")
-	for _, vector := range [][32]byte{{}, {1}, p.vector([]byte("another text"), context)} {
+	for _, vector := range [][32]byte{{}, {1}, p.syntheticIV([]byte("another text"), context)} {
 		box := p.aead(vector, context).Seal(vector[:], make([]byte, 12), text, nil)
 		sealed(t, "a chosen vector", p, box, context...)
 	}
-	vector := p.vector(text, context)
+	vector := p.syntheticIV(text, context)
 	box := p.aead(vector, context).Seal(vector[:], make([]byte, 12), text, nil)
 	if got, err := p.Open(box, context...); err != nil || !bytes.Equal(got, text) {
 		t.Errorf("the control: %q, %v", got, err)

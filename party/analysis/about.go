@@ -13,13 +13,13 @@ type row struct{ Name, Value string }
 
 // rowCounts returns a table of how much input data was included, and how much was excluded for each
 // reason.
-func (r *Result) rows() []row {
+func (r *Result) rowCounts() []row {
 	left := r.Run.LeftOut
 	list := []row{
 		{"payments and own funds, aggregated by payer, payee and period", fmt.Sprint(r.Run.Data.Payments)},
 		{"excluded: payments of a kind that the rules ignore", fmt.Sprint(left.Kinds)},
 		{"excluded: payments to non-participating banks", fmt.Sprint(left.ToOutside)},
-		{"payments from non-participating banks, which " + r.Run.Rules.outside(),
+		{"payments from non-participating banks, which " + r.Run.Rules.outsideTreatment(),
 			fmt.Sprint(r.ledger.Counts.FromOutside)},
 		{"paying accounts without a score, whose payments are excluded",
 			fmt.Sprint(left.Unscored)},
@@ -107,8 +107,8 @@ func (r *Result) settings() []row {
 	list := []row{
 		{"Banks", human.List(run.Banks)}, {"Periods", fmt.Sprint(run.Periods)},
 		{"δ of each iteration", run.deltas()},
-		{"Rules", rules}, {"Payments from outside", run.Rules.outside()},
-		{"Excluded payment kinds", run.Rules.kinds()}, {"Software", "riskprop " + run.Software},
+		{"Rules", rules}, {"Payments from outside", run.Rules.outsideTreatment()},
+		{"Excluded payment kinds", run.Rules.excludedKinds()}, {"Software", "riskprop " + run.Software},
 	}
 	if run.Rules.Neighbourhood { // this method has no δ, and ignores own funds and outside money
 		list[2] = row{"Method", run.Method}

@@ -31,7 +31,7 @@ type Limits struct {
 }
 
 // requestedAlerts returns the configured number of open alerts, or 0 for the default.
-func (l Limits) chosen() int { return cmp.Or(l.Alerts, l.Capacity) }
+func (l Limits) requestedAlerts() int { return cmp.Or(l.Alerts, l.Capacity) }
 
 // DefaultTop is the default of [Limits.Top].
 const DefaultTop = 1000
@@ -70,18 +70,18 @@ type Entry struct {
 }
 
 // isPending reports whether e is an alert that awaits a decision for this month.
-func (e Entry) due() bool { return e.Status.Open() || e.reopened }
+func (e Entry) isPending() bool { return e.Status.Open() || e.reopened }
 
 // isFlagged reports whether e is an alert or a reported account. Cases show payments with such
 // accounts regardless of amount. e may be nil.
-func (e *Entry) linked() bool { return e != nil && (e.Case > 0 || e.Status == StatusReported) }
+func (e *Entry) isFlagged() bool { return e != nil && (e.Case > 0 || e.Status == StatusReported) }
 
 // Turnover returns the larger of the total received and the total paid.
 func (a Account) Turnover() float64 { return max(a.In.Float(), a.Out.Float()) }
 
 // effectiveScore returns the score used for investigation: the joint score, or the local baseline
 // if the joint score was withheld.
-func (a Account) working() float64 {
+func (a Account) effectiveScore() float64 {
 	if a.Withheld {
 		return a.Alone()
 	}
@@ -120,7 +120,7 @@ func (r *Result) ordered() iter.Seq[Account] {
 		slices.SortStableFunc(withheld, func(a, b Account) int { return a.RankAlone - b.RankAlone })
 		for len(open)+len(withheld) > 0 {
 			next := &open
-			if len(open) == 0 || (len(withheld) > 0 && withheld[0].working() > open[0].working()) {
+			if len(open) == 0 || (len(withheld) > 0 && withheld[0].effectiveScore() > open[0].effectiveScore()) {
 				next = &withheld
 			}
 			if !yield((*next)[0]) {
@@ -147,22 +147,22 @@ type selection struct {
 // alerts selects the alerts. Accounts with an outcome do not count towards the limit on open
 // alerts; otherwise reported accounts, which can rank first month after month, could fill the list.
 func (r *Result) alerts() selection {
-	s := selection{Most: cmp.Or(r.Limits.chosen(), head(len(r.Accounts))), MinTurnover: r.minTurnover()}
+	s := selection{Most: cmp.Or(r.Limits.requestedAlerts(), topCount(len(r.Accounts))), MinTurnover: r.minTurnover()}
 	var highest, median float64
 	for a := range r.ordered() {
 		if a.limited && a.Initial == 1 { // its score would raise the threshold and hide the joint findings
 			continue
 		}
-		highest, median = a.working(), r.Accounts[r.ranked()/2].working()
+		highest, median = a.effectiveScore(), r.Accounts[r.ranked()/2].effectiveScore()
 		break
 	}
-	if r.Limits.chosen() == 0 {
-		s.Least = r.Run.standsOut(len(r.Accounts), highest, median)
+	if r.Limits.requestedAlerts() == 0 {
+		s.Least = r.Run.minAlertScore(len(r.Accounts), highest, median)
 	}
 	var open, again, decided int
 	least := s.Least
 	for a := range r.ordered() {
-		if !r.Run.hasRisk(a.working()) || a.working() < least {
+		if !r.Run.hasRisk(a.effectiveScore()) || a.effectiveScore() < least {
 			break
 		}
 		switch e := r.alert(a); {
@@ -176,12 +176,12 @@ func (r *Result) alerts() selection {
 			s.Alerts = append(s.Alerts, e)
 			open++
 			if open == s.Most { // the list is full; switch to the threshold for suspects
-				least = max(least, 0.75*a.working(), highest/4, 2*median)
+				least = max(least, 0.75*a.effectiveScore(), highest/4, 2*median)
 			}
-		case e.due() && again < s.Most:
+		case e.isPending() && again < s.Most:
 			s.Alerts = append(s.Alerts, e)
 			again++
-		case !e.due() && decided < s.Most:
+		case !e.isPending() && decided < s.Most:
 			s.Alerts = append(s.Alerts, e)
 			decided++
 		}
@@ -222,13 +222,13 @@ func (r *Result) addLocalOnly(s *selection) {
 
 // minAlertScore returns the default score threshold for alerts. Without it, ordinary accounts would
 // fill the list of a bank that has few suspicious ones.
-func (r Run) standsOut(accounts int, highest, median float64) float64 {
+func (r Run) minAlertScore(accounts int, highest, median float64) float64 {
 	const times = 5
 	least := times * median / (1 + (times-1)*median) // the priority is proportional to the odds of the score
 	switch {
 	case !r.Rules.Neighbourhood:
 		return highest / 4
-	case accounts <= head(accounts), least > highest: // the median account may be suspicious itself
+	case accounts <= topCount(accounts), least > highest: // the median account may be suspicious itself
 		return 0
 	}
 	return least
@@ -253,7 +253,7 @@ func (r *Result) minTurnover() float64 {
 
 // topCount returns how many accounts form the top of a ranking: a tenth, clamped to between 10 and
 // 100, and at most all of them.
-func head(accounts int) int { return min(accounts, max(10, min(100, accounts/10))) }
+func topCount(accounts int) int { return min(accounts, max(10, min(100, accounts/10))) }
 
 // hasRisk reports whether score exceeds the lowest score that the run's method can produce.
 func (r Run) hasRisk(score float64) bool {

@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	defaultAsk = 50   // default for [Limits.Ask]
-	crowd      = 10   // an account that deals with this many of our accounts may be a business
-	minorCase  = 0.25 // to ask about a lead, a case needs a flow of this fraction of the lead's maxAmount
-	weakLead   = 0.2  // by default, leads below this fraction of the best lead's value are dropped
+	defaultAsk    = 50   // default for [Limits.Ask]
+	businessReach = 10   // an account that deals with this many of our accounts may be a business
+	minorCase     = 0.25 // to ask about a lead, a case needs a flow of this fraction of the lead's maxAmount
+	weakLead      = 0.2  // by default, leads below this fraction of the best lead's value are dropped
 )
 
 // lead is an account at another bank that pays or is paid by an open alert.
@@ -23,16 +23,16 @@ type lead struct {
 	ledger.Endpoint
 	Cases []int // numbers of the cases that ask about this lead
 
-	weight, risk float64 // Σ weight and Σ weight · score over the lead's edges with our accounts
-	reach        int     // number of our accounts that deal with the lead
-	most         float64 // largest total between the lead and a pending alert, in one direction
-	tied         bool    // the lead has an edge with an alert
-	founded      bool    // has several edges with alerts, or one that is a significant share of an alert's turnover
+	weight, risk  float64 // Σ weight and Σ weight · score over the lead's edges with our accounts
+	reach         int     // number of our accounts that deal with the lead
+	maxAmount     float64 // largest total between the lead and a pending alert, in one direction
+	hasAlertEdge  bool    // the lead has an edge with an alert
+	substantiated bool    // has several edges with alerts, or one that is a significant share of an alert's turnover
 }
 
 // value rates how promising l is. It grows with the risk of l's counterparties and the weight of
 // its edges with them.
-func (l *lead) value() float64 { return coarse(l.risk / math.Sqrt(l.weight)) }
+func (l *lead) value() float64 { return quantize(l.risk / math.Sqrt(l.weight)) }
 
 // leads returns the accounts to ask other banks about, the most promising first.
 func (r *Result) leads(alerts map[string]Entry) []*lead {
@@ -42,7 +42,7 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 		account := b.number(a.ID)
 		for _, i := range b.rows.Of(account) {
 			other := otherSide(b.List[i], account)
-			if a.due() && b.Endpoints[other].ID != "" && b.Endpoints[other].Bank != r.Run.Bank {
+			if a.isPending() && b.Endpoints[other].ID != "" && b.Endpoints[other].Bank != r.Run.Bank {
 				candidates[other] = &lead{Endpoint: b.Endpoints[other]}
 			}
 		}
@@ -50,13 +50,13 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 	risks, mean := r.risks()
 	due := make(map[uint32]bool) // whether each alert is pending, by account number
 	for _, a := range alerts {
-		due[a.number] = a.due()
+		due[a.number] = a.isPending()
 	}
 	numbers := slices.Collect(maps.Keys(candidates))
 	parallel.Each(len(numbers), 8, func(i int) { candidates[numbers[i]].weigh(b, numbers[i], risks, due) })
 	maps.DeleteFunc(candidates, func(_ uint32, l *lead) bool {
-		business := l.reach >= crowd && l.risk <= differs*mean*l.weight // many counterparties of ordinary risk
-		return business || !l.founded
+		business := l.reach >= businessReach && l.risk <= notableRatio*mean*l.weight // many counterparties of ordinary risk
+		return business || !l.substantiated
 	})
 	list := slices.SortedFunc(maps.Values(candidates), func(a, b *lead) int {
 		return cmp.Or(cmp.Compare(b.value(), a.value()), a.Compare(b.Endpoint))
@@ -77,7 +77,7 @@ func (r *Result) risks() (scores []float64, mean float64) {
 			continue
 		}
 		if r.Labels.Outcomes[a.ID] != ledger.Cleared {
-			scores[account] = a.working()
+			scores[account] = a.effectiveScore()
 		}
 		mean += scores[account]
 		active++
@@ -113,11 +113,11 @@ func (l *lead) weigh(b *book, number uint32, risks []float64, due map[uint32]boo
 			l.weight += weight
 			l.risk += weight * risks[account]
 			if isDue {
-				l.most = max(l.most, s.amount)
+				l.maxAmount = max(l.maxAmount, s.amount)
 			}
 			if isAlert {
-				l.founded = l.tied || s.amount >= significant*b.accounts[account].Turnover() || l.founded
-				l.tied = true
+				l.substantiated = l.hasAlertEdge || s.amount >= significant*b.accounts[account].Turnover() || l.substantiated
+				l.hasAlertEdge = true
 			}
 		}
 	}
@@ -132,7 +132,7 @@ func (r *Result) mainParties(c *Case, contacts []Contact) (payer, payee ledger.E
 	for _, id := range without(c.ids, r.cleared) {
 		account := b.number(id)
 		var in, out float64
-		for _, row := range b.of(account) {
+		for _, row := range b.rowsOf(account) {
 			switch other := otherSide(row, account); {
 			case b.widelyUsed(other):
 			case row.To == account:
@@ -146,7 +146,7 @@ func (r *Result) mainParties(c *Case, contacts []Contact) (payer, payee ledger.E
 		least = min(least, significant*max(in, out))
 	}
 	mostIn, mostOut := least, least
-	counts := func(p cases.Party) bool { return p.Bank != r.Run.Bank && !(p.Routine && p.Others >= crowd) }
+	counts := func(p cases.Party) bool { return p.Bank != r.Run.Bank && !(p.Routine && p.Others >= businessReach) }
 	for _, p := range contacts {
 		if counts(p.Payer) && received[p.Endpoint] > mostIn {
 			payer, mostIn = p.Endpoint, received[p.Endpoint]

@@ -83,7 +83,7 @@ func byPair(rows []booking) map[pair][]booking {
 // the date format is ambiguous, it reports a difference only if no interpretation matches.
 func (r *Result) reconcile(asked map[pair]*Asked, rows []booking, own map[pair][]booking) {
 	var listed []map[pair][]booking
-	all := readings(rows)
+	all := dateInterpretations(rows)
 	for _, read := range all {
 		listed = append(listed, byPair(read))
 	}
@@ -95,7 +95,7 @@ func (r *Result) reconcile(asked map[pair]*Asked, rows []booking, own map[pair][
 			a.ListedFrom = b.when
 		}
 	}
-	before, after := r.edges()
+	before, after := r.monthBounds()
 	coarse := r.hasCoarseMargin()
 	for p, a := range asked {
 		c := reconciler{before: before, after: after, aspect: aspectAmount, coarse: coarse}
@@ -131,7 +131,7 @@ func withAspect(set []string, aspect string) []string {
 
 // monthBounds returns the businessDay numbers of the days just before and after the months that our
 // data covers, or NaN if those are unknown.
-func (r *Result) edges() (before, after float64) {
+func (r *Result) monthBounds() (before, after float64) {
 	var first, last ledger.Date
 	for _, row := range r.book().List {
 		if row.Date != 0 {
@@ -144,7 +144,7 @@ func (r *Result) edges() (before, after float64) {
 		return math.NaN(), math.NaN()
 	}
 	end, _ := time.Parse("2006-01", cmp.Or(month, last.String()[:7])) // cannot fail if start was parsed
-	return weekdayOf(start.AddDate(0, 0, -1)), weekdayOf(end.AddDate(0, 1, 0))
+	return businessDay(start.AddDate(0, 0, -1)), businessDay(end.AddDate(0, 1, 0))
 }
 
 // lookUp fills in a from the bank's data, and returns the account's bookings for the pairs in
@@ -170,7 +170,7 @@ func (r *Result) lookUp(a *Asked, asked map[pair]*Asked) (rows []booking) {
 		}
 	}
 	var sum cases.Flow
-	for _, row := range r.book().of(r.book().number(e.ID)) {
+	for _, row := range r.book().rowsOf(r.book().number(e.ID)) {
 		f := r.book().flow(row)
 		b := booking{pair: pairOf(f.From, f.To), amount: f.Amount, count: float64(f.Count), when: f.When.First()}
 		if asked[b.pair] != nil {

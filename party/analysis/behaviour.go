@@ -144,13 +144,13 @@ func (b *book) passedOn(account uint32, rows []ledger.Payment, when func(ledger.
 }
 
 // maxSample is the approximate limit on the number of accounts that distributions samples.
-const sampled = 10_000
+const maxSample = 10_000
 
 // distributions returns the sorted values of each behaviour over a sample of the accounts that have
 // payments.
 func (b *book) distributions() map[string][]float64 {
 	var sample []uint32
-	for account := uint32(0); account < b.Nobody(); account += 1 + b.Nobody()/sampled {
+	for account := uint32(0); account < b.Nobody(); account += 1 + b.Nobody()/maxSample {
 		if b.active(account) {
 			sample = append(sample, account)
 		}

@@ -33,9 +33,9 @@ func newBook(r *Result) *book {
 	b.rows = parallel.Group(len(p.List), uint32(len(p.Endpoints)), func(i int) (from, to uint32) {
 		return p.List[i].From, p.List[i].To
 	})
-	b.dated = b.some(func(row ledger.Payment) bool { return row.Date != 0 })
-	b.timed = b.dated || b.some(func(row ledger.Payment) bool { return !math.IsNaN(row.Day) })
-	b.periods = b.some(func(row ledger.Payment) bool { return row.Period > 0 })
+	b.dated = b.anyRow(func(row ledger.Payment) bool { return row.Date != 0 })
+	b.timed = b.dated || b.anyRow(func(row ledger.Payment) bool { return !math.IsNaN(row.Day) })
+	b.periods = b.anyRow(func(row ledger.Payment) bool { return row.Period > 0 })
 	var busy []uint32
 	for account := range uint32(len(p.Endpoints)) {
 		if account != p.Nobody() && behaviour.WidelyUsed(uint32(len(b.rows.Of(account))), p.Nobody()) {
@@ -49,7 +49,7 @@ func newBook(r *Result) *book {
 }
 
 // anyRow reports whether any payment satisfies has.
-func (b *book) some(has func(ledger.Payment) bool) bool {
+func (b *book) anyRow(has func(ledger.Payment) bool) bool {
 	found := parallel.Map(len(b.List), 16*stride, func(from, to int) bool {
 		return slices.ContainsFunc(b.List[from:to], has)
 	})
@@ -90,7 +90,7 @@ func otherSide(row ledger.Payment, account uint32) uint32 {
 }
 
 // rowsOf returns the payments of the given accounts, sorted by time and then in file order.
-func (b *book) of(accounts ...uint32) []ledger.Payment {
+func (b *book) rowsOf(accounts ...uint32) []ledger.Payment {
 	var indices []uint32
 	for _, account := range accounts {
 		indices = append(indices, b.rows.Of(account)...)

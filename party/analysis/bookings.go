@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	settlement  = 3  // maximum weekdays between two banks' dates for the same payment
-	edgeDays    = 2  // weekdays at each end of a month that another bank may book in the adjacent month
-	maxDoubtful = 12 // limit on doubtful bookings per account pair, since compare tries every subset
+	settlementDays = 3  // maximum weekdays between two banks' dates for the same payment
+	edgeDays       = 2  // weekdays at each end of a month that another bank may book in the adjacent month
+	maxDoubtful    = 12 // limit on doubtful bookings per account pair, since compare tries every subset
 
 	halfCent = 0.00501 // tolerance for an amount rounded to two decimals
 
@@ -44,7 +44,7 @@ func pairOf(from, to ledger.Endpoint) pair {
 
 // businessDay returns a sequential day number for date, counting only Monday to Friday. Weekend
 // days get the preceding Friday's number.
-func weekdayOf(date time.Time) float64 {
+func businessDay(date time.Time) float64 {
 	days := date.Unix()/86400 + 3 // days since Monday, 29 December 1969
 	return float64(days/7*5 + min(days%7, 4))
 }
@@ -95,7 +95,7 @@ func (c reconciler) doubtful(b booking, listed []booking) bool {
 		return c.atEdge(b)
 	}
 	return slices.ContainsFunc(listed, func(l booking) bool {
-		return !(math.Abs(l.day-b.day) > settlement || (b.undated() && c.fromEdge(l) > settlement)) // true for NaN
+		return !(math.Abs(l.day-b.day) > settlementDays || (b.undated() && c.fromEdge(l) > settlementDays)) // true for NaN
 	})
 }
 
@@ -128,7 +128,7 @@ func (c reconciler) compare(listed, own []booking) finding {
 		case result.unchecked != "": // keep an inconclusive result unless an exact match is found
 		case equal:
 			result = finding{differs: aspectDate}
-		case c.splits(listed, booked, excess),
+		case c.matchesIfSplit(listed, booked, excess),
 			c.aspect == aspectCount && undated && listed != nil && booked != nil: // period totals have no payment count
 			f.unchecked = c.aspect
 			result = f
@@ -148,7 +148,7 @@ func (c reconciler) unmatched(listed, own []booking) (rows []string) {
 	own = slices.Clone(own)
 	for _, l := range listed {
 		at := slices.IndexFunc(own, func(b booking) bool {
-			return math.Abs(c.size(b)-c.size(l)) <= halfCent && !(math.Abs(b.day-l.day) > settlement) // true for NaN
+			return math.Abs(c.size(b)-c.size(l)) <= halfCent && !(math.Abs(b.day-l.day) > settlementDays) // true for NaN
 		})
 		if at < 0 {
 			rows = append(rows, l.describe()+" is only in the request")
@@ -171,7 +171,7 @@ func (b booking) describe() string {
 
 // matchesIfSplit reports whether booked could match listed after removing excess payments from
 // aggregated rows near a month boundary. The other bank's month may end partway through such a row.
-func (c reconciler) splits(listed, booked []booking, excess float64) bool {
+func (c reconciler) matchesIfSplit(listed, booked []booking, excess float64) bool {
 	whole := without(booked, func(b booking) bool { return b.count > 1 && (b.margin || c.atEdge(b)) })
 	spare := totalOf(booked).count - totalOf(whole).count - float64(len(booked)-len(whole))
 	return 0 < excess && excess <= spare && c.covers(booked, listed) && c.covers(listed, whole)
@@ -219,9 +219,9 @@ func (c reconciler) covers(have, wanted []booking) bool {
 	used, missing := 0.0, 0.0 // quantity consumed from have[0]; unmatched quantity in wanted
 	for _, b := range wanted {
 		need := c.size(b)
-		for need > 0 && len(have) > 0 && !(have[0].day > b.day+settlement) {
+		for need > 0 && len(have) > 0 && !(have[0].day > b.day+settlementDays) {
 			left := c.size(have[0]) - used
-			if have[0].day < b.day-settlement {
+			if have[0].day < b.day-settlementDays {
 				left = 0
 			}
 			used += need

@@ -51,7 +51,7 @@ func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 			reported = append(reported, p.Endpoint)
 		case p.Joins():
 			joining = append(joining, p.Endpoint)
-		case p.Own.linked(), p.Ask, !p.routine() && p.Flow().Amount >= minorContact*turnover:
+		case p.Own.isFlagged(), p.Ask, !p.routine() && p.Flow().Amount >= minorContact*turnover:
 			others = append(others, p.Endpoint)
 		}
 	}
@@ -121,7 +121,7 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 	for i, a := range c.Alerts {
 		if i < shown {
 			alerts = append(alerts,
-				htmlreport.NewNode("alert "+string(a.Status), c.Anchor("alert", i), a.ID, a.standing()))
+				htmlreport.NewNode("alert "+string(a.Status), c.Anchor("alert", i), a.ID, a.rankAndStatus()))
 		} else if i == shown {
 			alerts = append(alerts,
 				htmlreport.NewNode("alert", c.Anchor("alert", i), human.Count(len(c.Alerts)-i, "more alert"), ""))
@@ -131,7 +131,7 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 	for i, p := range c.Contacts[:c.drawn] {
 		class, detail := "foreign", p.Bank
 		if p.Own != nil {
-			class, detail = "own "+string(p.Own.Status), p.Own.standing()
+			class, detail = "own "+string(p.Own.Status), p.Own.rankAndStatus()
 		}
 		if p.Ask {
 			class, detail = class+" asked", "ask "+p.Bank
@@ -143,7 +143,7 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 			detail = prose.Roughly(p.Flow().Amount) + " · " + detail
 		}
 		anchor := c.Anchor("contact", i)
-		if p.Own.linked() {
+		if p.Own.isFlagged() {
 			anchor = c.Anchor("links", 0)
 		}
 		nodes[p.Endpoint] = htmlreport.NewNode(class, anchor, p.ID, detail)
@@ -156,14 +156,14 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 // inBackground reports whether a contact is an employer, a shop or the like that has no other role
 // in the case. The page de-emphasizes such a contact.
 func (r *Result) inBackground(c *Case, p Contact) bool {
-	if p.Own.linked() || p.Ask || r.work().grounds[c.Alerts[0].ID].others[p.Endpoint] {
+	if p.Own.isFlagged() || p.Ask || r.work().grounds[c.Alerts[0].ID].others[p.Endpoint] {
 		return false
 	}
 	return p.routine() || r.book().widelyUsedEndpoint(p.Endpoint)
 }
 
 // rankAndStatus returns the second line of the account's graph label.
-func (e Entry) standing() string {
+func (e Entry) rankAndStatus() string {
 	rank := fmt.Sprint("rank ", e.Rank)
 	if e.Withheld {
 		rank = "withheld"

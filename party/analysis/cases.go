@@ -27,10 +27,10 @@ type Case struct {
 	Ask            []Inquiry      // suggested inquiries, one per bank
 	Statuses       map[Status]int // number of alerts with each status
 
-	bank  string
-	again int       // number of alerts reopened after an earlier clearance
-	ids   []string  // account ids of the alerts
-	boxes []Contact // counterparties drawn in the graph; see [Case.chooseBoxes]
+	bank        string
+	numReopened int       // number of alerts reopened after an earlier clearance
+	ids         []string  // account ids of the alerts
+	boxes       []Contact // counterparties drawn in the graph; see [Case.chooseBoxes]
 }
 
 // Contact is a counterparty of a case. Payer is zero if it only receives money from the case, and
@@ -79,7 +79,7 @@ type Inquiry struct {
 }
 
 // Open returns the number of undecided or reopened alerts; see [Entry.ClearedEarlier].
-func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] + c.again }
+func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] + c.numReopened }
 
 // Cases returns all cases, open ones first, ordered by the rank of their first alert. The result is
 // cached, so set Labels, Limits and Folder and call [Result.Follow] beforehand.
@@ -134,8 +134,8 @@ type casework struct {
 
 func newCasework(r *Result) *casework {
 	w := &casework{selection: r.alerts(), entries: make(map[string]Entry), grounds: make(map[string]*grounds)}
-	alerts := slices.Concat(slices.DeleteFunc(slices.Clone(w.Alerts), func(e Entry) bool { return !e.due() }),
-		slices.DeleteFunc(slices.Clone(w.Alerts), Entry.due))
+	alerts := slices.Concat(slices.DeleteFunc(slices.Clone(w.Alerts), func(e Entry) bool { return !e.isPending() }),
+		slices.DeleteFunc(slices.Clone(w.Alerts), Entry.isPending))
 	indices := make([]int, len(alerts))
 	for i, a := range alerts {
 		indices[i], _ = r.ledger.Index(a.ID)
@@ -156,7 +156,7 @@ func newCasework(r *Result) *casework {
 			w.grounds[a.ID] = all[at]
 			c.Statuses[a.Status]++
 			if a.reopened {
-				c.again++
+				c.numReopened++
 			}
 		}
 		c.Reference = r.reference(c.ids)
@@ -194,7 +194,7 @@ func (w *casework) describe(r *Result) {
 				unlisted[f.From], unlisted[f.To] = true, true
 			}
 		}
-		all, matter := contacts(&c.Money)
+		all, numMain := contacts(&c.Money)
 		payer, payee := r.mainParties(c, all)
 		for j := range all {
 			p := &all[j]
@@ -202,10 +202,10 @@ func (w *casework) describe(r *Result) {
 			p.Unconfirmed = p.Own == nil && unlisted[p.Endpoint]
 			p.Ask = c.Open() > 0 && (p.Endpoint == payer || p.Endpoint == payee)
 			place := places[p.Endpoint]
-			if place > 0 && c.Open() > 0 && p.Flow().Amount >= minorCase*w.leads[place-1].most {
+			if place > 0 && c.Open() > 0 && p.Flow().Amount >= minorCase*w.leads[place-1].maxAmount {
 				p.Ask, p.AskRank = true, place
 			}
-			if j < matter || p.Own.linked() || p.Ask {
+			if j < numMain || p.Own.isFlagged() || p.Ask {
 				c.Counterparties = append(c.Counterparties, *p)
 			}
 		}
@@ -237,7 +237,7 @@ func (w *casework) own(r *Result, e ledger.Endpoint) *Entry {
 
 // contacts merges c's payers and payees into one list. The first numMain are main payers or payees;
 // the rest are minor.
-func contacts(c *cases.Case) (list []Contact, matter int) {
+func contacts(c *cases.Case) (list []Contact, numMain int) {
 	most := len(c.Payers) + len(c.Payees) + len(c.MinorPayers) + len(c.MinorPayees)
 	list = make([]Contact, 0, most)
 	places := make(map[ledger.Endpoint]int, most)
@@ -254,10 +254,10 @@ func contacts(c *cases.Case) (list []Contact, matter int) {
 			}
 		}
 		if i == 1 {
-			matter = len(list)
+			numMain = len(list)
 		}
 	}
-	return list, matter
+	return list, numMain
 }
 
 // inquiries groups the contacts marked Ask by bank.

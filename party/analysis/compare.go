@@ -71,7 +71,7 @@ func Compare(run1, run2 string) (*Comparison, error) {
 	c.Limited = runs[0].AlertShare+runs[1].AlertShare > 0
 	c.Parameters = differences(runs[0].settings(), runs[1].settings())
 	c.Data = differences(runs[0].contents(), runs[1].contents())
-	c.Recounted = runs[0].Data != runs[1].Data && runs[0].counting() != runs[1].counting()
+	c.Recounted = runs[0].Data != runs[1].Data && runs[0].inclusionKey() != runs[1].inclusionKey()
 	return c, nil
 }
 
@@ -118,7 +118,7 @@ func (r Run) settings() map[string]string {
 		"periods":             fmt.Sprint(r.Periods),
 		"banks":               strings.Join(r.Banks, ", "),
 		"own funds count":     fmt.Sprint(r.Rules.OwnFunds),
-		"left out":            r.Rules.kinds(),
+		"left out":            r.Rules.excludedKinds(),
 		"outside counts":      fmt.Sprint(r.Rules.Outside),
 		"other banks' scores": "known",
 		"min_sources":         cmp.Or(r.Parameters["min_sources"], "0"),
@@ -136,7 +136,7 @@ func (r Run) settings() map[string]string {
 }
 
 // inclusionKey encodes the banks and rules that determine which payments are included.
-func (r Run) counting() string { return fmt.Sprint(r.Banks, ledger.Rules(r.Rules).WithHubLimit(0)) }
+func (r Run) inclusionKey() string { return fmt.Sprint(r.Banks, ledger.Rules(r.Rules).WithHubLimit(0)) }
 
 // contents describes the data of a run.
 func (r Run) contents() map[string]string {
@@ -164,7 +164,7 @@ func differences(a, b map[string]string) []Difference {
 func compareRanks(runs [2]Run, scores [2][]ledger.Score) *Comparison {
 	all := moves(runs, scores)
 	both := slices.DeleteFunc(slices.Clone(all), func(m Move) bool { return m.Ranks[0] == 0 || m.Ranks[1] == 0 })
-	most := head(len(both))
+	most := topCount(len(both))
 	inHead := func(rank int) bool { return rank > 0 && rank <= most }
 	onlyIn := func(run int) []Move {
 		moved := slices.DeleteFunc(append([]Move{}, all...), func(m Move) bool {
@@ -188,7 +188,7 @@ func moves(runs [2]Run, scores [2][]ledger.Score) []Move {
 				m.Ranks[run], _ = ranking.of(s.Final)
 				// Rank risk-free accounts last, since their tied rank could otherwise be near the
 				// top.
-				if coarse(s.Final) == coarse(runs[run].floor()) {
+				if quantize(s.Final) == quantize(runs[run].floor()) {
 					m.Ranks[run] = len(ranking)
 				}
 				byID[s.ID] = m

@@ -32,7 +32,7 @@ type Counterparty struct {
 
 // Counterparties returns the payers and payees of account id, largest weight first. Entries after
 // the first limit are merged into one if there are several. It returns nil for the flow method.
-func (r *Result) Counterparties(id string, most int) []Counterparty {
+func (r *Result) Counterparties(id string, limit int) []Counterparty {
 	self, known := r.ledger.Index(id)
 	if !known || !r.ledger.Rules.Neighbourhood {
 		return nil
@@ -46,11 +46,11 @@ func (r *Result) Counterparties(id string, most int) []Counterparty {
 			c.Contribution = new(n.hubs.Damp(self, added))
 		}
 	}
-	shown := prose.Listed(len(list), most)
+	shown := prose.Listed(len(list), limit)
 	if shown == len(list) {
 		return list
 	}
-	return append(list[:shown:shown], others(list[shown:]))
+	return append(list[:shown:shown], sumCounterparties(list[shown:]))
 }
 
 // counterparties returns account's payers and payees with their amounts and weights, largest weight
@@ -76,7 +76,7 @@ func (r *Result) counterparties(account int) []Counterparty {
 }
 
 // sumCounterparties merges list into a single "others" entry.
-func others(list []Counterparty) Counterparty {
+func sumCounterparties(list []Counterparty) Counterparty {
 	sum := Counterparty{Kind: "others", Name: fmt.Sprintf("%d more", len(list)), Bank: "various"}
 	for _, c := range list {
 		sum.Received += c.Received
@@ -91,12 +91,12 @@ func others(list []Counterparty) Counterparty {
 }
 
 // formatPriority formats a's priority with four significant digits and no exponent.
-func priority(a Account) string {
+func formatPriority(a Account) string {
 	return number(a.Priority(), max(0, 3-int(math.Floor(math.Log10(a.Priority())))))
 }
 
 // formatContribution formats c.Contribution for a table cell.
-func contribution(c Counterparty) string {
+func formatContribution(c Counterparty) string {
 	if c.Contribution == nil {
 		return human.Unknown
 	}
@@ -117,9 +117,9 @@ func (x explainer) explainNeighbourhood(a Account) string {
 			c.Bank += " (unconfirmed)"
 		}
 		t.Add(human.Printable(c.Name), c.Bank, number(c.Received, 2), number(c.Paid, 2),
-			prose.Percent(c.Share), contribution(c))
+			prose.Percent(c.Share), formatContribution(c))
 	}
-	inside := *cmp.Or(others(list).Contribution, new(0.0))
+	inside := *cmp.Or(sumCounterparties(list).Contribution, new(0.0))
 	text := t.String() + fmt.Sprintf("\nA weight grows with the square root of the amount. "+
 		"Scores that never left %s add %.4f to g.",
 		x.Run.Bank, inside)

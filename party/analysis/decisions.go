@@ -33,7 +33,7 @@ func newRecording(r *Result) recording {
 // decision is needed. The lines are percent-encoded because the HTML page would replace unprintable
 // characters in an id.
 func (rec recording) Choices(e Entry) map[string]string {
-	if !e.due() && rec.result.earlierReport(e) == "" {
+	if !e.isPending() && rec.result.earlierReport(e) == "" {
 		return nil
 	}
 	date := rec.date(e.ID)
@@ -52,7 +52,7 @@ func (rec recording) date(id string) string {
 		return ""
 	}
 	b := rec.result.book()
-	rows := without(b.of(b.number(id)), func(row ledger.Payment) bool {
+	rows := without(b.rowsOf(b.number(id)), func(row ledger.Payment) bool {
 		return row.Date == 0 || ledger.Outcome{Date: row.Date}.Month() != rec.Month
 	})
 	if len(rows) == 0 {

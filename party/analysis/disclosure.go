@@ -11,7 +11,7 @@ import (
 // DisclosureWarnings describes what other banks could learn about this bank's customers in a
 // session. The warnings contain no account ids. labels may be nil.
 func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.PropagateManifest) (list []string) {
-	marked := marksReported(l.Accounts, labels, 1) || (l.HasPrivate() && marksReported(l.Accounts, labels, -1))
+	marked := revealsReported(l.Accounts, labels, 1) || (l.HasPrivate() && revealsReported(l.Accounts, labels, -1))
 	if m.OpenShare == 0 && marked {
 		remedy := "keep reports private with riskprop learn --hide-reports or the column private_score"
 		if l.HasPrivate() {
@@ -35,14 +35,14 @@ func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.Pro
 // reported accounts. They do if reported accounts make up at least half of the accounts at or above
 // their median score. If none is labelled reported, they do if scores of exactly 1 make up at least
 // half of the scores of 0.5 or more.
-func marksReported(accounts []ledger.Account, labels map[string]string, sign float64) bool {
+func revealsReported(accounts []ledger.Account, labels map[string]string, sign float64) bool {
 	var marked []float64
 	for _, a := range accounts {
 		if labels[a.ID] == ledger.Reported {
 			marked = append(marked, sign*a.Sent())
 		}
 	}
-	reach := func(score float64) (count int) {
+	countAtLeast := func(score float64) (count int) {
 		for _, a := range accounts {
 			if sign*a.Sent() >= score {
 				count++
@@ -51,11 +51,11 @@ func marksReported(accounts []ledger.Account, labels map[string]string, sign flo
 		return count
 	}
 	if len(marked) == 0 {
-		ones, near := reach(1), reach(0.5)
+		ones, near := countAtLeast(1), countAtLeast(0.5)
 		return ones > 0 && near <= 2*ones && near < len(accounts)
 	}
 	slices.Sort(marked)
 	median := marked[len(marked)/2]
 	below, _ := slices.BinarySearch(marked, median)
-	return reach(median) <= 2*(len(marked)-below) && reach(median) < len(accounts)
+	return countAtLeast(median) <= 2*(len(marked)-below) && countAtLeast(median) < len(accounts)
 }

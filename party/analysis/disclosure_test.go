@@ -32,7 +32,7 @@ func TestMarksReported(t *testing.T) {
 				labels[accounts[i].ID] = ledger.Reported
 			}
 		}
-		if got := marksReported(accounts, labels, 1); got != c.want {
+		if got := revealsReported(accounts, labels, 1); got != c.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}

@@ -69,7 +69,7 @@ type storedRun struct {
 }
 
 // storedIn returns a store.Run that identifies r in the folder dir.
-func (r Run) in(dir string) store.Run {
+func (r Run) storedIn(dir string) store.Run {
 	run := store.Run{Dir: dir, Session: r.Session, Parameters: r.Parameters}
 	run.Data.Digest = r.Data.Digest
 	if r.Local != nil {
@@ -94,7 +94,7 @@ func (r *Result) ReadHistory(dir string) {
 	dir, _ = filepath.Abs(dir) // fails only if the working directory is unknown
 	r.own.run.Dir = dir
 	if old := store.ReadRun(dir); old.Err != nil || old.Data.Digest == r.Run.Data.Digest {
-		r.own = readStoredRun(r.Run.in(dir))
+		r.own = readStoredRun(r.Run.storedIn(dir))
 	}
 	chain := []string{dir}
 	for at := r.previous.folder(); at != "" && !slices.Contains(chain, at); at = linkedRun(at) {
@@ -168,7 +168,7 @@ func (r *Result) runsByMonth() (months [][]storedRun) {
 		return cmp.Or(cmp.Compare(a.month(), b.month()), r.compareRuns(a.run, b.run))
 	})
 	own := r.own
-	own.run = r.Run.in(own.run.Dir)
+	own.run = r.Run.storedIn(own.run.Dir)
 	own.Month = r.month()
 	runs = append(runs, own)
 	for i, s := range runs {

@@ -11,7 +11,7 @@ import (
 // all-clear. It returns "" if there is any risk, even if it all came from other banks.
 func (r *Result) WhyEmpty() string {
 	switch {
-	case slices.ContainsFunc(r.Accounts, func(a Account) bool { return r.Run.hasRisk(a.working()) }):
+	case slices.ContainsFunc(r.Accounts, func(a Account) bool { return r.Run.hasRisk(a.effectiveScore()) }):
 		return ""
 	case slices.ContainsFunc(r.Accounts, func(a Account) bool { return a.Initial > 0 }):
 		return fmt.Sprintf("the initial scores of %s have all decayed to 0: "+

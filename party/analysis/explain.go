@@ -58,7 +58,7 @@ func (x explainer) explainScore(a Account) (text string) {
 	self, own := "retained from its initial score", "from other accounts of "
 	if a.neighbourhood {
 		text += fmt.Sprintf("\nIts initial score q = %.4f and the risk of its neighbourhood g = %.4f "+
-			"give the priority %s. A higher priority means a higher score and rank.\n", a.Initial, a.G, priority(a))
+			"give the priority %s. A higher priority means a higher score and rank.\n", a.Initial, a.G, formatPriority(a))
 		if x.hubReason(a) != "" {
 			factor := x.network.hubs.Factor(int(a.number))
 			text += fmt.Sprintf("Without the hub limit, g would be %.4f. All parts of g include the factor %.4g.\n",
@@ -148,7 +148,7 @@ func (x explainer) explainIncome(a Account) string {
 
 // Payers returns the sources of an account's income in each period, largest payer first. Payers
 // after the first limit are merged into one entry if there are several.
-func (r *Result) Payers(id string, most int) [][]Payer {
+func (r *Result) Payers(id string, limit int) [][]Payer {
 	byPeriod := make([][]Payer, r.Run.Periods)
 	account, known := r.ledger.Index(id)
 	if !known {
@@ -161,7 +161,7 @@ func (r *Result) Payers(id string, most int) [][]Payer {
 		}
 	}
 	for period := range byPeriod {
-		byPeriod[period] = r.payers(account, edges[period], most)
+		byPeriod[period] = r.payers(account, edges[period], limit)
 	}
 	return byPeriod
 }

@@ -49,7 +49,7 @@ var factKinds = []factKind{
 }
 
 // isPlainAmount reports whether k merely states an amount received or paid.
-func (k factKind) plainAmount() bool { return k.topic == "in" || k.topic == "out" }
+func (k factKind) isPlainAmount() bool { return k.topic == "in" || k.topic == "out" }
 
 // fact is a statement about an account's payments.
 type fact struct {
@@ -65,15 +65,15 @@ type fact struct {
 }
 
 const (
-	differs = 1.25 // minimum ratio at which two shares or sums are considered different
-	rare    = 0.1  // a figure is unusual if at most this fraction of accounts reach it
+	notableRatio = 1.25 // minimum ratio at which two shares or sums are considered different
+	rareShare    = 0.1  // a figure is unusual if at most this fraction of accounts reach it
 )
 
 // thresholds returns the minimum values for a fact to be stated and to be considered strong.
-func (k factKind) bars(typical, income, turnover float64) (least, strong float64) {
+func (k factKind) thresholds(typical, income, turnover float64) (least, strong float64) {
 	switch k.unit {
 	case "%":
-		return max(differs*typical, 0.25, significant*turnover/income), max(0.5, 0.25*turnover/income)
+		return max(notableRatio*typical, 0.25, significant*turnover/income), max(0.5, 0.25*turnover/income)
 	case "":
 		return max(2*typical, significant*turnover), max(5*typical, 0.25*turnover)
 	case "payment":
@@ -90,7 +90,7 @@ func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 	isRare := func(name string) bool {
 		all := x.distributions()[name]
 		below, _ := slices.BinarySearch(all, figures[name].value)
-		return float64(len(all)-below) <= rare*float64(len(all))
+		return float64(len(all)-below) <= rareShare*float64(len(all))
 	}
 	// stated is the largest amount mentioned so far; fanIn is the payer count divided by its
 	// threshold for a strong fact.
@@ -101,12 +101,12 @@ func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 			continue
 		}
 		typical := all[(len(all)-1)/2]
-		least, strong := k.bars(typical, a.In.Float(), a.Turnover())
+		least, strong := k.thresholds(typical, a.In.Float(), a.Turnover())
 		weighed := slices.Contains(causes[a.ID], cause{strings.TrimSuffix(k.behaviour, "_period"), behaviour.High})
 		wages := k.unit == "%" && x.book().widelyUsed(f.rows[0].From) // spending wages quickly is normal
 		isStrong := f.value >= strong && !wages
 		unusual := isRare(k.behaviour) || (k.unit == "%" && isStrong && isRare(behaviour.In+behaviour.Sum))
-		knownTotal := k.plainAmount() && f.rows == nil && f.value <= differs*stated
+		knownTotal := k.isPlainAmount() && f.rows == nil && f.value <= notableRatio*stated
 		if f.value < least || (!weighed && !unusual) || knownTotal {
 			continue
 		}
@@ -142,7 +142,7 @@ func (x explainer) cite(k factKind, account uint32, rows []ledger.Payment) strin
 		return fmt.Sprintf(". For example, %s came in %s, and %s went out %s",
 			prose.Roughly(rows[0].Amount), x.leg(account, rows[0]),
 			prose.Roughly(rows[1].Amount), x.leg(account, rows[1]))
-	case k.plainAmount() && rows != nil:
+	case k.isPlainAmount() && rows != nil:
 		return ", " + x.leg(account, rows[0])
 	case len(rows) > 2 && !slices.ContainsFunc(rows, x.book().maybeSum): // cash, possibly split to avoid detection
 		least, most := slices.MinFunc(rows, byAmount), slices.MaxFunc(rows, byAmount)

@@ -51,7 +51,7 @@ func (r *Result) Freeze() {
 	}
 	f := frozen{Version: 1, Data: r.Run.Data.Digest, Month: r.month(), Known: make(map[string][]ledger.Outcome)}
 	if r.Run.Session != "" {
-		f.Joint, f.Local = r.heads()
+		f.Joint, f.Local = r.openAlertIDs()
 	}
 	for _, id := range slices.Concat(f.Joint, f.Local) {
 		if outcomes := r.outcomes(id); outcomes != nil {
@@ -76,7 +76,7 @@ func (r *Result) Freeze() {
 
 // openAlertIDs returns the joint ranking's open alerts and up to as many from the local ranking.
 // Both break ties by id, so ties cause no spurious differences.
-func (r *Result) heads() (joint, local []string) {
+func (r *Result) openAlertIDs() (joint, local []string) {
 	s := r.alerts()
 	for _, e := range s.Alerts {
 		if e.Status.Open() {

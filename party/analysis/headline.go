@@ -21,14 +21,14 @@ const (
 
 // sourceOf returns the largest contributor to the score used to rank a.
 func (x explainer) sourceOf(a Account) riskSource {
-	if a.Initial >= a.working() && x.gain(a) == 0 { // a stood out before propagation
+	if a.Initial >= a.effectiveScore() && x.gain(a) == 0 { // a stood out before propagation
 		return fromInitial
 	}
-	added := a.working() - a.Alone()
+	added := a.effectiveScore() - a.Alone()
 	// With the neighbourhood method, the initial score multiplies every component and returns
 	// through every counterparty. A high one therefore dominates unless other banks doubled the
 	// score.
-	if a.neighbourhood && added <= a.Alone() && a.Initial > min(a.working()/2, cmp.Or(a.G, 1)) {
+	if a.neighbourhood && added <= a.Alone() && a.Initial > min(a.effectiveScore()/2, cmp.Or(a.G, 1)) {
 		return fromInitial
 	}
 	own, returning := a.OwnBank, a.aloneRest
@@ -47,7 +47,7 @@ func (x explainer) mainSource(a Account) string {
 	switch source := x.sourceOf(a); {
 	case source == fromInitial && a.Initial == 0:
 		return "No risk has reached it."
-	case source == fromInitial && a.Initial >= a.working():
+	case source == fromInitial && a.Initial >= a.effectiveScore():
 		return "Its score was already as high, or higher, before the run."
 	case source == fromInitial:
 		return start + "its own initial score."
@@ -129,7 +129,7 @@ func headline(facts []fact) string {
 		// Skip a second counterparty count: it is computed differently and would seem to contradict
 		// the first.
 		recount := first.others != nil && (f.topic == "payers" || f.topic == "payees" || f.topic == "both ways")
-		isNotableBehaviour := f.strong && f.topic != "" && !f.plainAmount() && !recount
+		isNotableBehaviour := f.strong && f.topic != "" && !f.isPlainAmount() && !recount
 		if f.reported || isNotableBehaviour {
 			return text + "; " + f.claim
 		}

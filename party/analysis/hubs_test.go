@@ -68,7 +68,7 @@ func TestHubLimitScalesGAndItsParts(t *testing.T) {
 		t.Errorf("%d scores were lowered", lowered)
 	}
 	got := differences(before.Run.settings(), r.Run.settings())
-	if !slices.Equal(got, []Difference{{"hub_limit", "none", "3"}}) || before.Run.counting() != r.Run.counting() {
+	if !slices.Equal(got, []Difference{{"hub_limit", "none", "3"}}) || before.Run.inclusionKey() != r.Run.inclusionKey() {
 		t.Errorf("the runs differ in %v, or count other payments", got)
 	}
 	shown := func() bool {

@@ -48,12 +48,12 @@ func (n *network) income(account int, edges []uint32, buffer []payer) income {
 			}
 		}
 	}
-	in.payers = addUp(in.payers)
+	in.payers = mergePayers(in.payers)
 	return in
 }
 
 // mergePayers combines each payer's per-period entries into one, in place.
-func addUp(payers []payer) []payer {
+func mergePayers(payers []payer) []payer {
 	slices.SortFunc(payers, func(a, b payer) int { return cmp.Or(a.number-b.number, a.edge-b.edge) })
 	sums := payers[:0]
 	for _, p := range payers {
@@ -99,10 +99,10 @@ func (a Account) unconfirmedText() string {
 
 // payers returns the sources of account's income over edges, largest payer first, aggregating
 // payers beyond limit.
-func (r *Result) payers(account int, edges []uint32, most int) []Payer {
+func (r *Result) payers(account int, edges []uint32, limit int) []Payer {
 	in := r.network.income(account, edges, nil)
 	slices.SortFunc(in.payers, r.network.largestFirst)
-	shown := prose.Listed(len(in.payers), most)
+	shown := prose.Listed(len(in.payers), limit)
 	var list []Payer
 	rest := 0.0
 	for i, p := range in.payers {

@@ -87,7 +87,7 @@ func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 
 // amountsWarning returns a warning if nearly all shared edges differ in amount, and "" otherwise.
 // Fees can explain differences in a few edges or in one direction.
-func (p Match) otherUnit() string {
+func (p Match) amountsWarning() string {
 	const fewest, share = 5, 0.9
 	shared := p.Agreed + p.AmountsDiffer
 	if p.AmountsDiffer < fewest || float64(p.AmountsDiffer) < share*float64(shared) {
@@ -107,7 +107,7 @@ func (p Match) Warning(bank string) string {
 		faults = append(faults, fmt.Sprintf("%s with %s are unmatched and carry no risk: "+
 			"check that both exports cover the same days and use the same account ids", p.Shares(), p.Bank))
 	}
-	if text := p.otherUnit(); text != "" {
+	if text := p.amountsWarning(); text != "" {
 		faults = append(faults, text)
 	}
 	if faults == nil {

@@ -128,7 +128,7 @@ func TestCounterparties(t *testing.T) {
 		t.Errorf("%+v", z)
 	}
 	inside := plain.Inside(r.ledger, nil).Run(plain.Options{})[0].Scores[0].G
-	if sum := others(r.Counterparties("a", 1)); !(math.Abs(*sum.Contribution-inside) <= 1e-12) || sum.Share != 1 {
+	if sum := sumCounterparties(r.Counterparties("a", 1)); !(math.Abs(*sum.Contribution-inside) <= 1e-12) || sum.Share != 1 {
 		t.Errorf("%+v, and g is %v", sum, inside)
 	}
 	if a, _ := r.Find("a"); a.ForeignPayers != 1 || a.ForeignSources != 2 {

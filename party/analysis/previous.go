@@ -118,7 +118,7 @@ func (r *Result) Follow(path string) error {
 	parallel.Each(len(scores), stride, func(i int) { ranks[i], _ = joint.of(scores[i].Final) })
 	shared, next := 0, 0
 	if alerts == nil {
-		alerts = firstRanks(run, scores)
+		alerts = inferAlerts(run, scores)
 	}
 	for i, s := range scores {
 		at, found := indexOf(r.ledger, s.ID, next)
@@ -143,7 +143,7 @@ func (r *Result) Follow(path string) error {
 
 // inferAlerts estimates from scores which accounts were alerts under the default [Limits]. The
 // result is keyed by index in scores.
-func firstRanks(run Run, scores []ledger.Score) map[int]bool {
+func inferAlerts(run Run, scores []ledger.Score) map[int]bool {
 	var order []int
 	for i, s := range scores {
 		if !s.Withheld {
@@ -152,8 +152,8 @@ func firstRanks(run Run, scores []ledger.Score) map[int]bool {
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(scores[b].Final, scores[a].Final) })
 	alerts := make(map[int]bool)
-	for _, i := range order[:min(len(order), head(len(scores)))] {
-		least := run.standsOut(len(scores), scores[order[0]].Final, scores[order[len(order)/2]].Final)
+	for _, i := range order[:min(len(order), topCount(len(scores)))] {
+		least := run.minAlertScore(len(scores), scores[order[0]].Final, scores[order[len(order)/2]].Final)
 		alerts[i] = run.hasRisk(scores[i].Final) && scores[i].Final >= least
 	}
 	return alerts

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	mostFacts   = 3     // maximum behaviour facts per account
+	maxFacts    = 3     // maximum behaviour facts per account
 	petty       = 0.005 // amounts below this fraction of turnover are not cited as reasons
 	significant = 0.05  // smallest fraction of a score or turnover worth mentioning
 )
@@ -55,7 +55,7 @@ func (c *Case) grouping() string {
 // shortfall returns a remark if the case's outflow far exceeds its inflow, and "" otherwise.
 func (c *Case) shortfall() string {
 	in, out := c.Money.In.Amount, c.Money.Out.Amount
-	if out <= differs*in {
+	if out <= notableRatio*in {
 		return ""
 	}
 	return "Money out exceeds money in by " + prose.Roughly(out-in) + "."
@@ -107,7 +107,7 @@ func (x explainer) reasons(a Account, facts []fact) (list []string) {
 		list = slices.Insert(list, 0, "It has been reported.")
 	case causes[a.ID] != nil && !weighed:
 		list = append(list, "The bank's model weighed other behaviour, which reasons.csv lists.")
-	case causes[a.ID] == nil && a.Initial > 0 && a.Self >= a.working()/4:
+	case causes[a.ID] == nil && a.Initial > 0 && a.Self >= a.effectiveScore()/4:
 		if initial := x.initialFact(a).sentence; !slices.Contains(list, initial) {
 			list = append(list, initial)
 		}
@@ -124,12 +124,12 @@ func (x explainer) facts(a Account) (list []fact) {
 	x.prepareFacts()
 	account := x.book().number(a.ID)
 	for _, f := range strongFirst(x.behaviourFacts(a, account)) {
-		if len(list) < mostFacts && !slices.ContainsFunc(list, f.repeats) {
+		if len(list) < maxFacts && !slices.ContainsFunc(list, f.repeats) {
 			list = append(list, f)
 		}
 	}
 	at := 0
-	if len(list) > 0 && !list[0].plainAmount() {
+	if len(list) > 0 && !list[0].isPlainAmount() {
 		at = 1
 	}
 	reported, neighbour := x.reportedFact(a, account), x.neighbourFact(a, account)
@@ -144,7 +144,7 @@ func (x explainer) facts(a Account) (list []fact) {
 
 // repeats reports whether a fact adds nothing to an earlier one.
 func (f fact) repeats(earlier fact) bool {
-	return f.topic == earlier.topic || (f.plainAmount() && f.citedBy(earlier))
+	return f.topic == earlier.topic || (f.isPlainAmount() && f.citedBy(earlier))
 }
 
 // citedBy reports whether f concerns a single payment that other also cites.
@@ -173,12 +173,12 @@ func (x explainer) strongestSource(account uint32) (best source) {
 	for t := range n.ties(int(account)) {
 		strength := t.amount
 		switch {
-		case t.other >= len(accounts), accounts[t.other].working() < accounts[account].working()/4:
+		case t.other >= len(accounts), accounts[t.other].effectiveScore() < accounts[account].effectiveScore()/4:
 			continue
 		case n.Rules.Neighbourhood:
 			strength = n.baselines.Sends[t.other] * math.Sqrt(strength/n.degree[t.other]/n.degree[account])
 		default:
-			strength *= accounts[t.other].working() / accounts[account].Income
+			strength *= accounts[t.other].effectiveScore() / accounts[account].Income
 		}
 		if strength > best.strength {
 			best = source{t.edge, strength}
@@ -226,7 +226,7 @@ func (x explainer) dealings(a Account, others endpoints, who string) fact {
 // contribution or payments are insignificant.
 func (x explainer) neighbour(a Account, account uint32) ledger.Endpoint {
 	s := x.strongestSource(account)
-	if x.network.hubs.Damp(int(account), s.strength) <= significant*max(0, cmp.Or(a.G, a.working())) ||
+	if x.network.hubs.Damp(int(account), s.strength) <= significant*max(0, cmp.Or(a.G, a.effectiveScore())) ||
 		x.ledger.Entry(s.entry).Amount.Float() < petty*a.Turnover() {
 		return ledger.Endpoint{}
 	}
@@ -262,7 +262,7 @@ func (x explainer) neighbourFact(a Account, account uint32) []fact {
 	if e.ID == "" || x.Labels.Outcomes[e.ID] == ledger.Reported {
 		return nil
 	}
-	score := x.book().accounts[x.book().number(e.ID)].working()
+	score := x.book().accounts[x.book().number(e.ID)].effectiveScore()
 	return []fact{x.dealings(a, endpoints{e: true}, "the customer "+x.name(e)+" (score "+shortScore(score)+")")}
 }
 

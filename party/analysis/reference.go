@@ -38,7 +38,7 @@ func (r *Result) code(purpose string, names ...string) string {
 func (r *Result) stem(id string) string { return r.code("alert", id) }
 
 // caseScope lists the alerts of a case and the counterparties to ask other banks about.
-type scope struct {
+type caseScope struct {
 	alerts []string
 	asked  []ledger.Endpoint
 }
@@ -59,8 +59,8 @@ func (r *Result) reference(alerts []string) string {
 
 // readScopes parses a cases.csv into scopes, keyed by case number. References are recomputed from
 // the scopes, so an edited or unrelated file cannot attach a reference to different alerts.
-func (r *Result) readScopes(path string, text []byte, all bool) (map[int]scope, error) {
-	scopes := make(map[int]scope)
+func (r *Result) readScopes(path string, text []byte, all bool) (map[int]caseScope, error) {
+	scopes := make(map[int]caseScope)
 	err := eachMember(path, text, func(m listedMember) error {
 		s := scopes[m.number]
 		if m.alert {
@@ -71,7 +71,7 @@ func (r *Result) readScopes(path string, text []byte, all bool) (map[int]scope, 
 		scopes[m.number] = s
 		return nil
 	})
-	maps.DeleteFunc(scopes, func(_ int, s scope) bool { return s.alerts == nil })
+	maps.DeleteFunc(scopes, func(_ int, s caseScope) bool { return s.alerts == nil })
 	return scopes, err
 }
 
@@ -100,7 +100,7 @@ func eachMember(path string, text []byte, do func(listedMember) error) error {
 }
 
 // findCase returns the number of the case with the given reference.
-func (r *Result) findCase(scopes map[int]scope, reference string) (int, error) {
+func (r *Result) findCase(scopes map[int]caseScope, reference string) (int, error) {
 	reference = strings.ToUpper(strings.TrimSpace(reference))
 	stem, _, _ := strings.Cut(reference, "-")
 	err := fmt.Errorf("no case has the reference %s: check the spelling, the month and the bank, "+
@@ -119,7 +119,7 @@ func (r *Result) findCase(scopes map[int]scope, reference string) (int, error) {
 }
 
 // describe formats a case's reference and the accounts that its requests may disclose.
-func (r *Result) describe(s scope) string {
+func (r *Result) describe(s caseScope) string {
 	var names []string
 	for _, id := range without(s.alerts, r.cleared) {
 		names = append(names, human.Printable(id))

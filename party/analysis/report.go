@@ -64,8 +64,8 @@ type linkView struct {
 
 // Anchor returns the HTML id of item i in a section of the case. Account ids are unsuitable as HTML
 // ids.
-func (c caseView) Anchor(what string, i int) string {
-	return fmt.Sprintf("%s-%s-%d", c.Reference, what, i+1)
+func (c caseView) Anchor(section string, i int) string {
+	return fmt.Sprintf("%s-%s-%d", c.Reference, section, i+1)
 }
 
 // Turnover returns the largest total received or paid by the case or any of its alerts.
@@ -78,25 +78,25 @@ func (c caseView) Turnover() float64 {
 }
 
 // views returns a view of each case, with the list limits divided by divisor.
-func (r *Result) views(shorten int) []caseView {
+func (r *Result) views(divisor int) []caseView {
 	all := r.Cases()
-	return parallel.Map(len(all), 1, func(i, _ int) caseView { return r.view(&all[i], shorten) })
+	return parallel.Map(len(all), 1, func(i, _ int) caseView { return r.view(&all[i], divisor) })
 }
 
-func (r *Result) view(c *Case, shorten int) caseView {
+func (r *Result) view(c *Case, divisor int) caseView {
 	v := caseView{Case: c, Grouping: c.grouping(), Shortfall: c.shortfall()}
 	v.From, v.Through, v.To = c.Route()
-	v.listContacts(listedContacts / shorten)
+	v.listContacts(listedContacts / divisor)
 
 	for _, f := range c.Money.Flows {
 		l := linkView{f, r.work().own(r, f.From), r.work().own(r, f.To)}
-		if l.Payer.linked() && l.Payee.linked() && !f.OwnFunds() {
+		if l.Payer.isFlagged() && l.Payee.isFlagged() && !f.OwnFunds() {
 			v.Links = append(v.Links, l)
 		}
 	}
 	v.listReported()
-	if shorten > 1 {
-		v.MoreLinks = max(0, len(v.Links)-listedLinks/shorten)
+	if divisor > 1 {
+		v.MoreLinks = max(0, len(v.Links)-listedLinks/divisor)
 		v.Links = v.Links[:len(v.Links)-v.MoreLinks]
 	}
 
@@ -107,10 +107,10 @@ func (r *Result) view(c *Case, shorten int) caseView {
 			v.Gain, v.Gainer = gain, a.ID
 		}
 	}
-	rows := r.book().of(alerts...)
+	rows := r.book().rowsOf(alerts...)
 	v.Rows = len(rows)
 	slices.SortStableFunc(rows, func(a, b ledger.Payment) int { return cmp.Compare(b.Amount, a.Amount) })
-	rows = rows[:min(len(rows), listedPayments/shorten)]
+	rows = rows[:min(len(rows), listedPayments/divisor)]
 	slices.SortStableFunc(rows, byTime)
 	for _, row := range rows {
 		v.Payments = append(v.Payments, r.book().flow(row))
@@ -157,7 +157,7 @@ func (c *caseView) listReported() {
 // alerts, contacts with large amounts, other alerts, accounts to ask about, and the rest.
 func (c caseView) order(p Contact) int {
 	large := p.Payer.Flow.Amount > c.Money.In.Amount/10 || p.Payee.Flow.Amount > c.Money.Out.Amount/10
-	return slices.Index([]bool{p.reported(), p.Joins(), large, p.Own.linked(), p.Ask, true}, true)
+	return slices.Index([]bool{p.reported(), p.Joins(), large, p.Own.isFlagged(), p.Ask, true}, true)
 }
 
 func (r *Result) report() reportView {
@@ -212,7 +212,7 @@ func (r Run) outsider(bank string) string {
 func (r *Result) html() []byte {
 	p := r.report()
 	text := r.render(p)
-	byDefault := r.Limits.chosen() == 0 && len(p.Table) <= DefaultTop
+	byDefault := r.Limits.requestedAlerts() == 0 && len(p.Table) <= DefaultTop
 	for shorten := 2; byDefault && shorten <= 8 && len(text) > maxHTML; shorten *= 2 {
 		p.Cases = r.views(shorten)
 		text = r.render(p)
@@ -223,7 +223,7 @@ func (r *Result) html() []byte {
 func (r *Result) render(p reportView) []byte {
 	explain := r.explainer()
 	return htmlreport.Render(p, template.FuncMap{
-		"otherUnit": Match.otherUnit,
+		"amountsWarning": Match.amountsWarning,
 		"statuses":  func() []Status { return []Status{StatusNew, StatusRepeated, StatusReported, StatusCleared} },
 		"score":     func(x float64) string { return number(x, 4) },
 		"page":      func() *reportView { return &p },
@@ -234,9 +234,9 @@ func (r *Result) render(p reportView) []byte {
 		"earlierReport": r.earlierReport, "reportedEarlier": r.reportedEarlier,
 		"graph": r.graph, "inBackground": r.inBackground,
 		"mainSource": explain.mainSource, "rankLine": explain.rankLine, "arithmetic": explain.explainScore,
-		"linked": (*Entry).linked, "outsider": r.Run.outsider,
+		"linked": (*Entry).isFlagged, "outsider": r.Run.outsider,
 		"earned": r.earnedView, "alone": r.placeAlone,
-		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,
+		"rows": r.rowCounts, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,
 		"exceptions": r.Run.exceptions, "file": r.Run.FileName, "totals": r.totals,
 	})
 }

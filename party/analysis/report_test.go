@@ -111,8 +111,8 @@ func TestOutsideIsLeftOutOrCounts(t *testing.T) {
 	for counts, want := range map[bool]int{true: 0, false: 1} {
 		l := read(t, ledger.Rules{Outside: counts}, "a,0.5,\n", "x,elsewhere,a,here,10,0,\n")
 		r := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, []ledger.Score{{ID: "a", Initial: 0.5, Final: 0.5}})
-		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.rows(), row{"payments from non-participating banks, which " + r.Run.Rules.outside(), "1"}) {
-			t.Errorf("outside counts: %t, %+v, %+v", counts, r.Run.LeftOut, r.rows())
+		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.rowCounts(), row{"payments from non-participating banks, which " + r.Run.Rules.outsideTreatment(), "1"}) {
+			t.Errorf("outside counts: %t, %+v, %+v", counts, r.Run.LeftOut, r.rowCounts())
 		}
 	}
 }

@@ -38,9 +38,11 @@ type request struct {
 }
 
 // Unaddressed reports whether the recipient bank is unknown.
-func (q request) Unaddressed() bool { return isUnknown(q.To) }
+func (q request) Unaddressed() bool { return isUnknownBank(q.To) }
 
-func isUnknown(bank string) bool { return bank == config.OutsideBank || tabular.IsPlaceholder(bank) }
+func isUnknownBank(bank string) bool {
+	return bank == config.OutsideBank || tabular.IsPlaceholder(bank)
+}
 
 type endpoints map[ledger.Endpoint]bool
 
@@ -63,9 +65,9 @@ func (r *Result) Requests(casesFile string, numbers []int, all bool) ([]disk.Fil
 // Each name is a [Case.Reference] or a case number in casesFile, this result's cases.csv. The notes
 // list each case's accounts, which may have changed since the user copied the name.
 func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []disk.File, notes []string, _ error) {
-	text, unread := disk.ReadText(casesFile) // read once, since a rebuild may replace the file
+	text, readErr := disk.ReadText(casesFile) // read once, since a rebuild may replace the file
 	scopes, err := r.readScopes(casesFile, text, all)
-	if err := cmp.Or(unread, err); err != nil {
+	if err := cmp.Or(readErr, err); err != nil {
 		return nil, nil, fmt.Errorf("%w: run riskprop report to regenerate the cases", err)
 	}
 	var numbers []int
@@ -100,14 +102,14 @@ func (r *Result) cleared(id string) bool {
 func (r *Result) requests(asked map[uint32]endpoints) ([]disk.File, error) {
 	b := r.book()
 	requests := make(map[ledger.Endpoint]request) // one per bank, or per account if the bank is unknown
-	for _, row := range b.of(slices.Collect(maps.Keys(asked))...) {
+	for _, row := range b.rowsOf(slices.Collect(maps.Keys(asked))...) {
 		alert := min(row.From, row.To) // this bank's accounts are numbered first
 		other := b.Endpoints[otherSide(row, alert)]
 		if !asked[alert][other] {
 			continue
 		}
 		to := ledger.Endpoint{Bank: other.Bank}
-		if isUnknown(other.Bank) {
+		if isUnknownBank(other.Bank) {
 			to = other
 		}
 		if _, found := requests[to]; !found {

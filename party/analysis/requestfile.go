@@ -32,7 +32,7 @@ func (r *Result) readRequest(path string) ([]booking, map[pair]*Asked, error) {
 	var rows []booking
 	byID, byPair := make(map[string]*Asked), make(map[pair]*Asked)
 	err = eachRowOf(path, text, requestColumns, 5, func(table *tabular.Reader, cells []string) error {
-		if asked := cmp.Or(cells[8], r.Run.Bank); isUnknown(asked) {
+		if asked := cmp.Or(cells[8], r.Run.Bank); isUnknownBank(asked) {
 			cells[1] = strings.Replace(cells[1], asked, r.Run.Bank, 1)
 			cells[3] = strings.Replace(cells[3], asked, r.Run.Bank, 1)
 		} else if asked != r.Run.Bank {
@@ -124,14 +124,14 @@ func (r *Result) hasCoarseMargin() bool {
 func (b booking) dated() booking {
 	b.day = math.NaN()
 	if date, err := time.Parse(time.DateOnly, b.when); err == nil {
-		b.day = weekdayOf(date)
+		b.day = businessDay(date)
 	}
 	return b
 }
 
 // dateInterpretations returns a dated copy of rows, using the layout that parses the most dates. It
 // returns several copies if the order of day and month is ambiguous.
-func readings(rows []booking) (all [][]booking) {
+func dateInterpretations(rows []booking) (all [][]booking) {
 	most := 0
 	for _, layout := range []string{"DD.MM.YYYY", "DD/MM/YYYY", "MM/DD/YYYY", "DD-MM-YYYY", "MM-DD-YYYY",
 		"DD. MM. YYYY", "DD-MMM-YY", "YYYY. MM. DD"} {

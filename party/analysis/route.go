@@ -19,14 +19,14 @@ func (c *Case) Route() (from, through, to string) {
 		through += fmt.Sprintf(" and %d more", len(c.Alerts)-1)
 	}
 	m := &c.Money
-	return side(slices.Concat(m.Payers, m.MinorPayers), m.In.Amount, "own funds", m.OwnFunds.Amount), through,
-		side(slices.Concat(m.Payees, m.MinorPayees), m.Out.Amount, "cash", m.Withdrawn())
+	return describeSide(slices.Concat(m.Payers, m.MinorPayers), m.In.Amount, "own funds", m.OwnFunds.Amount), through,
+		describeSide(slices.Concat(m.Payees, m.MinorPayees), m.Out.Amount, "cash", m.Withdrawn())
 }
 
 // describeSide breaks down the total received or paid into cash, unnamed accounts, the main
 // counterparties (if they make up at least half) and the rest. Every item but the last shows its
 // percentage.
-func side(all []cases.Party, total float64, cashName string, cash float64) string {
+func describeSide(all []cases.Party, total float64, cashName string, cash float64) string {
 	var names, shares []string
 	add := func(name string, amount float64) {
 		if amount > 5e-5+1e-12*total { // ignore rounding errors
@@ -42,7 +42,7 @@ func side(all []cases.Party, total float64, cashName string, cash float64) strin
 	if amountOf(main) < total/2 {
 		main = all
 	}
-	add(nameOf(main), amountOf(main))
+	add(describeParties(main), amountOf(main))
 	add(prose.Count(len(all)-len(main), "other"), amountOf(all)-amountOf(main))
 	if names == nil {
 		return ""
@@ -61,7 +61,7 @@ func amountOf(parties []cases.Party) (sum float64) {
 }
 
 // describeParties returns the id and bank of a single account, or a count if there are several.
-func nameOf(parties []cases.Party) string {
+func describeParties(parties []cases.Party) string {
 	if len(parties) == 1 {
 		return parties[0].ID + " at " + parties[0].Bank
 	}

@@ -97,7 +97,7 @@ type Rules struct {
 }
 
 // outsideTreatment describes how payments from non-participating banks are treated.
-func (r Rules) outside() string {
+func (r Rules) outsideTreatment() string {
 	if r.Outside {
 		return "are included with a score of 0"
 	}
@@ -105,7 +105,7 @@ func (r Rules) outside() string {
 }
 
 // excludedKinds lists the payment kinds excluded from scoring, or returns "none".
-func (r Rules) kinds() string { return cmp.Or(strings.Join(r.LeaveOut, ", "), "none") }
+func (r Rules) excludedKinds() string { return cmp.Or(strings.Join(r.LeaveOut, ", "), "none") }
 
 // Data summarizes the bank's data as used in the run.
 type Data struct {
@@ -351,7 +351,7 @@ func JointPaths(folder string) []string {
 
 // Size returns a generous estimate of the total size of the result files, in bytes.
 func Size(accounts int) int64 {
-	return 100_000 + 400*int64(min(accounts, DefaultTop)) + 20_000*int64(head(accounts)) + 250*int64(accounts)
+	return 100_000 + 400*int64(min(accounts, DefaultTop)) + 20_000*int64(topCount(accounts)) + 250*int64(accounts)
 }
 
 // Write writes the files listed by [Paths], plus unmatched.csv for a joint run, to dir with

@@ -54,7 +54,7 @@ var flowColumns = slices.Concat(firstColumns, amountColumns)
 var basisColumn = column{"basis", func(a *Account) string { return string(a.Basis()) }}
 
 // alertShareColumns are the columns for the flow method with alert_share.
-var limitedColumns = slices.Concat(firstColumns, []column{basisColumn}, amountColumns)
+var alertShareColumns = slices.Concat(firstColumns, []column{basisColumn}, amountColumns)
 
 var neighbourhoodColumns = slices.Concat(firstColumns, []column{
 	{"g", func(a *Account) string { return a.unlessWithheld(a.G, decimals) }},
@@ -77,7 +77,7 @@ func (a Account) columns() []column {
 		return neighbourhoodColumns
 	}
 	if a.limited {
-		return limitedColumns
+		return alertShareColumns
 	}
 	return flowColumns
 }
@@ -110,9 +110,9 @@ func writeScores(to io.Writer, run Run, accounts []Account) error {
 	if err := csv.NewWriter(to).WriteAll([][]string{header}); err != nil {
 		return err
 	}
-	const piece = 256
-	for _, text := range parallel.Ordered((len(accounts)+piece-1)/piece, 32, func(i int) []byte {
-		return formatRows(accounts[i*piece : min(len(accounts), (i+1)*piece)])
+	const chunkSize = 256
+	for _, text := range parallel.Ordered((len(accounts)+chunkSize-1)/chunkSize, 32, func(i int) []byte {
+		return formatRows(accounts[i*chunkSize : min(len(accounts), (i+1)*chunkSize)])
 	}) {
 		if _, err := to.Write(text); err != nil {
 			return err

@@ -73,8 +73,8 @@ func (x explainer) senders(a Account, foreign bool) endpoints {
 	all := make(endpoints)
 	for t := range x.network.ties(int(a.number)) {
 		isForeign := t.other >= len(x.ledger.Accounts)
-		counts := a.Local || a.Withheld || !x.network.isUnconfirmed(t.edge) // local scores need no confirmation
-		if isForeign == foreign && counts {
+		included := a.Local || a.Withheld || !x.network.isUnconfirmed(t.edge) // local scores need no confirmation
+		if isForeign == foreign && included {
 			all[x.origin(a, t.edge)] = true
 		}
 	}

@@ -56,8 +56,8 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	if err := cmp.Or(err, dataErr); err != nil {
 		return nil, err
 	}
-	outside := func(at int) bool { return at < 0 || at >= l.Len() }
-	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), outside) {
+	outOfRange := func(at int) bool { return at < 0 || at >= l.Len() }
+	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), outOfRange) {
 		return nil, fmt.Errorf("%s refers to payments that are not in the data: restore the original file",
 			RunFile)
 	}
@@ -68,8 +68,8 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: restore the original file", scoresFile, err)
 	}
-	foreign := func(s ledger.Score) bool { return s.G != 0 || (s.Local && run.AlertShare == 0) }
-	if !run.Rules.Neighbourhood && slices.ContainsFunc(scores, foreign) {
+	fromOtherMethod := func(s ledger.Score) bool { return s.G != 0 || (s.Local && run.AlertShare == 0) }
+	if !run.Rules.Neighbourhood && slices.ContainsFunc(scores, fromOtherMethod) {
 		return nil, fmt.Errorf("%s does not match the method or alert_share in %s: use files from the same run",
 			scoresFile, RunFile)
 	}
@@ -77,7 +77,7 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	r.Run.Software = run.Software
 	r.Folder, r.RunFolder = data, filepath.Dir(scoresFile)
 	r.Limits.Capacity = capacityOf(data)
-	r.own = readStoredRun(run.in(filepath.Dir(scoresFile)))
+	r.own = readStoredRun(run.storedIn(filepath.Dir(scoresFile)))
 	if err := r.checkColumns(scoresFile); err != nil {
 		return nil, err
 	}
@@ -127,14 +127,14 @@ var checkedColumns = [...]string{"part_self", "foreign_payers", "main_payer_shar
 
 // columnCheck is the expected value of a checked column. The tolerance allows for rounding by a
 // spreadsheet.
-type check struct{ due, tolerance float64 }
+type columnCheck struct{ want, tolerance float64 }
 
-func (a *Account) checks() [len(checkedColumns)]check {
-	return [...]check{{a.Self, 0.011}, {float64(a.ForeignPayers), 0}, {a.MainShare, 0.011},
+func (a *Account) checks() [len(checkedColumns)]columnCheck {
+	return [...]columnCheck{{a.Self, 0.011}, {float64(a.ForeignPayers), 0}, {a.MainShare, 0.011},
 		{a.In.Float(), 0.51}, {a.Out.Float(), 0.51}}
 }
 
-func (c check) fails(x float64) bool { return math.Abs(x-c.due) > max(c.tolerance, 1e-5*x) }
+func (c columnCheck) fails(x float64) bool { return math.Abs(x-c.want) > max(c.tolerance, 1e-5*x) }
 
 // checkColumns returns an error for the first wrong value in the file's checkedColumns.
 func (r *Result) checkColumns(path string) error {
@@ -148,7 +148,7 @@ func (r *Result) checkColumns(path string) error {
 				if x, _ := strconv.ParseFloat(n.String(), 64); c.fails(x) {
 					return fmt.Errorf("%s of account %s is %s, but %s and %s give %s: use files from the same run",
 						checkedColumns[i], ledger.Quote(cells[0]), ledger.Quote(cells[1+i]),
-						r.Folder, RunFile, plainAmount(c.due))
+						r.Folder, RunFile, plainAmount(c.want))
 				}
 			}
 		}
@@ -184,8 +184,8 @@ func checkBasis(run Run, scores []ledger.Score) error {
 	const tolerance = 0.001 // a spreadsheet may have rounded to four decimals
 	joint := 0
 	for _, s := range scores {
-		due := ledger.Rules(run.Rules).Score(ledger.Account{Score: s.Initial}, s.G)
-		if run.Rules.Neighbourhood && !s.Withheld && math.Abs(due.Final-s.Final) > tolerance {
+		want := ledger.Rules(run.Rules).Score(ledger.Account{Score: s.Initial}, s.G)
+		if run.Rules.Neighbourhood && !s.Withheld && math.Abs(want.Final-s.Final) > tolerance {
 			return fmt.Errorf("the score of %s does not match its g, or the column g or basis is missing",
 				ledger.Quote(s.ID))
 		}

@@ -86,12 +86,12 @@ func table(n *network, scores []ledger.Score, run Run) []Account {
 			self, inside := round(final(n.baselines.Self, at)), round(final(n.baselines.Inside, at))
 			a.split(self, inside)
 			if run.hasBasis() || run.Noise > 0 {
-				a.confine(self, inside)
+				a.clampParts(self, inside)
 				a.aloneRest = round(aloneScores[i]) - a.Self - a.OwnBank
 			}
 			in = n.income(at, n.edges.Of(a.number), in.payers)
 			if in.total > 0 {
-				a.paid(n, in)
+				a.setIncome(n, in)
 			}
 			a.ForeignSources = a.ForeignPayers + n.foreignPayees(at, in.payers)
 			a.RankAlone, _ = single.of(aloneScores[i])
@@ -137,9 +137,9 @@ func placesOf(l *ledger.Ledger, scores []ledger.Score) (places []place, ranked i
 }
 
 // indexOf is like [ledger.Ledger.Index] but tries the index hint before searching.
-func indexOf(l *ledger.Ledger, id string, likely int) (int, bool) {
-	if likely < len(l.Accounts) && l.Accounts[likely].ID == id {
-		return likely, true
+func indexOf(l *ledger.Ledger, id string, hint int) (int, bool) {
+	if hint < len(l.Accounts) && l.Accounts[hint].ID == id {
+		return hint, true
 	}
 	return l.Index(id)
 }
@@ -179,7 +179,7 @@ func (a *Account) split(self, alone float64) {
 // clampParts corrects the components when the score does not exceed this bank's contribution, which
 // noise can cause. It fills Self, then OwnBank, so that none is negative. It also zeroes OtherBanks
 // for a local score.
-func (a *Account) confine(self, inside float64) {
+func (a *Account) clampParts(self, inside float64) {
 	if a.Withheld || (!a.Local && a.Final >= inside+exactness) {
 		return
 	}
@@ -192,7 +192,7 @@ func (a *Account) confine(self, inside float64) {
 }
 
 // setIncome fills in a's income and payer statistics.
-func (a *Account) paid(n *network, in income) {
+func (a *Account) setIncome(n *network, in income) {
 	a.Income = in.total
 	a.OwnFunds = in.own / in.total
 	a.Unconfirmed = in.unconfirmed
@@ -220,7 +220,7 @@ type ranking []float64 // in ascending order
 func newRanking(scores []float64) ranking {
 	r := make(ranking, len(scores))
 	for i, x := range scores {
-		r[i] = coarse(x)
+		r[i] = quantize(x)
 	}
 	parallel.Sort(r, cmp.Compare)
 	return r
@@ -240,7 +240,7 @@ func openRanking(scores []ledger.Score) ranking {
 
 // of returns the 1-based rank of score and the number of lower scores.
 func (r ranking) of(score float64) (rank, lower int) {
-	x := coarse(score)
+	x := quantize(score)
 	lower, _ = slices.BinarySearch(r, x)
 	rest := r[lower:]
 	if len(rest) > 1 && rest[1] > x { // no tie
@@ -250,7 +250,7 @@ func (r ranking) of(score float64) (rank, lower int) {
 	return len(r) - lower - equal + 1, lower
 }
 
-func coarse(x float64) float64 { return math.Round(x / exactness) }
+func quantize(x float64) float64 { return math.Round(x / exactness) }
 
 // round rounds to the decimals of scores.csv, so that the sums in the file are exact.
 func round(x float64) float64 {

@@ -49,7 +49,7 @@ func (r *Result) Transfers(id string) (in, out []Transfer) {
 func (r *Result) SinglePayments(id string) []Transfer {
 	list := []Transfer{}
 	if at, found := r.ledger.Index(id); found {
-		for _, row := range r.book().of(uint32(at)) {
+		for _, row := range r.book().rowsOf(uint32(at)) {
 			list = append(list, r.transfer(id, r.book().flow(row)))
 		}
 	}

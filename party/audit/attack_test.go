@@ -216,7 +216,7 @@ func TestOtherKeyGeneration(t *testing.T) {
 	other.Play(nil)
 	list := records(t, other.export("other.rplog", "audrey"))
 	for _, r := range records(t, good) {
-		if belongs(r.Subject, s.sessions()[1]) {
+		if inSession(r.Subject, s.sessions()[1]) {
 			if r.Seq > 0 {
 				r.Seq += 10000
 			}

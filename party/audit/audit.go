@@ -107,7 +107,7 @@ type Trace struct {
 
 // Validate returns an error if required options are missing or options conflict.
 func (o Options) Validate() error {
-	bank := o.As != "" || o.Grant != ""
+	replaysMember := o.As != "" || o.Grant != ""
 	switch {
 	case len(o.Files) == 0 && o.Config == "":
 		return errors.New("nothing to audit: pass a file from riskprop audit export, or --config to read the log")
@@ -125,7 +125,7 @@ func (o Options) Validate() error {
 		return errors.New("--identity needs --as")
 	case o.Grant != "" && o.Data == "":
 		return errors.New("--grant needs --data with the member's data folder")
-	case !bank && (o.Data != "" || o.Scores != ""):
+	case !replaysMember && (o.Data != "" || o.Scores != ""):
 		return errors.New("--data and --scores need --as or --grant: a bank's files can only be checked with its keys")
 	}
 	return nil
@@ -249,7 +249,7 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 	if len(r.Sessions) == 0 {
 		return nil, a.sources.first().explainNoSession(ctx, a.Session, r.Source)
 	}
-	if err := a.checkUse(r); err != nil {
+	if err := a.checkReplayOptions(r); err != nil {
 		return nil, err
 	}
 	var err error
@@ -284,7 +284,7 @@ func errNoSession(id, source string) error {
 // checkReplayOptions returns an error if r does not cover the member replay that the options
 // requested: several propagations were replayed with the same data, the grant's session was not
 // audited, or there are no scores to compare with a.Scores.
-func (a *audit) checkUse(r *Report) error {
+func (a *audit) checkReplayOptions(r *Report) error {
 	runs := 0
 	for _, s := range r.Sessions {
 		if s.Bank != nil && s.Protocol == schema.Propagate {

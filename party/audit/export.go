@@ -41,7 +41,7 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 	if err != nil {
 		return err
 	}
-	sessions := sessionsFor(found, alone)
+	sessions := sessionsToExport(found, alone)
 	if key := sessions[0].ID; key != id {
 		if err := a.checkLag(ctx, key); err != nil {
 			return err
@@ -70,7 +70,7 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 		return err
 	}
 	if err != nil {
-		return incomplete(ctx, err)
+		return errIncompleteExport(ctx, err)
 	}
 	if len(missing) > 0 {
 		a.Hooks.Notify(client.Warning, "the log does not return these signed parts: %s", prose.Shorten(missing))
@@ -115,7 +115,7 @@ func (a *audit) checkExport(ctx context.Context, path string) error {
 
 	// Include the log, which supplies the key generation if the session was exported without it.
 	sources := newSourceSet(file, a.sources.first())
-	replayer := a.replayer.on(sources)
+	replayer := a.replayer.withSources(sources)
 	replayer.partTimeout = filePartTimeout
 	sessions, err := sources.describe(ctx, file, "") // all sessions, including the key generation
 	if err != nil {
@@ -135,7 +135,7 @@ func (a *audit) checkExport(ctx context.Context, path string) error {
 
 // errIncompleteExport returns the error for an export that stopped early. It deliberately does not
 // wrap the context's cancellation cause, which callers would take to mean that nothing was written.
-func incomplete(ctx context.Context, err error) error {
+func errIncompleteExport(ctx context.Context, err error) error {
 	const text = "the export is incomplete (run the same command to resume): "
 	if cause := context.Cause(ctx); cause != nil {
 		return errors.New(text + cause.Error())
@@ -149,7 +149,7 @@ func incomplete(ctx context.Context, err error) error {
 
 // sessionsToExport returns the sessions in found. Unless alone is set, each propagation is preceded
 // by its key generation.
-func sessionsFor(found []*session.Description, alone bool) []party.Session {
+func sessionsToExport(found []*session.Description, alone bool) []party.Session {
 	var sessions []party.Session
 	for _, s := range found {
 		if key := s.KeySession(); key.ID != "" && !alone && (len(sessions) == 0 || sessions[0] != key) {

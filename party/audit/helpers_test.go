@@ -70,7 +70,7 @@ func (s *scene) write(path, text string) {
 func (s *scene) sessions() []party.Session {
 	roster := s.Consortium.Roster()
 	found := []party.Session{{Proto: schema.Keygen, ID: "keys-2026", Roster: roster}}
-	if last := s.Log.Order[len(s.Log.Order)-1]; belongs(last, party.Session{Proto: schema.Propagate, ID: "run-2026"}) {
+	if last := s.Log.Order[len(s.Log.Order)-1]; inSession(last, party.Session{Proto: schema.Propagate, ID: "run-2026"}) {
 		found = append(found, party.Session{Proto: schema.Propagate, ID: "run-2026", Roster: roster})
 	}
 	return found

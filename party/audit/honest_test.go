@@ -283,7 +283,7 @@ func TestFilesInAnyOrder(t *testing.T) {
 // TestSeveralRuns: a bank's data and scores are those of one propagation, so it has to say which.
 func TestSeveralRuns(t *testing.T) {
 	r := &Report{Sessions: []*Session{{Protocol: schema.Propagate, Bank: &Bank{}}, {Protocol: schema.Propagate, Bank: &Bank{Difference: "other data"}}}}
-	if err := new(audit).checkUse(r); err == nil || !strings.Contains(err.Error(), "--session") {
+	if err := new(audit).checkReplayOptions(r); err == nil || !strings.Contains(err.Error(), "--session") {
 		t.Error(err)
 	}
 }

@@ -98,7 +98,7 @@ func (l *Listing) Text(all bool) string {
 	}
 	for _, s := range l.Sessions {
 		if all {
-			text += "\n" + strings.Join(slices.Concat(s.described(), s.absence(), s.attendance()), "\n") + "\n"
+			text += "\n" + strings.Join(slices.Concat(s.overview(), s.absence(), s.attendance()), "\n") + "\n"
 		}
 	}
 	return text

@@ -75,7 +75,7 @@ func (l *lister) Replay(ctx context.Context, c register.Copy) (evidence.Replay, 
 func (l *lister) session(ctx context.Context, c register.Copy) (*Session, error) {
 	src, keys := l.sources[c.Source], l.sources[c.KeySource]
 	if l.replayers[keys] == nil {
-		l.replayers[keys] = l.base.on(newSourceSet(keys))
+		l.replayers[keys] = l.base.withSources(newSourceSet(keys))
 	}
 	r := l.replayers[keys]
 	if !src.isExport() {
@@ -86,7 +86,7 @@ func (l *lister) session(ctx context.Context, c register.Copy) (*Session, error)
 	r.partTimeout = filePartTimeout
 	s, err := r.verify(ctx, src, c.Described, nil, r.trace.View)
 	if isUnreplayable(err) {
-		return newSession(c.Described).withoutReplay(err), nil
+		return newSession(c.Described).markUnreplayable(err), nil
 	}
 	return s, err
 }

@@ -77,7 +77,7 @@ func TestLive(t *testing.T) {
 func TestInterruptedExport(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("interrupt signal received"))
-	err := incomplete(ctx, context.Canceled)
+	err := errIncompleteExport(ctx, context.Canceled)
 	if errors.Is(err, context.Cause(ctx)) || errors.Is(err, context.Canceled) || !strings.HasSuffix(err.Error(), "(run the same command to resume): interrupt signal received") {
 		t.Error(err)
 	}
@@ -85,7 +85,7 @@ func TestInterruptedExport(t *testing.T) {
 
 // TestOtherLog: an export cannot go on if the earlier one was of another log.
 func TestOtherLog(t *testing.T) {
-	err := incomplete(t.Context(), fmt.Errorf("x.rplog.part: risk.run.propagate.0.all.bob.head: %w", bus.ErrTaken))
+	err := errIncompleteExport(t.Context(), fmt.Errorf("x.rplog.part: risk.run.propagate.0.all.bob.head: %w", bus.ErrTaken))
 	if !errors.Is(err, bus.ErrTaken) || !strings.HasPrefix(err.Error(), "cannot resume an export that was started from a different log (remove its .part file): x.rplog.part: ") {
 		t.Error(err)
 	}

@@ -36,7 +36,7 @@ func (a *audit) findMonth(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	isInvited := func(s *session.Description) bool { return a.runOf(s) >= 0 }
+	isInvited := func(s *session.Description) bool { return a.runIndex(s) >= 0 }
 	anyInvited := a.Agreed == nil && slices.ContainsFunc(attempts, isInvited)
 	var ids []string
 	var latest, complete string
@@ -99,7 +99,7 @@ func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Descript
 		}
 		for i := range fold.View(a.now().Unix()).Attempt {
 			id := client.MonthTerms(terms).SessionOf(i + 1)
-			if err := s.locate(ctx, id); err != nil {
+			if err := s.resolveConsortium(ctx, id); err != nil {
 				return nil, err
 			}
 			named := party.Session{Proto: schema.Propagate, ID: id, Roster: s.consortium.Roster()}
@@ -132,7 +132,7 @@ func runsOf(v *config.Invitation, name string) (runs []config.Terms, err error) 
 
 // runIndex returns the index of the agreed run of a.Month that s belongs to, or -1 if there is
 // none.
-func (a *audit) runOf(s *session.Description) int {
+func (a *audit) runIndex(s *session.Description) int {
 	known := a.sources.first().known
 	if known == nil || known.Invitation == nil {
 		return -1
@@ -157,7 +157,7 @@ func (a *audit) attemptsInFiles(ctx context.Context) (attempts []*session.Descri
 		}
 	}
 	slices.SortFunc(attempts, func(x, y *session.Description) int {
-		return cmp.Or(a.runOf(x)-a.runOf(y), cmp.Compare(x.Propagate.MaxRuns, y.Propagate.MaxRuns),
+		return cmp.Or(a.runIndex(x)-a.runIndex(y), cmp.Compare(x.Propagate.MaxRuns, y.Propagate.MaxRuns),
 			len(x.ID)-len(y.ID), cmp.Compare(x.ID, y.ID))
 	})
 	return attempts, nil

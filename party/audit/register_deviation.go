@@ -41,8 +41,8 @@ func (a *audit) otherLogs(ctx context.Context, history []config.Terms) ([]*sourc
 		return nil, nil
 	}
 	logs := slices.DeleteFunc(register.ReadableLogs(a.client.Config, a.now()), func(l config.Log) bool {
-		names := func(t config.Terms) bool { return t.Excerpt().Log == l.Name }
-		return l.Name == own.logName || !slices.ContainsFunc(history, names) || hasSavedHeads(a.client.Config, l.Name)
+		usesLog := func(t config.Terms) bool { return t.Excerpt().Log == l.Name }
+		return l.Name == own.logName || !slices.ContainsFunc(history, usesLog) || hasSavedHeads(a.client.Config, l.Name)
 	})
 	return openLogs(ctx, a.client.Config, own, logs)
 }

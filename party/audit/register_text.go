@@ -64,10 +64,10 @@ func (r *Register) Text(all bool) string {
 	section("Deviations", r.Deviations)
 	for _, m := range r.Months {
 		if all || !m.isPlain() {
-			section(m.Month, append(m.readiness(), linesOf(m.Sessions, all)...))
+			section(m.Month, append(m.readiness(), sessionLines(m.Sessions, all)...))
 		}
 	}
-	section("Sessions outside these months", linesOf(r.Outside, all))
+	section("Sessions outside these months", sessionLines(r.Outside, all))
 	section("Notes", append(texts{legend}, r.Notes...))
 	return b.String()
 }
@@ -259,7 +259,7 @@ func (e *entry) describe() string {
 	return strings.Join(sentences, ". ") + "."
 }
 
-func linesOf(entries []*entry, all bool) (lines []string) {
+func sessionLines(entries []*entry, all bool) (lines []string) {
 	for _, e := range entries {
 		line := e.Session + ": " + e.describe()
 		if all && e.Transcript != "" {

@@ -27,28 +27,28 @@ func (t *texts) addf(format string, args ...any) { *t = append(*t, fmt.Sprintf(f
 func (r *Report) answers() []Answer {
 	bank := r.replayed()
 	return []Answer{
-		{"What was this session, and how did it end?", fromLog, r.each((*Session).described)},
+		{"What was this session, and how did it end?", fromLog, r.each((*Session).overview)},
 		{"Is this scores.csv what the session produced, and from which data?", withBank, bank.scoresAnswer()},
-		{"Is the log complete and unchanged?", fromLog, append(r.each((*Session).intact), r.verifiedWith())},
+		{"Is the log complete and unchanged?", fromLog, append(r.each((*Session).integrity), r.verifiedWith())},
 		{"Did everybody take part to the end, and who was waited for?", fromLog,
 			append(r.each((*Session).absence), r.each((*Session).attendance)...)},
-		{"What was excluded?", withBank, bank.leftOut()},
-		{"How many scores were released to whom, and who could have decrypted?", fromLog, r.each((*Session).opened)},
+		{"What was excluded?", withBank, bank.exclusions()},
+		{"How many scores were released to whom, and who could have decrypted?", fromLog, r.each((*Session).disclosure)},
 		{"What can this audit not show?", "", r.limits(bank)},
 	}
 }
 
 // each calls describe on every session and concatenates the results.
-func (r *Report) each(say func(*Session) []string) []string {
+func (r *Report) each(describe func(*Session) []string) []string {
 	var text []string
 	for _, s := range r.Sessions {
-		text = append(text, say(s)...)
+		text = append(text, describe(s)...)
 	}
 	return text
 }
 
 // overview describes the session's members, times, outcome, parameters, software and key.
-func (s *Session) described() []string {
+func (s *Session) overview() []string {
 	if s.Began.IsZero() {
 		return []string{fmt.Sprintf("The %s: %s.", s.title(), displayOutcome(s.Outcome))}
 	}
@@ -82,7 +82,7 @@ func (s *Session) described() []string {
 }
 
 // integrity describes whether the session's log is complete and unchanged, including any findings.
-func (s *Session) intact() []string {
+func (s *Session) integrity() []string {
 	text := fmt.Sprintf("%s: yes. %d records (%s) were read. Every signature, address, size, "+
 		"hash and transcript hash on which the result depends was verified.",
 		s.Session, s.Contents.Records, human.Size(s.Contents.Bytes))
@@ -104,11 +104,11 @@ func (s *Session) intact() []string {
 
 // findings formats the first ten findings, followed by a count of the rest.
 func (s *Session) findings() []string {
-	const most = 10
+	const limit = 10
 	var list texts
 	for i, f := range s.Findings {
-		if i == most {
-			return append(list, fmt.Sprintf("Further records not listed: %d.", len(s.Findings)-most+s.MoreFindings))
+		if i == limit {
+			return append(list, fmt.Sprintf("Further records not listed: %d.", len(s.Findings)-limit+s.MoreFindings))
 		}
 		list.addf("%s %s.", human.Capitalize(f.where()), f.Text)
 	}
@@ -171,7 +171,7 @@ func (s *Session) attendanceWith(outcome string) []string {
 
 // disclosure describes how many scores were released to each member, and who could have decrypted
 // them.
-func (s *Session) opened() []string {
+func (s *Session) disclosure() []string {
 	if s.KeyBits == 0 && !s.Holds {
 		return []string{s.Session + ": unknown, since no key can be derived from the log."}
 	}
@@ -195,7 +195,7 @@ func (s *Session) opened() []string {
 	case s.Alerts != nil:
 		text = s.released()
 	case s.State == session.Ended && s.manifest.OpenShare > 0:
-		text = s.openedShare()
+		text = s.describeOpenShare()
 	case s.State == session.Ended:
 	case s.opening && s.manifest.AlertShare > 0:
 		text = "The flags rounds had begun, so members may know which accounts are alerts. " +
@@ -224,7 +224,7 @@ func (s *Session) opened() []string {
 
 // describeOpenShare states how many scores open_share allows each member, and how far the log
 // proves compliance.
-func (s *Session) openedShare() string {
+func (s *Session) describeOpenShare() string {
 	var allowed texts
 	for _, name := range s.members {
 		allowed.addf("%s %d of %d", name, s.manifest.Opened(s.Accounts[name]), s.Accounts[name])
@@ -242,9 +242,9 @@ func (s *Session) scoresAnswer() []string {
 	case s.Bank.finding() != "":
 		return []string{"No: " + s.Bank.finding() + "."}
 	case s.Bank.Scores == nil:
-		return []string{s.replayed() + " It produced no scores."}
+		return []string{s.replaySummary() + " It produced no scores."}
 	case s.Bank.Scores.File == "":
-		return []string{s.replayed() + fmt.Sprintf(" It produced scores for %s; no file was compared with them.",
+		return []string{s.replaySummary() + fmt.Sprintf(" It produced scores for %s; no file was compared with them.",
 			human.Count(s.Bank.Scores.Accounts, "account"))}
 	}
 	others := "The other columns of that file follow from these scores and from the data, up to rounding."
@@ -254,11 +254,11 @@ func (s *Session) scoresAnswer() []string {
 	}
 	return []string{fmt.Sprintf("Yes. %s has the scores that %s gave for all %d accounts, digit by digit.",
 		s.Bank.Scores.File, s.Session, s.Bank.Scores.Accounts),
-		others, s.replayed()}
+		others, s.replaySummary()}
 }
 
 // replaySummary describes the records reproduced by replaying the bank's side of the session.
-func (s *Session) replayed() string {
+func (s *Session) replaySummary() string {
 	text := fmt.Sprintf("the replay of %s in %s reproduced the %d records (%s) that it sent.",
 		s.Bank.Party, s.Session, s.Bank.Records, human.Size(s.Bank.Bytes))
 	if s.Bank.Data != "" {
@@ -269,7 +269,7 @@ func (s *Session) replayed() string {
 
 // exclusions describes the bank's transactions and accounts that the session excluded. s may be
 // nil.
-func (s *Session) leftOut() []string {
+func (s *Session) exclusions() []string {
 	if s == nil || !s.Bank.opened {
 		return []string{"Only the bank can tell, for a session that produced scores."}
 	}

@@ -21,7 +21,7 @@ const (
 
 // minWaitScale is the minimum wait, in seconds, that a full-length bar represents. It keeps trivial
 // delays from standing out.
-const longWait = 10.0
+const minWaitScale = 10.0
 
 // diagram is the sequence diagram of a session: a table with a drawing for each stage, so that it
 // can break across pages.
@@ -40,13 +40,13 @@ type diagramRow struct {
 	Heading string // phase heading; set on the first row of each phase
 	Size    string
 	Height  float64
-	Arrows  []arrows
+	Arrows  []arrowGroup
 	Bars    string // SVG path: how long all others waited for each member
 	Waited  string // caption for the longest wait; empty if under a second
 }
 
 // arrowGroup holds a row's arrows that share a style and width.
-type arrows struct {
+type arrowGroup struct {
 	Public       bool
 	Width        float64
 	Lines, Marks string // SVG paths: Lines draws the shafts, Marks the arrowheads and sender dots
@@ -59,7 +59,7 @@ func (s *Session) diagram() diagram {
 		d.Lifelines += fmt.Sprintf("M%.0f 0V1", d.x(lane))
 		d.Crowded = d.Crowded || len(lane)*len(d.Lanes) > 60
 	}
-	longest := longWait
+	longest := minWaitScale
 	waits := make([]map[string]float64, len(s.stages))
 	for i, stage := range s.stages {
 		waits[i] = s.waitsIn(stage)
@@ -111,19 +111,19 @@ func (d diagram) x(lane string) float64 {
 // drawWaits draws a bar for each member that kept the others waiting for at least a second. A
 // full-length bar represents longest seconds.
 func (d diagram) drawWaits(row *diagramRow, waits map[string]float64, longest float64) {
-	var most, highest float64 // longest wait in this row and the length of its bar
+	var maxWait, maxLength float64 // longest wait in this row and the length of its bar
 	for _, member := range d.Lanes {
 		if waits[member] < 1 {
 			continue
 		}
 		length := max(shortestBar, longestBar*waits[member]/longest)
 		row.Bars += fmt.Sprintf("M%.0f %.0fv%.0f", d.x(member), row.Height, length)
-		if waits[member] > most {
-			most, highest = waits[member], length
+		if waits[member] > maxWait {
+			maxWait, maxLength = waits[member], length
 			row.Waited = fmt.Sprintf("waited %s for %s", duration(waits[member]), member)
 		}
 	}
-	row.Height += highest
+	row.Height += maxLength
 }
 
 // drawMessages draws the row's broadcasts if public is set, and its sealed messages otherwise. Each
@@ -151,17 +151,17 @@ func (d diagram) arrowWidth(bytes int64) float64 {
 }
 
 // group returns the arrow group with the given style and width, creating it if necessary.
-func (r *diagramRow) group(public bool, width float64) *arrows {
-	at := slices.IndexFunc(r.Arrows, func(a arrows) bool { return a.Public == public && a.Width == width })
+func (r *diagramRow) group(public bool, width float64) *arrowGroup {
+	at := slices.IndexFunc(r.Arrows, func(a arrowGroup) bool { return a.Public == public && a.Width == width })
 	if at < 0 {
 		at = len(r.Arrows)
-		r.Arrows = append(r.Arrows, arrows{Public: public, Width: width})
+		r.Arrows = append(r.Arrows, arrowGroup{Public: public, Width: width})
 	}
 	return &r.Arrows[at]
 }
 
 // draw adds a horizontal arrow at height y.
-func (a *arrows) draw(from, to, y float64) {
+func (a *arrowGroup) draw(from, to, y float64) {
 	const tip = 7
 	back := math.Copysign(tip, from-to)
 	half := 2.5 + a.Width/2

@@ -155,7 +155,7 @@ type turn struct {
 func (s *Session) turns(r session.Round) []turn {
 	var list []turn
 	for _, head := range r.Heads {
-		t := turn{Member: head.Member, After: max(0, head.Time.Sub(began(r)).Seconds())}
+		t := turn{Member: head.Member, After: max(0, head.Time.Sub(roundStart(r)).Seconds())}
 		switch {
 		case head.Left:
 			t.Note = "dropped out"
@@ -176,7 +176,7 @@ func (s *Session) turns(r session.Round) []turn {
 }
 
 // roundStart returns the start time of r, which is when the previous round completed.
-func began(r session.Round) time.Time { return r.Last.Add(-seconds(r.Took)) }
+func roundStart(r session.Round) time.Time { return r.Last.Add(-seconds(r.Took)) }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 

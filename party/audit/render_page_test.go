@@ -64,7 +64,7 @@ func abortedReport(reason string) *Report {
 func brokenReport(problem string) *Report {
 	r := sampleReport(4, "")
 	r.Holds, r.Sessions[0].Holds, r.Sessions[0].Problem = false, false, problem
-	r.Sessions[0].find(Finding{Sequence: 7, Subject: "risk.run-2026-q4.propagate.3.all.bob.0", Serious: true, Text: problem})
+	r.Sessions[0].addFinding(Finding{Sequence: 7, Subject: "risk.run-2026-q4.propagate.3.all.bob.0", Serious: true, Text: problem})
 	return concluded(r)
 }
 

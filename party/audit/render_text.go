@@ -111,7 +111,7 @@ func (r *Report) notes(words wording) string {
 		}
 		switch {
 		case s.Bank != nil && s.Protocol == schema.Keygen && s.Bank.Difference == "":
-			list = append(list, s.replayed())
+			list = append(list, s.replaySummary())
 		case s.Bank != nil:
 			list = append(list, s.scoresAnswer()...)
 		}

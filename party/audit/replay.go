@@ -41,12 +41,12 @@ func newReplayer(sources *sourceSet, hooks client.Hooks, trace Trace) *replayer 
 	if hooks.Logger.GetLevel() < zerolog.WarnLevel {
 		r.logger = r.hooks.Logger
 	}
-	return r.on(sources)
+	return r.withSources(sources)
 }
 
 // withSources returns a copy of r that reads from sources. Its cache starts empty, since another
 // log may use the same session IDs for different keys.
-func (r *replayer) on(sources *sourceSet) *replayer {
+func (r *replayer) withSources(sources *sourceSet) *replayer {
 	other := *r
 	other.sources = sources
 	other.keys = make(map[string]*keygen.Done)
@@ -64,7 +64,7 @@ func (r *replayer) verify(ctx context.Context, s *source, described *session.Des
 	x := s.index
 	if x == nil {
 		x, reader = newIndex(), "" // read public records only, skipping sealed parts
-		log = indexed{log, x}
+		log = indexingLog{log, x}
 	}
 	trace := newTracer(ctx, view, s, described)
 	end, err := r.replay(ctx, log, one, trace)
@@ -105,7 +105,7 @@ func (r *replayer) outcome(ctx context.Context, log *source, named party.Session
 	one := newSession(described)
 	end, err := r.replay(ctx, log.log, one, newTracer(ctx, nil, log, described))
 	if isUnreplayable(err) {
-		return one.withoutReplay(err), nil
+		return one.markUnreplayable(err), nil
 	}
 	if err == nil {
 		err = one.inspect(ctx, log.log, named, nil, "")
@@ -118,7 +118,7 @@ func (r *replayer) outcome(ctx context.Context, log *source, named party.Session
 }
 
 // replayEnd is the final state of a replay.
-type end struct {
+type replayEnd struct {
 	machine *party.Machine
 	failure error // error that ended the session, if any
 	alone   bool  // the log suffices to compute the result, although the members did not finish the session
@@ -126,7 +126,7 @@ type end struct {
 
 // replay runs an auditor's state machine over log and records its status in s. An error means that
 // the session could not be audited.
-func (r *replayer) replay(ctx context.Context, log bus.Log, s *Session, trace *tracer) (*end, error) {
+func (r *replayer) replay(ctx context.Context, log bus.Log, s *Session, trace *tracer) (*replayEnd, error) {
 	machine, err := r.auditor(ctx, trace.session)
 	if err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (r *replayer) replay(ctx context.Context, log bus.Log, s *Session, trace *t
 	}
 	s.voting = machine.Majority()
 	s.stages = trace.stages
-	return &end{machine, t.Failure(), alone}, err
+	return &replayEnd{machine, t.Failure(), alone}, err
 }
 
 // unreplayable wraps an error caused by the session itself rather than by a failure to read the
@@ -164,7 +164,7 @@ func isUnreplayable(err error) bool {
 }
 
 // markUnreplayable records in s.Outcome why the session cannot be replayed, and returns s.
-func (s *Session) withoutReplay(reason error) *Session {
+func (s *Session) markUnreplayable(reason error) *Session {
 	s.Outcome = fmt.Sprintf("cannot be replayed: %v", reason)
 	return s
 }
@@ -212,7 +212,7 @@ func (r *replayer) key(ctx context.Context, named party.Session) (*keygen.Done, 
 	if err := r.failed[named.ID]; err != nil {
 		return nil, err
 	}
-	s, err := r.sources.with(named)
+	s, err := r.sources.sourceOf(named)
 	if err != nil {
 		return nil, err
 	}
@@ -275,7 +275,7 @@ func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine,
 
 // assess fills in the timeline, verdict, key and score release details of s after it has been
 // replayed and inspected.
-func (r *replayer) assess(s *Session, e *end) {
+func (r *replayer) assess(s *Session, e *replayEnd) {
 	s.timeline()
 	s.judge(e, r.now())
 	key := r.keys[s.manifest.KeySession]

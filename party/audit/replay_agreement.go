@@ -24,11 +24,11 @@ type agreement struct {
 	config.Terms
 	attempt *session.Description
 	absent  schema.Members
-	starts  map[string]start // each member's start event for this session, terms and roster
-	backers int              // number of members whose last start event before joining names these terms
+	starts  map[string]startEvent // each member's start event for this session, terms and roster
+	backers int                   // number of members whose last start event before joining names these terms
 }
 
-type start struct {
+type startEvent struct {
 	evidence.Event
 	at time.Time
 }
@@ -36,7 +36,7 @@ type start struct {
 // newAgreement pairs s with t, using records from [client.Starts]. It returns nil unless t lists
 // every member of s with the same keys.
 func newAgreement(t config.Terms, s *session.Description, records []bus.Record) *agreement {
-	g := &agreement{Terms: t, attempt: s, starts: make(map[string]start)}
+	g := &agreement{Terms: t, attempt: s, starts: make(map[string]startEvent)}
 	roster := t.Consortium.Roster()
 	for i, name := range roster.Names() {
 		if at, ok := s.Roster.Index(name); !ok || s.Roster.Member(at) != roster.Member(i) {
@@ -55,7 +55,7 @@ func newAgreement(t config.Terms, s *session.Description, records []bus.Record) 
 		kept, has := g.starts[head.Slot.From]
 		if client.IsStart(e, t, s.ID) && e.Absent == g.absent && (!has || g.isEarly(kept)) {
 			event := evidence.Event{Subject: r.Subject, Record: r.Data}
-			g.starts[head.Slot.From] = start{event, time.Unix(e.Time, 0).UTC()}
+			g.starts[head.Slot.From] = startEvent{event, time.Unix(e.Time, 0).UTC()}
 		}
 	}
 	if g.isSigned() {
@@ -67,7 +67,7 @@ func newAgreement(t config.Terms, s *session.Description, records []bus.Record) 
 // earliest returns the time from which members may propose to start without the absent members.
 func (g *agreement) earliest() time.Time { return g.Session.StartBy.Add(g.Session.Grace) }
 
-func (g *agreement) isEarly(s start) bool { return g.absent != 0 && s.at.Before(g.earliest()) }
+func (g *agreement) isEarly(s startEvent) bool { return g.absent != 0 && s.at.Before(g.earliest()) }
 
 // isSigned reports whether more members than the threshold, and hence at least one honest member,
 // signed the terms. Not all need sign, since a member may join a full-roster session without a
@@ -123,7 +123,7 @@ func (g *agreement) forEvidence() *evidence.Terms {
 
 // termsHistory returns the trusted invitation's versions of the session's terms, newest first. It
 // returns nil unless one sets ceilings or start_by, which manifests do not record.
-func (s *source) history(described *session.Description) []config.Terms {
+func (s *source) termsHistory(described *session.Description) []config.Terms {
 	if s.known == nil || described.Proto != schema.Propagate {
 		return nil
 	}
@@ -144,7 +144,7 @@ func (s *source) agreement(ctx context.Context, described *session.Description) 
 	if s.month != nil {
 		return newAgreement(s.month.Terms, described, s.month.Events), nil
 	}
-	history := s.history(described)
+	history := s.termsHistory(described)
 	if history == nil {
 		return nil, nil
 	}
@@ -200,7 +200,7 @@ func (s *Session) checkTerms(
 
 // doubts returns warnings that the session's terms may not be the agreed ones. g may be nil.
 func (s *source) doubts(g *agreement, described *session.Description) (list texts) {
-	switch history := s.history(described); {
+	switch history := s.termsHistory(described); {
 	case history == nil && g != nil:
 		list.addf("The threshold, start_by and ceilings of %s are those that its participants have signed. "+
 			"To verify that all members agreed to them, pass the invitation with --consortium.", described.ID)

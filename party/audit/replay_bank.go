@@ -35,7 +35,7 @@ type bank struct {
 
 // covers reports whether the member's side of a session can be replayed.
 func (b *bank) covers(session party.Session) bool {
-	return b.grant == nil || same(b.grant.Session, session)
+	return b.grant == nil || sameSession(b.grant.Session, session)
 }
 
 // checkKept returns an error if the bank deleted its data for month with "riskprop forget".
@@ -81,7 +81,7 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 		result.Data = b.folder
 	}
 	switch {
-	case errors.Is(failure, party.ErrMissing) && s.wentOn(result.Party, machine.Number()):
+	case errors.Is(failure, party.ErrMissing) && s.sentAfter(result.Party, machine.Number()):
 		s.refute(failure.Error()) // the log is incomplete; the member is not at fault
 		return nil
 	case errors.Is(failure, propagate.ErrNoShare):
@@ -105,7 +105,7 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 		failure = done.Err
 	}
 	s.examineAccusation(failure)
-	result.Difference = s.otherEnd(machine, failure)
+	result.Difference = s.endDifference(machine, failure)
 	opened := s.State == session.Ended || (s.voting && s.Holds)
 	if result.Difference == "" && b.scoresFile != "" && opened && s.Protocol == schema.Propagate {
 		result.Scores = &Scores{File: b.scoresFile,
@@ -120,7 +120,7 @@ func (s *Session) examineAccusation(failure error) {
 	accusation := s.accusation
 	accuser := accusation != "" && s.status.EndedBy == s.Bank.Party
 	// The member may have aborted too, after another member did.
-	if !accuser && s.State == session.Aborted && slices.Contains(s.enders, s.Bank.Party) {
+	if !accuser && s.State == session.Aborted && slices.Contains(s.aborters, s.Bank.Party) {
 		accusation = fmt.Sprintf("%s. %s blames %s. ", s.Outcome, s.Bank.Party, party.Culprit(failure))
 		accuser = true
 	}
@@ -136,7 +136,7 @@ func (s *Session) examineAccusation(failure error) {
 
 // endDifference describes how the end of the member's replay contradicts the log, or returns "". A
 // member must stop after detecting an error, and any accusation it made must be reproducible.
-func (s *Session) otherEnd(machine *party.Machine, failure error) string {
+func (s *Session) endDifference(machine *party.Machine, failure error) string {
 	var aborted *party.Aborted
 	where := fmt.Sprintf("round %d (%s)", machine.Number(), machine.Name())
 	switch own := errors.As(failure, &aborted) && aborted.By == machine.Self(); {
@@ -144,14 +144,14 @@ func (s *Session) otherEnd(machine *party.Machine, failure error) string {
 		return ""
 	case own && aborted.Culprit != "":
 		return fmt.Sprintf("in %s it blames %s, but its replay finds no error", where, aborted.Culprit)
-	case s.wentOn(machine.Self(), machine.Number()):
+	case s.sentAfter(machine.Self(), machine.Number()):
 		return fmt.Sprintf("its replay ends in %s, but the log shows that it continued: %v", where, failure)
 	}
 	return ""
 }
 
 // sentAfter reports whether the named member signed a non-abort head later than round.
-func (s *Session) wentOn(name string, round int) bool {
+func (s *Session) sentAfter(name string, round int) bool {
 	return slices.ContainsFunc(s.Rounds, func(r session.Round) bool { return r.Round > round && sentIn(r, name) })
 }
 
@@ -218,7 +218,7 @@ func (b *bank) machine(ctx context.Context, src *source, s *session.Description,
 	if s.Proto == schema.Keygen {
 		if b.member == nil {
 			first, err := keygen.Start(s.Keygen, s.Roster)
-			return b.granted(s, first, err)
+			return b.grantMachine(s, first, err)
 		}
 		return keygen.NewMachine(s.Keygen, s.Roster, b.member, [32]byte{})
 	}
@@ -229,11 +229,11 @@ func (b *bank) machine(ctx context.Context, src *source, s *session.Description,
 	c := propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID, Ledger: l}
 	if b.member == nil {
 		first, err := propagate.Start(c)
-		return b.granted(s, first, err)
+		return b.grantMachine(s, first, err)
 	}
 	if !s.Propagate.OwnKey() {
 		log := src.log // if no source has the key generation, the member may have a backup of its share
-		if found, err := b.public.sources.with(s.KeySession()); err == nil {
+		if found, err := b.public.sources.sourceOf(s.KeySession()); err == nil {
 			log = found.log
 		}
 		b.client.Consortium = src.consortium
@@ -248,7 +248,7 @@ func (b *bank) machine(ctx context.Context, src *source, s *session.Description,
 
 // grantMachine builds the member's state machine from the grant's keys. A non-nil err is returned
 // unchanged.
-func (b *bank) granted(s *session.Description, first party.Round, err error) (*party.Machine, error) {
+func (b *bank) grantMachine(s *session.Description, first party.Round, err error) (*party.Machine, error) {
 	if err != nil {
 		return nil, err
 	}

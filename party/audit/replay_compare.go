@@ -30,7 +30,7 @@ const (
 )
 
 // headInfo identifies a head when comparing two copies of a log.
-type line struct {
+type headInfo struct {
 	sequence uint64
 	subject  string
 	digest   [32]byte
@@ -54,8 +54,8 @@ func Compare(ctx context.Context, file1, file2 string, hooks client.Hooks) (*Com
 	if result.Result == "" {
 		return nil, fmt.Errorf("%s and %s have no session in common", one.name, other.name)
 	}
-	result.addRest(one, other)
-	result.addRest(other, one)
+	result.addUnshared(one, other)
+	result.addUnshared(other, one)
 	if result.Result == different {
 		return result, ErrRefuted
 	}
@@ -75,10 +75,10 @@ func (c *Comparison) add(result comparison, text string) {
 }
 
 // addUnshared lists the sessions that are in src but not in other. They do not affect c.Result.
-func (c *Comparison) addRest(has, lacks *source) {
-	for _, session := range has.sessions {
-		if !lacks.has(session) {
-			c.Text += fmt.Sprintf("\n%s: only %s has it, so it was not compared.", session.ID, has.name)
+func (c *Comparison) addUnshared(src, other *source) {
+	for _, session := range src.sessions {
+		if !other.has(session) {
+			c.Text += fmt.Sprintf("\n%s: only %s has it, so it was not compared.", session.ID, src.name)
 		}
 	}
 }
@@ -89,7 +89,7 @@ func compareSession(ctx context.Context, a, b *source, session party.Session) (c
 	inA, inB := a.index.heads(session), b.index.heads(session)
 	for i := range min(len(inA), len(inB)) {
 		if inA[i] != inB[i] {
-			return different, difference(ctx, a, b, session, inA[i], inB[i])
+			return different, headDifference(ctx, a, b, session, inA[i], inB[i])
 		}
 	}
 	shorter, longer := a, b
@@ -100,7 +100,7 @@ func compareSession(ctx context.Context, a, b *source, session party.Session) (c
 	more := max(len(inA), len(inB)) - len(common)
 	same, text := compareParts(shorter, longer, session, common, more > 0)
 	if text == "" {
-		text = otherTime(a, b, session, common)
+		text = timeDifference(a, b, session, common)
 	}
 	switch {
 	case text != "":
@@ -115,7 +115,7 @@ func compareSession(ctx context.Context, a, b *source, session party.Session) (c
 
 // timeDifference describes the first head in common whose timestamp differs between a and b, or
 // returns "".
-func otherTime(a, b *source, session party.Session, common []line) string {
+func timeDifference(a, b *source, session party.Session, common []headInfo) string {
 	for _, head := range common {
 		if one, other := a.index.records[head.subject].stored, b.index.records[head.subject].stored; !one.Equal(other) {
 			return fmt.Sprintf("%s: the signed records are the same, "+
@@ -131,12 +131,12 @@ func otherTime(a, b *source, session party.Session, common []line) string {
 // number of identical broadcast parts and describes the first difference, if any. If isCut is set,
 // shorter ends early, so it may be missing parts from its last round onwards and parts whose heads
 // it does not contain.
-func compareParts(shorter, longer *source, session party.Session, common []line, goesOn bool) (same int, text string) {
+func compareParts(shorter, longer *source, session party.Session, common []headInfo, isCut bool) (same int, text string) {
 	var last schema.Slot
 	if len(common) > 0 {
 		last, _ = schema.ParseSubject(common[len(common)-1].subject)
 	}
-	lacks := func(without, with *source, slot schema.Slot) string {
+	missing := func(without, with *source, slot schema.Slot) string {
 		return fmt.Sprintf("%s: %s is missing a part (%s), which %s has. Either it was lost, or %s wrote it late.",
 			session.ID, without.name, slot.Subject(), with.name, slot.From)
 	}
@@ -158,9 +158,9 @@ func compareParts(shorter, longer *source, session party.Session, common []line,
 		case one == other:
 			same++
 		case one != record{}:
-			return same, lacks(longer, shorter, slot)
-		case !goesOn || (slot.Round < last.Round && shorter.index.Has(head.Subject())):
-			return same, lacks(shorter, longer, slot)
+			return same, missing(longer, shorter, slot)
+		case !isCut || (slot.Round < last.Round && shorter.index.Has(head.Subject())):
+			return same, missing(shorter, longer, slot)
 		}
 	}
 	return same, ""
@@ -168,17 +168,17 @@ func compareParts(shorter, longer *source, session party.Session, common []line,
 
 // headDifference describes the mismatch between inA and inB, the first heads at which a and b
 // differ.
-func difference(ctx context.Context, a, b *source, session party.Session, inA, inB line) string {
+func headDifference(ctx context.Context, a, b *source, session party.Session, inA, inB headInfo) string {
 	switch {
 	case inA.sequence < inB.sequence:
 		return fmt.Sprintf("%s: %s is missing head %d (%s), which %s has.",
 			session.ID, b.name, inA.sequence, inA.subject, a.name)
 	case inA.sequence > inB.sequence:
-		return difference(ctx, b, a, session, inB, inA)
+		return headDifference(ctx, b, a, session, inB, inA)
 	}
 	text := fmt.Sprintf("%s: the two copies diverge. The first difference is head %d: %s in %s, and %s in %s.",
 		session.ID, inA.sequence, inA.subject, a.name, inB.subject, b.name)
-	if inA.subject != inB.subject || !a.signedHead(ctx, inA.subject) || !b.signedHead(ctx, inB.subject) {
+	if inA.subject != inB.subject || !a.hasSignedHead(ctx, inA.subject) || !b.hasSignedHead(ctx, inB.subject) {
 		return text
 	}
 	slot, _ := schema.ParseSubject(inA.subject)
@@ -187,19 +187,19 @@ func difference(ctx context.Context, a, b *source, session party.Session, inA, i
 }
 
 // heads returns the heads of a session, in the log's order.
-func (x *index) heads(session party.Session) []line {
-	var lines []line
+func (x *index) heads(session party.Session) []headInfo {
+	var lines []headInfo
 	for subject, record := range x.records {
-		if belongs(subject, session) && record.sequence > 0 {
-			lines = append(lines, line{record.sequence, subject, record.ref.Digest})
+		if inSession(subject, session) && record.sequence > 0 {
+			lines = append(lines, headInfo{record.sequence, subject, record.ref.Digest})
 		}
 	}
-	slices.SortFunc(lines, func(a, b line) int { return cmp.Compare(a.sequence, b.sequence) })
+	slices.SortFunc(lines, func(a, b headInfo) int { return cmp.Compare(a.sequence, b.sequence) })
 	return lines
 }
 
 // hasSignedHead reports whether s holds a validly signed head under subject.
-func (s *source) signedHead(ctx context.Context, subject string) bool {
+func (s *source) hasSignedHead(ctx context.Context, subject string) bool {
 	raw, err := s.log.Get(ctx, subject)
 	if err != nil {
 		return false

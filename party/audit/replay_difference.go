@@ -33,7 +33,7 @@ func (b *bank) dataDifference(ctx context.Context, log bus.Log, s *session.Descr
 	if err != nil {
 		return "", err
 	}
-	then, err := b.message(ctx, log, keys, s, 0)
+	then, err := b.ownMessage(ctx, log, keys, s, 0)
 	if err != nil {
 		return "", err
 	}
@@ -60,7 +60,7 @@ func (b *bank) dataDifference(ctx context.Context, log bus.Log, s *session.Descr
 	if err != nil {
 		return "", err
 	}
-	scores, err := b.message(ctx, log, keys, s, round)
+	scores, err := b.ownMessage(ctx, log, keys, s, round)
 	if errors.Is(err, bus.ErrNone) || (err == nil && len(scores) == 0) {
 		return "the log has no scores from the bank, so the difference cannot be located", nil
 	}
@@ -82,7 +82,7 @@ func (b *bank) sessionKeys(s *session.Description, input [32]byte) (party.Sessio
 }
 
 // ownMessage reads and decrypts the message that the member sent to itself in round.
-func (b *bank) message(ctx context.Context, log bus.Log, keys party.SessionKeys, s *session.Description,
+func (b *bank) ownMessage(ctx context.Context, log bus.Log, keys party.SessionKeys, s *session.Description,
 	round int) ([]byte, error) {
 	event, err := node.ReadHead(ctx, log, s.Roster, s.HeadSlot(round, b.name))
 	if err != nil {

@@ -53,7 +53,7 @@ func (s *signed) add(event schema.Event, at time.Time) {
 
 // unfitReporters returns the members that aborted because a round's messages were inconsistent.
 // Anyone reading the same records would detect the same inconsistency.
-func (s *signed) unfit() (members []string) {
+func (s *signed) unfitReporters() (members []string) {
 	for _, event := range s.aborts {
 		if event.Head.Abort.Code == string(party.VerdictUnfit) && !slices.Contains(members, event.Slot.From) {
 			members = append(members, event.Slot.From)
@@ -89,12 +89,12 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 	err := bus.ReadAll(ctx, log, 0, schema.HeadFilter(session.ID, session.Proto), func(r bus.Record) error {
 		event, err := schema.Open(r.Subject, r.Data, session.Roster)
 		if err != nil {
-			s.find(Finding{Sequence: r.Seq, Subject: r.Subject,
+			s.addFinding(Finding{Sequence: r.Seq, Subject: r.Subject,
 				Text: fmt.Sprintf("is ignored: %v", err), unsigned: true})
 			return nil
 		}
 		if s.signed.isLatePage(event.Slot) {
-			s.find(Finding{Sequence: r.Seq, Subject: r.Subject,
+			s.addFinding(Finding{Sequence: r.Seq, Subject: r.Subject,
 				Text: "is ignored: it lists parts after its sender had ended that list"})
 			return nil
 		}
@@ -107,12 +107,12 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 	if x == nil || err != nil {
 		return err
 	}
-	s.tolerate()
+	s.downgradeFindings()
 	for _, subject := range x.subjects(session) {
 		s.Contents.Records++
 		s.Contents.Bytes += int64(x.records[subject].ref.Size)
 		if !listed[subject] && !bus.Match(bus.Heads, subject) {
-			s.findUnlisted(session, subject)
+			s.reportUnlisted(session, subject)
 		}
 	}
 	return nil
@@ -121,7 +121,7 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 // reportUnlisted adds a finding for a part that no head lists. Exports locate parts through their
 // heads, so a part without a head shows that the file lost that head. This may be the only sign of
 // the loss if the sender then left, or the session ended in that round.
-func (s *Session) findUnlisted(named party.Session, subject string) {
+func (s *Session) reportUnlisted(named party.Session, subject string) {
 	f := Finding{Subject: subject, Text: "is ignored: no member has signed it", unsigned: true}
 	slot, err := schema.ParseSubject(subject)
 	head := named.HeadSlot(slot.Round, slot.From)
@@ -131,7 +131,7 @@ func (s *Session) findUnlisted(named party.Session, subject string) {
 		f.Text += ", since " + head.Subject() + " is missing or changed"
 		f.Serious = true
 	}
-	s.find(f)
+	s.addFinding(f)
 }
 
 // inspectParts checks the parts listed by event against x, and records in listed whether each is
@@ -148,7 +148,7 @@ func (s *Session) inspectParts(event schema.Event, x *index, reader string, list
 			continue
 		}
 		if flaw := x.flaw(slot, ref, reader); flaw != "" {
-			s.find(Finding{Subject: slot.Subject(), Text: flaw, Serious: s.counts(slot)})
+			s.addFinding(Finding{Subject: slot.Subject(), Text: flaw, Serious: s.isRequired(slot)})
 		}
 	}
 }
@@ -167,7 +167,7 @@ func (x *index) flaw(slot schema.Slot, ref schema.Ref, reader string) string {
 }
 
 // addFinding records f. Beyond maxFindings, non-serious findings are only counted.
-func (s *Session) find(f Finding) {
+func (s *Session) addFinding(f Finding) {
 	if !f.Serious && len(s.Findings) >= maxFindings {
 		s.MoreFindings++
 		return
@@ -183,7 +183,7 @@ func (s *Session) find(f Finding) {
 // that round, votes decide the round, and no vote lists the sender as absent. The auditor's state
 // machine checks the other required parts itself. Parts from a member that was too late or had left
 // are never required.
-func (s *Session) counts(slot schema.Slot) bool {
+func (s *Session) isRequired(slot schema.Slot) bool {
 	at := slices.IndexFunc(s.Rounds, func(r session.Round) bool { return r.Round == slot.Round })
 	if at < 0 || !sentIn(s.Rounds[at], slot.From) {
 		return false
@@ -196,7 +196,7 @@ func (s *Session) counts(slot schema.Slot) bool {
 
 // downgradeFindings marks findings in the last complete round as not serious if the part's
 // recipient aborted the session, since the missing part may have caused the abort.
-func (s *Session) tolerate() {
+func (s *Session) downgradeFindings() {
 	for i := range s.Findings {
 		slot, err := schema.ParseSubject(s.Findings[i].Subject)
 		ended := func(abort schema.Event) bool { return abort.Slot.From == slot.To }

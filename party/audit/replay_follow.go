@@ -9,11 +9,11 @@ import (
 )
 
 // startPollInterval is how often follow checks whether the session has begun.
-const beginEvery = time.Second
+const startPollInterval = time.Second
 
 // follow waits for session id to begin, then displays its progress until it ends.
 func (r *replayer) follow(ctx context.Context, s *source, id string) ([]*session.Description, error) {
-	ticks := time.Tick(beginEvery)
+	ticks := time.Tick(startPollInterval)
 	for told := false; ; told = true {
 		sessions, err := s.search(ctx, id)
 		if err != nil {

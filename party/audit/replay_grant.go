@@ -28,7 +28,7 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	if err := a.open(ctx); err != nil {
 		return config.Grant{}, markDamaged(err)
 	}
-	log := a.sources.withID(a.Session)
+	log := a.sources.sourceOfID(a.Session)
 	found, err := log.find(ctx, a.Session)
 	if err != nil {
 		return config.Grant{}, err

@@ -40,16 +40,16 @@ func newIndex() *index {
 }
 
 // indexingLog wraps a log and indexes each part as it is read, to avoid fetching it twice.
-type indexed struct {
+type indexingLog struct {
 	bus.Log
 	index *index
 }
 
 // Window implements bus.Remote.
-func (l indexed) Window() (reads, writes int) { return bus.Window(l.Log) }
+func (l indexingLog) Window() (reads, writes int) { return bus.Window(l.Log) }
 
 // Get implements bus.Log.
-func (l indexed) Get(ctx context.Context, subject string) ([]byte, error) {
+func (l indexingLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	data, err := l.Log.Get(ctx, subject)
 	if err == nil && !bus.Match(bus.Heads, subject) {
 		err = l.index.Add(bus.Record{Subject: subject, Data: data})
@@ -58,10 +58,10 @@ func (l indexed) Get(ctx context.Context, subject string) ([]byte, error) {
 }
 
 // readRest indexes the heads of session and any broadcast parts they list that are not yet indexed.
-func (x *index) readRest(ctx context.Context, log bus.Log, session party.Session, patience time.Duration) error {
+func (x *index) readRest(ctx context.Context, log bus.Log, session party.Session, timeout time.Duration) error {
 	x.wait()
 	defer x.wait()
-	r := evidence.Reader{Log: log, Patience: patience}
+	r := evidence.Reader{Log: log, Patience: timeout}
 	return r.Read(ctx, []party.Session{session}, x)
 }
 
@@ -92,7 +92,7 @@ func (x *index) Add(r bus.Record) error {
 func (x *index) wait() { x.hashing.Wait() }
 
 // inSession reports whether subject belongs to session.
-func belongs(subject string, session party.Session) bool {
+func inSession(subject string, session party.Session) bool {
 	return strings.HasPrefix(subject, schema.Prefix(session.ID, session.Proto))
 }
 
@@ -100,7 +100,7 @@ func belongs(subject string, session party.Session) bool {
 func (x *index) subjects(session party.Session) []string {
 	var list []string
 	for subject := range x.records {
-		if belongs(subject, session) {
+		if inSession(subject, session) {
 			list = append(list, subject)
 		}
 	}
@@ -109,11 +109,11 @@ func (x *index) subjects(session party.Session) []string {
 }
 
 // foreignSubject returns an indexed subject that belongs to none of the given sessions, or "".
-func (x *index) foreign(sessions []party.Session) string {
+func (x *index) foreignSubject(sessions []party.Session) string {
 	for subject := range x.records {
 		known := false
 		for _, s := range sessions {
-			known = known || belongs(subject, s)
+			known = known || inSession(subject, s)
 		}
 		if !known {
 			return subject

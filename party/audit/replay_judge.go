@@ -14,39 +14,39 @@ import (
 )
 
 // judge sets the session's outcome and decides whether it passes verification.
-func (s *Session) judge(e *end, now time.Time) {
+func (s *Session) judge(e *replayEnd, now time.Time) {
 	where := fmt.Sprintf("round %d (%s)", s.status.Round, s.status.Name)
 	_, history := e.machine.Position()
 	s.History = fmt.Sprintf("%x", history)
-	over := s.status.Deadline != nil && now.After(*s.status.Deadline)
+	pastDeadline := s.status.Deadline != nil && now.After(*s.status.Deadline)
 	switch {
 	case s.State == session.Ended:
 		s.Holds, s.Outcome = true, s.result()
 	case s.State == session.Aborted && !errors.Is(e.failure, party.ErrSplit):
 		s.setAborted(where)
-		s.enders = s.endedHere(history)
-		s.Holds = slices.Contains(s.enders, s.status.EndedBy)
+		s.aborters = s.abortersAt(history)
+		s.Holds = slices.Contains(s.aborters, s.status.EndedBy)
 		if !s.Holds {
 			s.Outcome = unknownOutcome
 			s.Problem = fmt.Sprintf("records are missing: the log leads to %s, and when %s ended the session, "+
 				"it had signed another history", where, s.status.EndedBy) + s.gap()
 		}
 	case e.failure != nil:
-		s.fail(where, e.failure, history)
-	case e.alone && over:
+		s.judgeFailure(where, e.failure, history)
+	case e.alone && pastDeadline:
 		s.Holds, s.Outcome = true, "no common end, but enough is on the log to open the scores"
 	default:
 		s.Unfinished = true
 		s.Outcome = "no end yet: it waits for " + s.awaited()
 		s.Problem = "the log ends before the session does, which waits for " + s.awaited()
 	}
-	if later := s.beyondEnd(); s.Holds && 2*len(later) > len(s.members) {
+	if later := s.membersPastEnd(); s.Holds && 2*len(later) > len(s.members) {
 		s.Holds, s.Outcome = false, unknownOutcome
 		s.Problem = fmt.Sprintf("the log has an end in %s, and yet %s have signed later rounds",
 			where, human.List(later))
 	}
 	unconfirmed := e.machine.Done() || (s.voting && party.VerdictOf(e.failure) != party.VerdictUnfit)
-	if finders := s.signed.unfit(); unconfirmed && s.Outcome != unknownOutcome && 2*len(finders) >= len(s.members) {
+	if finders := s.signed.unfitReporters(); unconfirmed && s.Outcome != unknownOutcome && 2*len(finders) >= len(s.members) {
 		s.Outcome = unknownOutcome
 		s.refute(fmt.Sprintf("records are missing: %s have signed that the messages of a round do not fit "+
 			"together, and the log does not lead there", human.List(finders)))
@@ -70,7 +70,7 @@ func (s *Session) refute(problem string) {
 // membersPastEnd returns the members that signed a round that is unreachable if the session ended
 // where the replay did. In a key generation and in protocol 6, an honest member may be one round
 // ahead, having read the withheld parts before another member aborted.
-func (s *Session) beyondEnd() []string {
+func (s *Session) membersPastEnd() []string {
 	last := s.status.Round
 	if s.Protocol == schema.Keygen || s.manifest.OwnKey() {
 		last++
@@ -105,7 +105,7 @@ func (s *Session) setAborted(where string) {
 // abortersAt returns the members that aborted where the replay stopped. An abort signs the
 // transcript hash from the start of its round, which may be the log's last round or the previous
 // one. Aborts in round 0 always match, since there is no transcript yet.
-func (s *Session) endedHere(history [32]byte) (members []string) {
+func (s *Session) abortersAt(history [32]byte) (members []string) {
 	known := slices.Concat([][32]byte{history},
 		s.signed.transcripts[s.status.Round], s.signed.transcripts[s.status.Round-1])
 	for _, event := range s.signed.aborts {
@@ -119,9 +119,9 @@ func (s *Session) endedHere(history [32]byte) (members []string) {
 // judgeFailure sets the outcome of a replay that ended in an error. The session still passes
 // verification if a member aborted at the same point, unless the error indicates missing records or
 // diverging logs.
-func (s *Session) fail(where string, failure error, history [32]byte) {
+func (s *Session) judgeFailure(where string, failure error, history [32]byte) {
 	s.Outcome = fmt.Sprintf("no result: %v", failure)
-	s.enders = s.endedHere(history)
+	s.aborters = s.abortersAt(history)
 	switch {
 	case errors.Is(failure, party.ErrSplit): // also matches if a split contributed to too few members remaining
 		s.Outcome = unknownOutcome
@@ -134,7 +134,7 @@ func (s *Session) fail(where string, failure error, history [32]byte) {
 		}
 	case party.VerdictOf(failure) == party.VerdictMissing:
 		s.Outcome, s.Problem = unknownOutcome, fmt.Sprintf("in %s: %v", where, failure)
-	case s.enders == nil:
+	case s.aborters == nil:
 		reason := strings.TrimPrefix(fmt.Sprint(failure), where+": ")
 		s.Problem = fmt.Sprintf("in %s: %s, and no member has said so", where, reason)
 	default:
@@ -149,14 +149,14 @@ const unknownOutcome = "unknown, as the log failed verification"
 // none is missing or nobody signed a later round.
 func (s *Session) gap() string {
 	var missing []string
-	wentOn := false
+	hasLaterRound := false
 	for head := range s.signed.heads {
-		wentOn = wentOn || head.Round > s.status.Round
+		hasLaterRound = hasLaterRound || head.Round > s.status.Round
 	}
 	for _, r := range s.Rounds {
 		for _, name := range r.Absent {
 			head := party.Session{Proto: s.Protocol, ID: s.Session}.HeadSlot(r.Round, name)
-			if wentOn && r.Round == s.status.Round && !s.signed.heads[head] && !s.votedAbsent(name) {
+			if hasLaterRound && r.Round == s.status.Round && !s.signed.heads[head] && !s.votedAbsent(name) {
 				missing = append(missing, head.Subject())
 			}
 		}

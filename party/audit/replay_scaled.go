@@ -30,7 +30,7 @@ func (b *bank) rematch(ctx context.Context, log bus.Log, s *session.Description,
 		return m, err
 	}
 	self, _ := s.Roster.Index(b.name)
-	machine, err := party.NewReplay(s.Session, self, keys, asOfNow{first, own})
+	machine, err := party.NewReplay(s.Session, self, keys, patchedRound{first, own})
 	if err != nil {
 		return m, err
 	}
@@ -45,12 +45,12 @@ func (b *bank) rematch(ctx context.Context, log bus.Log, s *session.Description,
 
 // patchedRound wraps the first round of a propagation, replacing the member's message to itself
 // with own.
-type asOfNow struct {
+type patchedRound struct {
 	party.Round
 	own []byte
 }
 
-func (r asOfNow) Next(in party.Inbox) (party.Round, error) {
+func (r patchedRound) Next(in party.Inbox) (party.Round, error) {
 	in.Private[in.Self] = r.own
 	return r.Round.Next(in)
 }
@@ -59,7 +59,7 @@ func (r asOfNow) Next(in party.Inbox) (party.Round, error) {
 // values. The neighbourhood method divides each score by the square root of the account's degree
 // (PROTOCOL.md, section 3.7), so a changed score is indistinguishable from a changed degree, and
 // undetectable if the degree is 0.
-func (b *bank) scaledDifference(l *ledger.Ledger, m ledger.Matching, then []*big.Int, bits int) (string, error) {
+func (b *bank) scaledDifference(l *ledger.Ledger, m ledger.Matching, recorded []*big.Int, bits int) (string, error) {
 	degrees := make(map[string]fixed.Amount)
 	for arc := range l.Arcs(m) {
 		if arc.Destination.Bank == l.Bank {
@@ -68,11 +68,11 @@ func (b *bank) scaledDifference(l *ledger.Ledger, m ledger.Matching, then []*big
 	}
 	for i, account := range l.Accounts {
 		root := fixed.RootOf(degrees[account.ID])
-		if then[i].Cmp(root.Divide(fixed.Score(account.Sent(), bits))) == 0 {
+		if recorded[i].Cmp(root.Divide(fixed.Score(account.Sent(), bits))) == 0 {
 			continue
 		}
 		where, err := b.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
-		was := fixed.Float(root.Multiply(then[i]), bits)
+		was := fixed.Float(root.Multiply(recorded[i]), bits)
 		if degrees[account.ID].IsZero() || was > 1+1e-9 {
 			return fmt.Sprintf("%s: the transactions of %.40q within the bank have changed since the session",
 				where, account.ID), err

@@ -55,7 +55,7 @@ func (b *bank) describeScores(result *Bank, described *session.Description, done
 		joint := analysis.Joint(described.Propagate, described.Roster.Names(), l, done.Report.Matching, done.Scores)
 		result.Scores.Difference, result.Scores.NotChecked = reasonsDifference(file, joint.Accounts)
 	}
-	if result.Scores.Difference != "" && resaved(file) {
+	if result.Scores.Difference != "" && isResaved(file) {
 		result.Scores.Difference += ". Another program has saved this file, and spreadsheets change numbers and ids: " +
 			"use the original file that riskprop wrote"
 	}
@@ -63,16 +63,16 @@ func (b *bank) describeScores(result *Bank, described *session.Description, done
 }
 
 // scoreFormat matches a score as riskprop formats it.
-var written = regexp.MustCompile(`^[01]\.[0-9]{12}$`)
+var scoreFormat = regexp.MustCompile(`^[01]\.[0-9]{12}$`)
 
 // isResaved reports whether the number format in f suggests that another program rewrote the file.
-func resaved(f ledger.File) bool {
+func isResaved(f ledger.File) bool {
 	rows, err := openScores(f)
 	if err != nil {
 		return false
 	}
 	for at := tabular.Column(rows.Header, "initial_score"); at >= 0 && rows.Next() == nil; {
-		if !written.MatchString(rows.Row[at]) {
+		if !scoreFormat.MatchString(rows.Row[at]) {
 			return true
 		}
 	}
@@ -116,20 +116,20 @@ func (b *bank) warnSkipped(f ledger.File) {
 
 // scoresDifference describes the first difference between f and scores, or returns "" if they
 // match. It ignores row order and additional columns.
-func scoresDifference(f ledger.File, gave []ledger.Score) string {
-	due := make(map[string]string, len(gave))
-	for _, s := range gave {
-		due[s.ID] = strings.Join(s.Row(), ",")
+func scoresDifference(f ledger.File, scores []ledger.Score) string {
+	expected := make(map[string]string, len(scores))
+	for _, s := range scores {
+		expected[s.ID] = strings.Join(s.Row(), ",")
 	}
 	err := ledger.EachScore(f, func(line int, s ledger.Score) error {
-		want, ok := due[s.ID]
-		delete(due, s.ID)
+		want, ok := expected[s.ID]
+		delete(expected, s.ID)
 		switch here := strings.Join(s.Row(), ","); {
 		case !ok:
 			return fmt.Errorf("%s:%d: the session gave no such line: %.100q", f.Name, line, here)
 		case here != want:
 			return fmt.Errorf("%s:%d: found %.100q, but the session gave %.100q", f.Name, line, here, want)
-		case !isShort(s.Initial) || !isShort(s.Final):
+		case !hasScorePrecision(s.Initial) || !hasScorePrecision(s.Final):
 			return fmt.Errorf("%s:%d: a score has more than 12 decimals, but the session gave %.100q",
 				f.Name, line, want)
 		}
@@ -138,17 +138,17 @@ func scoresDifference(f ledger.File, gave []ledger.Score) string {
 	if err != nil {
 		return err.Error()
 	}
-	for _, s := range gave {
-		if want, missing := due[s.ID]; missing {
+	for _, s := range scores {
+		if want, missing := expected[s.ID]; missing {
 			return fmt.Sprintf("%s is missing %d of %d accounts. For the first, the session gave %.100q",
-				f.Name, len(due), len(gave), want)
+				f.Name, len(expected), len(scores), want)
 		}
 	}
 	return ""
 }
 
 // hasScorePrecision reports whether x has at most 12 decimal places.
-func isShort(x float64) bool {
+func hasScorePrecision(x float64) bool {
 	short, err := strconv.ParseFloat(strconv.FormatFloat(x, 'f', 12, 64), 64)
 	return err == nil && short == x
 }
@@ -157,9 +157,9 @@ func isShort(x float64) bool {
 // the first mismatch, or returns "". These columns are optional, and the scores must already be
 // verified. others lists the columns that riskprop does not write.
 func reasonsDifference(f ledger.File, accounts []analysis.Account) (difference string, others []string) {
-	due := make(map[string]analysis.Account, len(accounts))
+	expected := make(map[string]analysis.Account, len(accounts))
 	for _, a := range accounts {
-		due[a.ID] = a
+		expected[a.ID] = a
 	}
 	rows, err := openScores(f)
 	if err != nil {
@@ -182,7 +182,7 @@ func reasonsDifference(f ledger.File, accounts []analysis.Account) (difference s
 		if err != nil {
 			return err.Error(), nil
 		}
-		account, known := due[rows.Row[id]]
+		account, known := expected[rows.Row[id]]
 		if !known { // a totals row; scoresDifference rejected any other unknown id
 			continue
 		}

@@ -88,7 +88,7 @@ func TestResaved(t *testing.T) {
 		"id;initial_score;risk_score\na;0,123456789012;0,25\n":               true,
 		"": false,
 	} {
-		if got := resaved(ledger.File{Data: []byte(text)}); got != want {
+		if got := isResaved(ledger.File{Data: []byte(text)}); got != want {
 			t.Errorf("%q: %t", text, got)
 		}
 	}
@@ -97,7 +97,7 @@ func TestResaved(t *testing.T) {
 // TestLeftOut: a bank is told what the rules of a session have kept from it.
 func TestLeftOut(t *testing.T) {
 	s := &Session{Bank: &Bank{Party: "alice", Withheld: 2, opened: true, Peers: []Peer{{Peer: "bob", Agreed: 3, LeftOut: 4}}}}
-	text := strings.Join(s.leftOut(), "\n")
+	text := strings.Join(s.exclusions(), "\n")
 	for _, want := range []string{"Transactions with bob: 3 counted.", " 4 of kinds that the session excludes.", "fewer foreign sources than min_sources: 2."} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in\n%s", want, text)

@@ -74,12 +74,12 @@ func (s *Session) waits(i int) []Wait {
 			return slices.Contains(s.Rounds[i-1].Absent, name)
 		})
 	}
-	return waitsOf(r, missing, s.signed.decided(r.Round, next))
+	return waitsOf(r, missing, s.signed.lastVoteTime(r.Round, next))
 }
 
 // lastVoteTime returns the time of the latest vote numbered strictly between round and next, or
 // zero if there is none.
-func (s *signed) decided(round, next int) time.Time {
+func (s *signed) lastVoteTime(round, next int) time.Time {
 	var last time.Time
 	for _, v := range s.votes {
 		if v.number > round && v.number < next && v.at.After(last) {

@@ -62,12 +62,12 @@ func (t *tracer) applied(record bus.Record, event schema.Event, err error) {
 	}
 	left := t.machine.Left()[t.left:]
 	t.left += len(left)
-	counts := event.Head != nil && err == nil && len(left) == 0
-	if counts && event.Head.Kind != schema.Vote {
+	accepted := event.Head != nil && err == nil && len(left) == 0
+	if accepted && event.Head.Kind != schema.Vote {
 		t.stage().count(event)
 	}
-	if event.Head != nil && t.view != nil && (counts || errors.Is(err, party.ErrStale)) {
-		t.showListed(event, counts)
+	if event.Head != nil && t.view != nil && (accepted || errors.Is(err, party.ErrStale)) {
+		t.showListed(event, accepted)
 	}
 	completes := t.machine.Number() > t.state.Round
 	if t.view != nil || completes {
@@ -79,12 +79,12 @@ func (t *tracer) applied(record bus.Record, event schema.Event, err error) {
 		t.show(e, err, left)
 	}
 	if completes && !t.machine.Done() {
-		t.begin()
+		t.beginRound()
 	}
 }
 
 // beginRound advances to the machine's current round, starting a new stage if necessary.
-func (t *tracer) begin() {
+func (t *tracer) beginRound() {
 	t.round, t.plan = t.machine.Number(), t.machine.Round().Plan()
 	if t.stage().continuesWith(t.plan) {
 		return
@@ -122,14 +122,14 @@ func (t *tracer) finish() error {
 func (t *tracer) event(kind, subject string) Event {
 	e := Event{Session: t.session.ID, Protocol: t.session.Proto, Phase: t.plan.Phase,
 		Round: t.round, Name: t.plan.Name, Purpose: t.plan.About.Purpose, Kind: kind, State: t.state}
-	return e.addressed(subject)
+	return e.withSubject(subject)
 }
 
 // showListed shows the parts that head lists but an auditor's machine never reads. It stops the
 // view at the first sealed part that is missing or altered in an exported file.
-func (t *tracer) showListed(head schema.Event, counts bool) {
+func (t *tracer) showListed(head schema.Event, accepted bool) {
 	for slot, ref := range head.Listed() {
-		if slot.To == schema.All && counts {
+		if slot.To == schema.All && accepted {
 			continue
 		}
 		e := t.event(kindSealed, slot.Subject())
@@ -137,10 +137,10 @@ func (t *tracer) showListed(head schema.Event, counts bool) {
 		if slot.To == schema.All {
 			e.Kind = kindPart
 		}
-		if counts {
+		if accepted {
 			e.Content = t.plan.About.Content(slot.From, slot.To)
 		}
-		if x := t.source.index; counts && x != nil {
+		if x := t.source.index; accepted && x != nil {
 			e.Fault = x.flaw(slot, ref, t.source.reader)
 		}
 		t.view.Event(e)

@@ -85,7 +85,7 @@ const (
 )
 
 // withSubject returns e with Subject set, and also From and To if subject is valid.
-func (e Event) addressed(subject string) Event {
+func (e Event) withSubject(subject string) Event {
 	e.Subject = subject
 	if slot, err := schema.ParseSubject(subject); err == nil {
 		e.From, e.To = slot.From, slot.To

@@ -52,7 +52,7 @@ func (w *witness) Tail(ctx context.Context, after uint64, filter string,
 		if w.firstRound && w.machine.Number() > 0 {
 			return errReplayed
 		}
-		if w.precedes(r) {
+		if w.mustSendBefore(r) {
 			if err := caughtUp(); err != nil {
 				return err
 			}
@@ -63,7 +63,7 @@ func (w *witness) Tail(ctx context.Context, after uint64, filter string,
 
 // mustSendBefore reports whether the party must recompute its messages before it receives r. A
 // keyless replay skips this in rounds decided by majority vote, which require the key share.
-func (w *witness) precedes(r bus.Record) bool {
+func (w *witness) mustSendBefore(r bus.Record) bool {
 	event, err := schema.Open(r.Subject, r.Data, w.machine.Session().Roster)
 	return err == nil && event.Slot.From == w.machine.Self() && event.Slot.Round == w.machine.Number() &&
 		w.machine.MustSend() && event.Head.Kind != schema.Vote && event.Head.Abort == nil &&
@@ -89,7 +89,7 @@ func (w *witness) Get(ctx context.Context, subject string) ([]byte, error) {
 
 // isLost reports whether the party's head lists part with the digest of data. The caller has found
 // part missing, so a match means that the log lost it.
-func (w *witness) lost(ctx context.Context, part schema.Slot, data []byte) bool {
+func (w *witness) isLost(ctx context.Context, part schema.Slot, data []byte) bool {
 	head := part
 	head.To, head.Part = schema.All, schema.HeadPart
 	event, err := node.ReadHead(ctx, w.Log, w.machine.Session().Roster, head)
@@ -117,12 +117,12 @@ func (w *witness) Append(ctx context.Context, subject string, data []byte) error
 			return err
 		}
 	}
-	there, err := w.Log.Get(ctx, subject)
+	stored, err := w.Log.Get(ctx, subject)
 	if err != nil && !errors.Is(err, bus.ErrNone) {
 		return err
 	}
-	lost := err != nil && w.lost(ctx, slot, data)
-	same := bytes.Equal(there, data) || (head && schema.SameHead(there, data))
+	lost := err != nil && w.isLost(ctx, slot, data)
+	same := bytes.Equal(stored, data) || (head && schema.SameHead(stored, data))
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if lost {

@@ -107,13 +107,13 @@ type Session struct {
 	settings string // see session.Description.Settings
 	manifest schema.PropagateManifest
 
-	members []string
-	enders  []string // members that aborted where the replay stopped
-	opening bool     // the replay stopped in a decryption round
-	voting  bool     // the replay stopped without a result, in a round decided by vote
-	status  session.Status
-	signed  signed
-	stages  []Stage
+	members  []string
+	aborters []string // members that aborted where the replay stopped
+	opening  bool     // the replay stopped in a decryption round
+	voting   bool     // the replay stopped without a result, in a round decided by vote
+	status   session.Status
+	signed   signed
+	stages   []Stage
 
 	encrypting  bool // the replay stopped in the round that encrypts the initial scores
 	withholding bool // the replay stopped while broadcasts were withheld pending a missing head

@@ -11,7 +11,7 @@ import (
 
 // resolveConsortium sets s.consortium to the consortium that ran session id. It does nothing for an
 // exported file, which has only one.
-func (s *source) locate(ctx context.Context, id string) error {
+func (s *source) resolveConsortium(ctx context.Context, id string) error {
 	if s.known == nil || s.index != nil {
 		return nil
 	}

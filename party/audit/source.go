@@ -69,15 +69,15 @@ func (s *source) forRegister() *register.Source {
 
 // has reports whether the exported file lists session.
 func (s *source) has(session party.Session) bool {
-	return slices.ContainsFunc(s.sessions, func(one party.Session) bool { return same(one, session) })
+	return slices.ContainsFunc(s.sessions, func(one party.Session) bool { return sameSession(one, session) })
 }
 
 // sameSession reports whether a and b identify the same session, ignoring their rosters.
-func same(a, b party.Session) bool { return a.ID == b.ID && a.Proto == b.Proto }
+func sameSession(a, b party.Session) bool { return a.ID == b.ID && a.Proto == b.Proto }
 
 // search returns the sessions with the given id, each with its original roster.
 func (s *source) search(ctx context.Context, id string) ([]*session.Description, error) {
-	if err := s.locate(ctx, id); err != nil {
+	if err := s.resolveConsortium(ctx, id); err != nil {
 		return nil, err
 	}
 	return session.Find(ctx, s.log, s.consortium.Roster(), id)
@@ -142,7 +142,7 @@ func readFile(ctx context.Context, path string, open opener) (*source, error) {
 		s.sessions = append(s.sessions,
 			party.Session{Proto: name.Protocol, ID: name.Session, Roster: s.consortium.Roster()})
 	}
-	if subject := x.foreign(s.sessions); subject != "" {
+	if subject := x.foreignSubject(s.sessions); subject != "" {
 		err := fmt.Errorf("%w: %s has %s, which does not belong to its sessions", ErrRefuted, path, subject)
 		return nil, errors.Join(err, f.Log.Close())
 	}

@@ -58,30 +58,30 @@ func (a *audit) wantedMonth(p *config.Party) string {
 
 // findLog returns the log that contains a.Session or a.Month. If no such session has started, it
 // returns expected, the log that the invitation assigns to it.
-func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*source, error) {
+func (a *audit) findLog(ctx context.Context, p *config.Party, expected *source) (*source, error) {
 	if len(p.Logs(a.now())) < 2 || a.Session+a.Month == "" || (a.Follow && a.wantedMonth(p) != "") {
-		return own, nil
+		return expected, nil
 	}
 	logs := register.ReadableLogs(p, a.now())
 	candidates := logs
-	isMember := slices.ContainsFunc(logs, func(l config.Log) bool { return l.Name == own.logName })
+	isMember := slices.ContainsFunc(logs, func(l config.Log) bool { return l.Name == expected.logName })
 	// The party may be invited for a future month, whose log is not listed yet.
-	if invited := own.known.Invited(a.wantedMonth(p)); !isMember && invited != nil {
+	if invited := expected.known.Invited(a.wantedMonth(p)); !isMember && invited != nil {
 		_, isMember = invited.Find(p.Name)
 		if isMember {
-			candidates = append(candidates, config.Log{Name: own.logName, Members: invited.Roster().Names()})
+			candidates = append(candidates, config.Log{Name: expected.logName, Members: invited.Roster().Names()})
 		}
 	}
 	wanted := func(id string) bool {
 		ofMonth := a.Month != "" && strings.Contains(id, a.Month)
-		return id == a.Session || (ofMonth && len(client.TermsOf(own.known, id)) > 0)
+		return id == a.Session || (ofMonth && len(client.TermsOf(expected.known, id)) > 0)
 	}
-	name, answered, err := client.FindLog(ctx, p, own.known, own.live, candidates, wanted)
+	name, answered, err := client.FindLog(ctx, p, expected.known, expected.live, candidates, wanted)
 	if err != nil {
 		return nil, err
 	}
-	sources := liveSources(p, own, candidates, answered)
-	found := slices.IndexFunc(sources, func(s *source) bool { return s.logName == cmp.Or(name, own.logName) })
+	sources := liveSources(p, expected, candidates, answered)
+	found := slices.IndexFunc(sources, func(s *source) bool { return s.logName == cmp.Or(name, expected.logName) })
 	unread := len(logs) - len(answered)
 	switch {
 	case name == "" && unread > 0 && a.wantedMonth(p) == "" && !a.Follow:
@@ -90,13 +90,13 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 	case found >= 0:
 		return sources[found], nil
 	case !isMember:
-		return nil, fmt.Errorf("%s is not a member of %s: ask the auditor for an export", p.Name, own.name)
-	case hasSavedHeads(p, own.logName):
+		return nil, fmt.Errorf("%s is not a member of %s: ask the auditor for an export", p.Name, expected.name)
+	case hasSavedHeads(p, expected.logName):
 		return nil, fmt.Errorf("%s was retired: audit an exported file, or see its saved heads (%s) "+
-			"with riskprop audit sessions", own.name, p.HeadsFile(own.logName))
+			"with riskprop audit sessions", expected.name, p.HeadsFile(expected.logName))
 	}
 	return nil, fmt.Errorf("%s does not respond (it was retired, lost or never created): audit an exported file, "+
-		"or ask the operator", own.name)
+		"or ask the operator", expected.name)
 }
 
 // liveLogs returns the logs that respond, after checking that none is lagging. readable names all

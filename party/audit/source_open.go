@@ -102,7 +102,7 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 	if err := a.findMonth(ctx); err != nil {
 		return err
 	}
-	err = s.locate(ctx, a.Session)
+	err = s.resolveConsortium(ctx, a.Session)
 	a.client.Consortium = s.consortium
 	return err
 }
@@ -149,18 +149,18 @@ func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
 	if a.As == "" {
 		return nil
 	}
-	then := *p
-	then.Identity = cmp.Or(a.Identity, p.Identity)
-	c, err := a.login(ctx, &then)
+	replayed := *p
+	replayed.Identity = cmp.Or(a.Identity, p.Identity)
+	c, err := a.login(ctx, &replayed)
 	if err != nil {
 		return err
 	}
 	identity, err := c.Identity.Party()
 	if err != nil {
-		return fmt.Errorf("%s: %w", then.Identity, err)
+		return fmt.Errorf("%s: %w", replayed.Identity, err)
 	}
 	if c.Identity.Name != p.Name {
-		return fmt.Errorf("%s is the identity of %s, not of %s", then.Identity, c.Identity.Name, p.Name)
+		return fmt.Errorf("%s is the identity of %s, not of %s", replayed.Identity, c.Identity.Name, p.Name)
 	}
 	if p.Name != a.As {
 		return fmt.Errorf("--as is %s, but %s is the configuration of %s", a.As, a.Config, p.Name)

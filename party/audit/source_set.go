@@ -40,7 +40,7 @@ func (set *sourceSet) salvage(path string, each func(bus.Record) error) (*eviden
 }
 
 // sourceOf returns the first source that contains session. A live log always matches.
-func (set *sourceSet) with(session party.Session) (*source, error) {
+func (set *sourceSet) sourceOf(session party.Session) (*source, error) {
 	for _, s := range set.list {
 		if s.sessions == nil || s.has(session) {
 			return s, nil
@@ -51,7 +51,7 @@ func (set *sourceSet) with(session party.Session) (*source, error) {
 }
 
 // sourceOfID returns the file that contains session id, falling back to the first source.
-func (set *sourceSet) withID(id string) *source {
+func (set *sourceSet) sourceOfID(id string) *source {
 	for _, s := range set.list {
 		if slices.ContainsFunc(s.sessions, func(one party.Session) bool { return one.ID == id }) {
 			return s
@@ -131,7 +131,7 @@ func (set *sourceSet) checkRoster(s *source, described *session.Description) err
 		return fmt.Errorf("%w: %s lists different members or keys from those with which %s began: "+
 			"use another copy of the file, or export it again", ErrRefuted, s.name, described.ID)
 	}
-	if keys, err := set.with(described.KeySession()); err == nil && !s.sameRoster(keys) {
+	if keys, err := set.sourceOf(described.KeySession()); err == nil && !s.sameRoster(keys) {
 		return errOtherConsortium(s, keys)
 	}
 	return s.checkThreshold(int(described.Propagate.Threshold))
@@ -140,7 +140,7 @@ func (set *sourceSet) checkRoster(s *source, described *session.Description) err
 // checkCopy compares the audited session s with its copy in other, and marks s as failed if they
 // differ.
 func (set *sourceSet) checkCopy(ctx context.Context, s *Session, other *source, session party.Session) error {
-	first, err := set.with(session)
+	first, err := set.sourceOf(session)
 	if err != nil {
 		return err
 	}

@@ -67,12 +67,12 @@ func (s *Session) absence() []string {
 }
 
 // setCeilings sets each member's ceiling from perMember, defaulting to the manifest's MaxAccounts.
-func (s *Session) setCeilings(own map[string]int) {
+func (s *Session) setCeilings(perMember map[string]int) {
 	if s.Ceilings == nil {
 		s.Ceilings = make(map[string]int)
 	}
 	for _, name := range s.members {
-		if ceiling := cmp.Or(own[name], int(s.manifest.MaxAccounts)); ceiling > 0 {
+		if ceiling := cmp.Or(perMember[name], int(s.manifest.MaxAccounts)); ceiling > 0 {
 			s.Ceilings[name] = ceiling
 		}
 	}

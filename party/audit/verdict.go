@@ -144,10 +144,10 @@ func (r *Report) warnings() []string {
 	}
 	for _, s := range r.Sessions {
 		list = append(list, s.doubts...)
-		if s.Holds && len(s.enders) == 1 && !r.live {
+		if s.Holds && len(s.aborters) == 1 && !r.live {
 			list.addf("Only %s has signed that %s ended without a result. "+
 				"What followed may be missing in the file: compare it with that of another member (--compare).",
-				s.enders[0], s.Session)
+				s.aborters[0], s.Session)
 		}
 		if s.Holds && s.State == session.Running && !r.live {
 			list.addf("No majority has signed the end of %s. Later records may be missing from the file, "+

@@ -34,12 +34,12 @@ func Dir(data string) string { return store.CacheDir(data) }
 // Ledger is a cached [ledger.Files.Read]. It stores only itemized ledgers, which also satisfy
 // requests without Itemize. Protocol 4 ledgers are not cached.
 func (r Reader) Ledger(f ledger.Files, rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
-	e := r.ledgerEntry(f, terms{rules, bank, banks})
+	e := r.ledgerEntry(f, readArgs{rules, bank, banks})
 	l := &ledger.Ledger{Rules: rules}
 	if e.load(func(c *snapshot.Codec) { l.Snapshot(c, f) }) {
 		return l, nil
 	}
-	l, err := r.watched(f).Read(rules, bank, banks)
+	l, err := r.withProgress(f).Read(rules, bank, banks)
 	if err == nil && rules.Itemize {
 		e.store(func(c *snapshot.Codec) { l.Snapshot(c, f) })
 	}
@@ -47,13 +47,13 @@ func (r Reader) Ledger(f ledger.Files, rules ledger.Rules, bank string, banks []
 }
 
 // readArgs holds the arguments of [ledger.Files.Read].
-type terms struct {
+type readArgs struct {
 	rules ledger.Rules
 	bank  string
 	banks []string
 }
 
-func (r Reader) ledgerEntry(f ledger.Files, t terms) entry {
+func (r Reader) ledgerEntry(f ledger.Files, t readArgs) entry {
 	if !t.rules.Compact || !t.rules.Reconcile {
 		r.Dir = ""
 	}
@@ -63,7 +63,7 @@ func (r Reader) ledgerEntry(f ledger.Files, t terms) entry {
 
 // Features calls [learn.Read], bypassing the cache.
 func (r Reader) Features(ctx context.Context, f ledger.Files, bank string) (*learn.Features, error) {
-	return learn.Read(ctx, r.watched(f), bank)
+	return learn.Read(ctx, r.withProgress(f), bank)
 }
 
 // Keep caches features for the files f. The features may predate the accounts' current scores. On

@@ -16,14 +16,14 @@ type Prepared struct {
 	Features *learn.Features
 
 	reader Reader
-	terms  terms
+	args   readArgs
 	parked *entry // ledger with the old scores, kept on disk to save memory during training
 }
 
 // Prepared reads a month of data written by prepare. It returns the same errors as [learn.Read].
 func (r Reader) Prepared(ctx context.Context, f ledger.Files, rules ledger.Rules, bank string,
 	banks []string) (p *Prepared, err error) {
-	p = &Prepared{reader: r, terms: terms{rules.Itemized().Compacted(), bank, banks}}
+	p = &Prepared{reader: r, args: readArgs{rules.Itemized().Compacted(), bank, banks}}
 	if payments := p.parkLedger(f); payments != nil {
 		p.Features, err = learn.Describe(ctx, f, payments)
 	} else {
@@ -35,7 +35,7 @@ func (r Reader) Prepared(ctx context.Context, f ledger.Files, rules ledger.Rules
 // parkLedger reads the ledger and caches it if possible. It returns the payments, or nil if they
 // cannot be used for training.
 func (p *Prepared) parkLedger(f ledger.Files) *ledger.Payments {
-	l, err := p.reader.watched(f).Read(p.terms.rules, p.terms.bank, p.terms.banks)
+	l, err := p.reader.withProgress(f).Read(p.args.rules, p.args.bank, p.args.banks)
 	if err != nil { // the session will report this error later
 		return nil
 	}
@@ -43,7 +43,7 @@ func (p *Prepared) parkLedger(f ledger.Files) *ledger.Payments {
 	citesAccounts := func(warning string) bool { return strings.HasPrefix(warning, accounts) }
 	// Do not cache warnings about the accounts file: rescoring can change its line numbers.
 	if !slices.ContainsFunc(slices.Concat(l.Warnings, l.SessionWarnings("")), citesAccounts) {
-		p.parked = new(p.reader.ledgerEntry(f, p.terms))
+		p.parked = new(p.reader.ledgerEntry(f, p.args))
 		p.parked.store(func(c *snapshot.Codec) { l.Snapshot(c, f) })
 	}
 	return l.TakePayments()
@@ -54,7 +54,7 @@ func (p *Prepared) parkLedger(f ledger.Files) *ledger.Payments {
 func (p *Prepared) Rescored(ctx context.Context, f ledger.Files) {
 	p.reader.Keep(ctx, f, p.Features)
 	p.Features = nil
-	l := &ledger.Ledger{Rules: p.terms.rules}
+	l := &ledger.Ledger{Rules: p.args.rules}
 	describe := func(c *snapshot.Codec) { l.Snapshot(c, f) }
 	if p.parked == nil || !p.parked.load(describe) {
 		return
@@ -64,6 +64,6 @@ func (p *Prepared) Rescored(ctx context.Context, f ledger.Files) {
 	if err == nil && rescored.Warnings == nil && slices.EqualFunc(l.Accounts, rescored.Accounts, sameID) {
 		l = new(*l) // copy the ledger so that the cached digest of the old scores is not reused
 		l.Accounts = rescored.Accounts
-		p.reader.ledgerEntry(f, p.terms).store(describe)
+		p.reader.ledgerEntry(f, p.args).store(describe)
 	}
 }

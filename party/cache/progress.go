@@ -7,16 +7,16 @@ import (
 )
 
 // withProgress returns a copy of f that calls r.Progress as the transactions file is read.
-func (r Reader) watched(f ledger.Files) ledger.Files {
+func (r Reader) withProgress(f ledger.Files) ledger.Files {
 	if r.Progress != nil {
 		name, content := f.Transactions.Open()
-		f.Transactions = &watchedFile{name: name, content: content, progress: r.Progress}
+		f.Transactions = &progressFile{name: name, content: content, progress: r.Progress}
 	}
 	return f
 }
 
 // progressFile is a file that reports read progress. It is not safe for concurrent use.
-type watchedFile struct {
+type progressFile struct {
 	name     string
 	content  *io.SectionReader
 	progress func(file string, percent int)
@@ -24,12 +24,12 @@ type watchedFile struct {
 }
 
 // Open implements [ledger.Input].
-func (w *watchedFile) Open() (string, *io.SectionReader) {
+func (w *progressFile) Open() (string, *io.SectionReader) {
 	return w.name, io.NewSectionReader(w, 0, w.content.Size())
 }
 
 // ReadAt implements [io.ReaderAt].
-func (w *watchedFile) ReadAt(p []byte, offset int64) (int, error) {
+func (w *progressFile) ReadAt(p []byte, offset int64) (int, error) {
 	const sniffed = 1 << 16 // size of the prefix that the parser inspects before parsing
 	end := offset + int64(len(p))
 	if percent := int(100 * end / w.content.Size()); percent != w.percent && end > sniffed {

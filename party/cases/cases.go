@@ -24,14 +24,14 @@ const (
 	// Turnover is the larger of the amounts received and paid.
 	significant = 0.05
 	// Thresholds for [Party.Common].
-	crowd   = 10
-	several = 2
-	alike   = 0.25
+	minCrowd     = 10
+	minPeers     = 2
+	minPeerShare = 0.25
 	// Payers and Payees are each extended, up to maxListed entries, while the unlisted
 	// counterparties exceed maxUnlistedShare of the case's turnover. This is skipped for a hub,
 	// where the largest maxListed counterparties cover less than half of the unlisted amount.
-	unnamed   = 0.2
-	mostNamed = 100
+	maxUnlistedShare = 0.2
+	maxListed        = 100
 )
 
 // Case is a group of alerts with the money that passes through them.
@@ -164,16 +164,16 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) (named, min
 		}
 		if _, found := places[other]; !found {
 			places[other] = len(all)
-			around := n.circles[other]
+			around := n.contacts[other]
 			all = append(all, Party{Endpoint: n.endpoints[other], Others: around.others, Suspects: around.suspects,
 				Common: around.common(r), Routine: around.routine(r), Alike: around.routine(r)})
 		}
 		p := &all[places[other]]
 		p.Flow.Add(f)
 		p.Alerts++
-		if n.matters(f, alert) {
+		if n.isSignificant(f, alert) {
 			matters[p.Endpoint] = true
-			p.Joins = !p.Common && n.circles[other].joins
+			p.Joins = !p.Common && n.contacts[other].joins
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Party) int { return cmp.Compare(b.Flow.Amount, a.Flow.Amount) })
@@ -181,17 +181,17 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) (named, min
 	rest := 0.0
 	largest := 0.0
 	for i, p := range all {
-		all[i].Routine = p.Routine && (p.Others >= crowd || p.Flow.Amount < turnover/2)
+		all[i].Routine = p.Routine && (p.Others >= minCrowd || p.Flow.Amount < turnover/2)
 		if !matters[p.Endpoint] {
 			rest += p.Flow.Amount
 		}
-		if !matters[p.Endpoint] && i < mostNamed {
+		if !matters[p.Endpoint] && i < maxListed {
 			largest += p.Flow.Amount
 		}
 	}
 	hub := largest < rest/2
 	for _, p := range all {
-		needed := !hub && len(named) < mostNamed && rest > unnamed*turnover
+		needed := !hub && len(named) < maxListed && rest > maxUnlistedShare*turnover
 		if !matters[p.Endpoint] && needed {
 			rest -= p.Flow.Amount
 		}

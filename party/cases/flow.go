@@ -35,7 +35,7 @@ func (f Flow) Withdrawal() bool {
 
 // Add adds the payments of another flow.
 func (f *Flow) Add(o Flow) {
-	f.Amount = exact(f.Amount + o.Amount)
+	f.Amount = roundAmount(f.Amount + o.Amount)
 	f.Count += o.Count
 	f.When = f.When.join(o.When)
 	for _, kind := range o.Kinds {
@@ -176,4 +176,4 @@ func flows(p *ledger.Payments, wanted func(uint32) bool) []Flow {
 
 // roundAmount rounds sum to four decimals, the precision of amounts, so that totals do not depend
 // on row order.
-func exact(sum float64) float64 { return math.Round(sum*1e4) / 1e4 }
+func roundAmount(sum float64) float64 { return math.Round(sum*1e4) / 1e4 }

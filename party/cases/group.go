@@ -34,11 +34,11 @@ type network struct {
 	turnover  []float64 // turnover of each alert
 	flows     []Flow    // flows to or from the alerts
 
-	circles map[uint32]*circle // statistics for each counterparty of an alert
+	contacts map[uint32]*contactStats // statistics for each counterparty of an alert
 }
 
 // contactStats counts the bank's accounts that trade with one counterparty.
-type circle struct {
+type contactStats struct {
 	others, suspects int // numbers of ordinary and suspect accounts, in either direction
 
 	// These arrays are indexed by the counterparty's role.
@@ -51,7 +51,7 @@ type circle struct {
 
 func newNetwork(p *ledger.Payments, alerts, suspects []int) *network {
 	n := &network{endpoints: p.Endpoints, nobody: p.Nobody(), places: make([]int32, len(p.Endpoints)),
-		circles: make(map[uint32]*circle)}
+		contacts: make(map[uint32]*contactStats)}
 	for _, account := range suspects {
 		n.places[account] = -1
 	}
@@ -63,11 +63,11 @@ func newNetwork(p *ledger.Payments, alerts, suspects []int) *network {
 	for _, f := range n.flows {
 		for r := range roles {
 			if other, account := r.sides(f.from, f.to); other != account && n.alert(account) >= 0 {
-				if n.circles[other] == nil {
-					n.circles[other] = new(circle)
+				if n.contacts[other] == nil {
+					n.contacts[other] = new(contactStats)
 				}
-				n.circles[other].alerts[r]++
-				n.circles[other].amount[r] += f.Amount
+				n.contacts[other].alerts[r]++
+				n.contacts[other].amount[r] += f.Amount
 			}
 		}
 	}
@@ -77,7 +77,7 @@ func newNetwork(p *ledger.Payments, alerts, suspects []int) *network {
 
 // countOthers counts the non-alert accounts that trade with each counterparty in n.contacts.
 func (n *network) countOthers(rows []ledger.Payment) {
-	centres := slices.Sorted(maps.Keys(n.circles))
+	centres := slices.Sorted(maps.Keys(n.contacts))
 	none := uint32(len(centres))
 	keys := slices.Repeat([]uint32{none}, len(n.endpoints)) // maps an account to its index in centres
 	for i, centre := range centres {
@@ -103,7 +103,7 @@ func (n *network) countAround(centre uint32, rows []ledger.Payment, indices []ui
 			}
 		}
 	}
-	c := n.circles[centre]
+	c := n.contacts[centre]
 	for account, sum := range sums {
 		if n.places[account] < 0 {
 			c.suspects++
@@ -111,7 +111,7 @@ func (n *network) countAround(centre uint32, rows []ledger.Payment, indices []ui
 		}
 		c.others++
 		for r := range roles {
-			if c.alerts[r] > 0 && sum[r] > 0 && exact(sum[r]) >= exact(alike*c.amount[r]/float64(c.alerts[r])) {
+			if c.alerts[r] > 0 && sum[r] > 0 && roundAmount(sum[r]) >= roundAmount(minPeerShare*c.amount[r]/float64(c.alerts[r])) {
 				c.peers[r]++
 			}
 		}
@@ -120,31 +120,33 @@ func (n *network) countAround(centre uint32, rows []ledger.Payment, indices []ui
 
 // crowded reports whether the counterparty trades with enough ordinary accounts to be considered a
 // business, regardless of amounts.
-func (c *circle) crowded(r role) bool { return c.others >= crowd && c.others > c.alerts[r] }
+func (c *contactStats) crowded(r role) bool { return c.others >= minCrowd && c.others > c.alerts[r] }
 
 // routine reports whether enough ordinary accounts trade amounts comparable to the alerts'; see
 // [Party.Alike].
-func (c *circle) routine(r role) bool { return c.peers[r] >= several && c.peers[r] >= c.alerts[r] }
+func (c *contactStats) routine(r role) bool {
+	return c.peers[r] >= minPeers && c.peers[r] >= c.alerts[r]
+}
 
 // common implements [Party.Common].
-func (c *circle) common(r role) bool { return c.crowded(r) || c.routine(r) }
+func (c *contactStats) common(r role) bool { return c.crowded(r) || c.routine(r) }
 
 // alert returns account's index among the alerts, or a negative number if it is not an alert.
 func (n *network) alert(account uint32) int { return int(n.places[account]) - 1 }
 
 // isSignificant reports whether f is a significant share of the turnover of alert, its payer or
 // payee.
-func (n *network) matters(f Flow, alert uint32) bool {
+func (n *network) isSignificant(f Flow, alert uint32) bool {
 	return f.Amount >= significant*n.turnover[n.alert(alert)]
 }
 
 // isDistinctive reports whether f, a flow between two alerts, stands out from the ordinary business
 // of the alert with role r. That alert may be an employer or shop, yet still be a front for the
 // other.
-func (n *network) binds(f Flow, r role) bool {
+func (n *network) isDistinctive(f Flow, r role) bool {
 	alert, _ := r.sides(f.from, f.to)
-	c := n.circles[alert]
-	return !c.routine(r) && (!c.crowded(r) || n.matters(f, alert))
+	c := n.contacts[alert]
+	return !c.routine(r) && (!c.crowded(r) || n.isSignificant(f, alert))
 }
 
 // group partitions the alerts into one set per case.
@@ -154,7 +156,7 @@ func (n *network) group() sets {
 	for _, f := range n.flows {
 		from, to := n.alert(f.from), n.alert(f.to)
 		if from >= 0 && to >= 0 {
-			if from != to && n.binds(f, pays) && n.binds(f, isPaid) {
+			if from != to && n.isDistinctive(f, pays) && n.isDistinctive(f, isPaid) {
 				groups.unite(from, to)
 			}
 			continue
@@ -164,14 +166,14 @@ func (n *network) group() sets {
 			r = isPaid
 		}
 		other, alert := r.sides(f.from, f.to)
-		if other == n.nobody || n.circles[other].common(r) || !n.matters(f, alert) {
+		if other == n.nobody || n.contacts[other].common(r) || !n.isSignificant(f, alert) {
 			continue
 		}
 		if known, found := first[other]; !found {
 			first[other] = n.alert(alert)
 		} else if known != n.alert(alert) {
 			groups.unite(known, n.alert(alert))
-			n.circles[other].joins = true
+			n.contacts[other].joins = true
 		}
 	}
 	return groups

@@ -24,7 +24,7 @@ func Dial(ctx context.Context, p *config.Party, id *config.Identity, logger zero
 }
 
 // dial is like Dial, but takes a log configuration, which openLog completes.
-func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.Config,
+func dial(ctx context.Context, p *config.Party, id *config.Identity, cfg jet.Config,
 	logger zerolog.Logger) (*jet.Log, func(), error) {
 	credentials, err := Credentials(p, id)
 	if err != nil {
@@ -34,7 +34,7 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 	if err != nil {
 		return nil, nil, err
 	}
-	log, err := openLog(ctx, connection, p, id, handle)
+	log, err := openLog(ctx, connection, p, id, cfg)
 	if err != nil {
 		connection.Close()
 		return nil, nil, err
@@ -45,21 +45,21 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 // openLog returns a party's handle on its log. It fails if the log is known to be missing, or to
 // belong to another consortium.
 func openLog(
-	ctx context.Context, connection *jet.Conn, p *config.Party, id *config.Identity, handle jet.Config,
+	ctx context.Context, connection *jet.Conn, p *config.Party, id *config.Identity, cfg jet.Config,
 ) (*jet.Log, error) {
-	handle.Stream = p.Log
-	handle.Party = id.Name
-	handle.Owner = ownerOf(p)
-	handle.Operator = id.Role == config.Operator
-	if !handle.Operator {
-		handle.APIPrefix = APIPrefix(p)
+	cfg.Stream = p.Log
+	cfg.Party = id.Name
+	cfg.Owner = ownerOf(p)
+	cfg.Operator = id.Role == config.Operator
+	if !cfg.Operator {
+		cfg.APIPrefix = APIPrefix(p)
 	}
-	handle.Auditor = handle.Auditor || id.Role == config.Auditor
-	log, err := jet.New(ctx, connection, handle)
-	if err == nil && p.SharedAccount && p.Invitation == nil && !handle.Operator {
+	cfg.Auditor = cfg.Auditor || id.Role == config.Auditor
+	log, err := jet.New(ctx, connection, cfg)
+	if err == nil && p.SharedAccount && p.Invitation == nil && !cfg.Operator {
 		err = checkExists(ctx, log, p.Log)
 	}
-	if err == nil && !handle.Auditor {
+	if err == nil && !cfg.Auditor {
 		err = checkNotForeign(ctx, log)
 	}
 	if err != nil {
@@ -173,45 +173,45 @@ func readPEM(path string) ([]byte, error) {
 //
 // While the servers are unavailable, Connect reports the outage and retries. Both Connect and
 // operations on the log give up after cfg.RetryFor, unless that is jet.Forever.
-func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func(), error) {
+func (c *Client) Connect(ctx context.Context, cfg jet.Config) (*jet.Log, func(), error) {
 	var outages jet.Outages // tracks failed connection attempts
 	stop := c.ReportOutages(ctx, outages.Present)
 	defer stop()
 	pause := time.Tick(dialPause)
 	for begun := time.Now(); ; {
-		log, done, err := c.connectOnce(ctx, handle)
+		log, done, err := c.connectOnce(ctx, cfg)
 		if err != nil && ctx.Err() != nil {
-			return nil, nil, stopped(ctx, err)
+			return nil, nil, cancelCause(ctx, err)
 		}
-		away := errors.Is(err, jet.ErrUnreachable) || errors.Is(err, jet.ErrCrowded)
-		if !away || time.Since(begun) >= handle.RetryFor {
+		unavailable := errors.Is(err, jet.ErrUnreachable) || errors.Is(err, jet.ErrCrowded)
+		if !unavailable || time.Since(begun) >= cfg.RetryFor {
 			return log, done, err
 		}
 		outages.Met(err)
 		select {
 		case <-pause:
 		case <-ctx.Done():
-			return nil, nil, stopped(ctx, err)
+			return nil, nil, cancelCause(ctx, err)
 		}
 	}
 }
 
 // connectOnce makes a single connection attempt.
-func (c *Client) connectOnce(ctx context.Context, handle jet.Config) (*jet.Log, func(), error) {
+func (c *Client) connectOnce(ctx context.Context, cfg jet.Config) (*jet.Log, func(), error) {
 	if c.Conn == nil {
-		return dial(ctx, c.Config, c.Identity, handle, c.Logger)
+		return dial(ctx, c.Config, c.Identity, cfg, c.Logger)
 	}
 	if c.Conn.IsReconnecting() {
 		return nil, nil, jet.ErrUnreachable
 	}
-	handle.Borrowed = true
-	log, err := openLog(ctx, c.Conn, c.Config, c.Identity, handle)
+	cfg.Borrowed = true
+	log, err := openLog(ctx, c.Conn, c.Config, c.Identity, cfg)
 	return log, func() {}, err
 }
 
 // cancelCause returns the reason why ctx is done, joined with last unless last already wraps
 // ctx.Err().
-func stopped(ctx context.Context, last error) error {
+func cancelCause(ctx context.Context, last error) error {
 	if errors.Is(last, ctx.Err()) {
 		return context.Cause(ctx)
 	}

@@ -51,7 +51,7 @@ func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id str
 		return nil, err
 	}
 	proposed := agreedRosters(history, starts, id)
-	allowed, forbidden := subsets(history, heads, id)
+	allowed, forbidden := signedSubsets(history, heads, id)
 	leading, complete = elect(slices.Concat(proposed, candidates, allowed), heads, invited)
 	if !complete && proposed == nil && forbidden != nil {
 		return forbidden[0].Consortium, nil
@@ -79,9 +79,9 @@ func elect(candidates []candidate, heads []bus.Record, invited *config.Consortiu
 // candidate is a consortium that may have started the session, using protocol proto.
 type candidate struct {
 	*config.Consortium
-	proto   string
-	lead    int // votes credited before any heads are counted
-	signers []string
+	proto       string
+	baseSupport int // votes credited before any heads are counted
+	signers     []string
 }
 
 // add records the sender of the first-round head r as a signer, if r starts the session with c's
@@ -104,5 +104,5 @@ func (c *candidate) support(invited *config.Consortium) (n int) {
 			n++
 		}
 	}
-	return c.lead + n
+	return c.baseSupport + n
 }

@@ -111,8 +111,8 @@ func (v *view) lags(ctx context.Context, c *Client, name string, wait bool) (boo
 		c.Notify(Warning, "cannot verify that the log delivers all heads of %s: %v", name, err)
 		return v.senders[name], nil // a new member has no stream until "riskprop log create" is run
 	}
-	_, unsigned := schema.Open(subject, data, c.roster())
-	for i := 0; wait && unsigned == nil && i < lagChecks && !v.heads[subject]; i++ {
+	_, verifyErr := schema.Open(subject, data, c.roster())
+	for i := 0; wait && verifyErr == nil && i < lagChecks && !v.heads[subject]; i++ {
 		select {
 		case <-time.After(lagPause):
 		case <-ctx.Done():
@@ -126,5 +126,5 @@ func (v *view) lags(ctx context.Context, c *Client, name string, wait bool) (boo
 		return false, nil
 	}
 	c.Notify(Warning, "%s has written %s, but it is missing from the common stream", name, human.Printable(subject))
-	return unsigned == nil, nil
+	return verifyErr == nil, nil
 }

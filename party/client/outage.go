@@ -55,9 +55,9 @@ func (r *outageReporter) report(now time.Time, outage jet.Outage) {
 }
 
 // ReportOutages polls current once a second and emits Outage events until stop is called.
-func (h Hooks) ReportOutages(ctx context.Context, of func() (jet.Outage, bool)) (stop func()) {
+func (h Hooks) ReportOutages(ctx context.Context, current func() (jet.Outage, bool)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	r := &outageReporter{Hooks: h, outage: of}
+	r := &outageReporter{Hooks: h, outage: current}
 	var reporting sync.WaitGroup
 	reporting.Go(func() {
 		ticks := time.Tick(time.Second)

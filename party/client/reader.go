@@ -26,24 +26,24 @@ func (r *reader) Window() (reads, writes int) { return bus.Window(r.Log) }
 // Get implements bus.Log.
 func (r *reader) Get(ctx context.Context, subject string) ([]byte, error) {
 	slot, err := schema.ParseSubject(subject)
-	if err != nil || !bus.Match(schema.FirstHeads, subject) || r.knows(slot.From) {
+	if err != nil || !bus.Match(schema.FirstHeads, subject) || r.hasSender(slot.From) {
 		return r.Log.Get(ctx, subject)
 	}
-	if err := bus.ReadAll(ctx, r.Log, 0, schema.FirstHeads, r.note); err != nil {
+	if err := bus.ReadAll(ctx, r.Log, 0, schema.FirstHeads, r.recordSender); err != nil {
 		return nil, err
 	}
-	if !r.knows(slot.From) {
+	if !r.hasSender(slot.From) {
 		return nil, fmt.Errorf("get %s: %w", subject, bus.ErrNone)
 	}
 	return r.Log.Get(ctx, subject)
 }
 
-func (r *reader) knows(sender string) bool {
+func (r *reader) hasSender(sender string) bool {
 	_, known := r.senders.Load(sender)
 	return known
 }
 
-func (r *reader) note(head bus.Record) error {
+func (r *reader) recordSender(head bus.Record) error {
 	if slot, err := schema.ParseSubject(head.Subject); err == nil {
 		r.senders.Store(slot.From, true)
 	}

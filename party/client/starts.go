@@ -55,13 +55,13 @@ func agreedRosters(history []config.Terms, starts []bus.Record, id string) (foun
 				continue
 			}
 			absent := event.Head.Month.Absent
-			awaited := everyone(roster) &^ absent &^ signers[absent]
+			awaited := allMembers(roster) &^ absent &^ signers[absent]
 			signers[absent] |= 1 << event.Sender
 			if awaited != 1<<event.Sender {
 				continue
 			}
 			if one, err := t.Without(absent); err == nil {
-				found = append(found, candidate{Consortium: one, proto: schema.Propagate, lead: t.Threshold()})
+				found = append(found, candidate{Consortium: one, proto: schema.Propagate, baseSupport: t.Threshold()})
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func agreedRosters(history []config.Terms, starts []bus.Record, id string) (foun
 // signedSubsets returns the reduced rosters that every remaining member has signed in a first-round
 // head, split by whether the terms allow them. It omits forbidden rosters small enough to consist
 // entirely of malicious parties.
-func subsets(history []config.Terms, heads []bus.Record, id string) (allowed, forbidden []candidate) {
+func signedSubsets(history []config.Terms, heads []bus.Record, id string) (allowed, forbidden []candidate) {
 	for _, t := range history {
 		roster := t.Consortium.Roster()
 		signers := make(map[[32]byte]schema.Members) // keyed by transcript hash
@@ -82,7 +82,7 @@ func subsets(history []config.Terms, heads []bus.Record, id string) (allowed, fo
 			}
 			transcript := event.Head.Transcript
 			signers[transcript] |= 1 << event.Sender
-			switch one, err := t.Subset(everyone(roster) &^ signers[transcript]); {
+			switch one, err := t.Subset(allMembers(roster) &^ signers[transcript]); {
 			case err != nil || one.Absent == nil:
 			case transcript != schema.InitialTranscript(schema.Propagate, id, one.Roster()):
 			case len(one.Absent) <= t.Spare():
@@ -95,4 +95,4 @@ func subsets(history []config.Terms, heads []bus.Record, id string) (allowed, fo
 	return allowed, forbidden
 }
 
-func everyone(roster *schema.Roster) schema.Members { return 1<<roster.Len() - 1 }
+func allMembers(roster *schema.Roster) schema.Members { return 1<<roster.Len() - 1 }

@@ -82,7 +82,7 @@ func readBankFile(path string) (ledger.Input, error) {
 	case info.Size() > maxBankFile:
 		return nil, fmt.Errorf("%s is too large: %d bytes, limit %d", path, info.Size(), maxBankFile)
 	}
-	f := &unchanged{path: path, info: info}
+	f := &unchangedFile{path: path, info: info}
 	if _, err := f.ReadAt(nil, 0); err != nil {
 		return nil, err
 	}
@@ -91,19 +91,19 @@ func readBankFile(path string) (ledger.Input, error) {
 
 // unchangedFile is a file reader that fails once the file is modified or replaced. It reopens the
 // file for each read, so it needs no Close method.
-type unchanged struct {
+type unchangedFile struct {
 	path    string
 	info    fs.FileInfo
 	failure atomic.Pointer[error] // first error other than EOF; returned by all later reads
 }
 
 // Open implements [ledger.Input].
-func (u *unchanged) Open() (string, *io.SectionReader) {
+func (u *unchangedFile) Open() (string, *io.SectionReader) {
 	return u.path, io.NewSectionReader(u, 0, u.info.Size())
 }
 
 // ReadAt implements [io.ReaderAt].
-func (u *unchanged) ReadAt(p []byte, offset int64) (int, error) {
+func (u *unchangedFile) ReadAt(p []byte, offset int64) (int, error) {
 	if failure := u.failure.Load(); failure != nil {
 		return 0, *failure
 	}
@@ -114,7 +114,7 @@ func (u *unchanged) ReadAt(p []byte, offset int64) (int, error) {
 	return n, err
 }
 
-func (u *unchanged) read(p []byte, offset int64) (int, error) {
+func (u *unchangedFile) read(p []byte, offset int64) (int, error) {
 	file, err := os.Open(u.path)
 	if err != nil {
 		return 0, err

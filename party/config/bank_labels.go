@@ -43,7 +43,7 @@ func LabelsOf(dir string) LabelSource {
 		s.Path, _ = os.Readlink(filepath.Join(dir, LabelsFile)) // release 0.3.0 stored the path as a symlink
 	}
 	if err != nil || s.Path == "" {
-		return LabelSource{Path: inAnyFormat(filepath.Join(dir, LabelsFile))}
+		return LabelSource{Path: resolveLabelFile(filepath.Join(dir, LabelsFile))}
 	}
 	s.Path = filepath.FromSlash(s.Path)
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
@@ -52,7 +52,7 @@ func LabelsOf(dir string) LabelSource {
 	if !filepath.IsAbs(s.Path) {
 		s.Path = filepath.Join(dir, s.Path)
 	}
-	s.Path = inAnyFormat(s.Path)
+	s.Path = resolveLabelFile(s.Path)
 	return s
 }
 
@@ -70,7 +70,7 @@ func labelFiles(dir string) (paths []string) {
 
 // resolveLabelFile returns path, unless it names a missing labels.csv, .xlsx or .parquet and the
 // folder has one of the other formats. In that case it returns that file.
-func inAnyFormat(path string) string {
+func resolveLabelFile(path string) string {
 	present := labelFiles(filepath.Dir(path))
 	usual := slices.Contains(labelNames, filepath.Base(path))
 	if !usual || present == nil || slices.Contains(present, filepath.Clean(path)) {

@@ -34,11 +34,11 @@ func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Jou
 	if err := cmp.Or(err, child.Start()); err != nil {
 		return nil, fmt.Errorf("cannot start riskprop to read %s: %w", path, err)
 	}
-	text, unread := io.ReadAll(io.LimitReader(output, maxLabelsFile))
+	text, readErr := io.ReadAll(io.LimitReader(output, maxLabelsFile))
 	_ = output.Close() // stops the child if it is still writing
 	rows, last, _ := bytes.Cut(text, []byte{0})
 	var reply struct{ Warnings, Problems []string }
-	if err := cmp.Or(child.Wait(), unread, json.Unmarshal(last, &reply)); err != nil {
+	if err := cmp.Or(child.Wait(), readErr, json.Unmarshal(last, &reply)); err != nil {
 		return nil, fmt.Errorf("%s failed while reading %s (%w): check that the program is from this release, "+
 			"and that the labels are at most %d MiB as text", child.Path, path, err, maxLabelsFile>>20)
 	}

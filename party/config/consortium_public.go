@@ -37,7 +37,7 @@ func (m *mapping) public(p *Public) {
 	if p.Role == Member {
 		p.Sign, p.Seal = m.hex32("sign"), m.hex32("seal")
 	} else {
-		m.exclude(fmt.Sprintf("only members have this key, and the role is %s: remove the line", p.Role),
+		m.forbid(fmt.Sprintf("only members have this key, and the role is %s: remove the line", p.Role),
 			"sign", "seal")
 	}
 	p.NKey = m.text("nkey")

@@ -47,7 +47,7 @@ const (
 	version2Section   = "version 2" // empty; upgrades an invitation that began with version 1
 )
 
-func invitationHead(version int) string {
+func invitationHeader(version int) string {
 	return fmt.Sprintf("%s, version %d\n", invitationKind, version)
 }
 
@@ -149,8 +149,8 @@ func parseInvitation(file string, data []byte, sources map[string]string) (*Invi
 	v := &Invitation{text: plainText(data)}
 	archive := txtar.Parse(v.text)
 	switch string(archive.Comment) {
-	case invitationHead(1):
-	case invitationHead(2):
+	case invitationHeader(1):
+	case invitationHeader(2):
 		v.sections = []section{{name: version2Section, summary: version2Summary}}
 	default:
 		return nil, errNoInvitation(file)
@@ -283,7 +283,7 @@ func (t terms) check() error {
 		err = s.CheckCeilings(t.consortium())
 	}
 	if err == nil && t.version() == 2 {
-		err = checkAttempts(s.ID)
+		err = checkAttemptNames(s.ID)
 	}
 	return err
 }

@@ -71,7 +71,7 @@ func (s section) setting(key string) (text string) {
 	}
 	for _, entry := range top.Values {
 		if entry.Key.GetToken().Value == key {
-			text, _ = plain(entry.Value)
+			text, _ = scalarText(entry.Value)
 		}
 	}
 	return text

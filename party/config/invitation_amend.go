@@ -74,7 +74,7 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 			return nil, fmt.Errorf("--server: %w", err)
 		}
 	}
-	text, from := []byte(invitationHead(cmp.Or(a.Version, newestInvitation))), a.From
+	text, from := []byte(invitationHeader(cmp.Or(a.Version, newestInvitation))), a.From
 	if v.text != nil {
 		text = v.Marshal()
 		from = cmp.Or(from, max(dates.Month(time.Now()), v.months[0]))
@@ -82,7 +82,7 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	if from == "" && isPeriodic(a.Log) {
 		from = dates.LastMonth(time.Now())
 	}
-	log, err := v.logTerm(&a, from)
+	log, err := v.logSections(&a, from)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 		return nil, err
 	}
 	sections = append(sections, log...)
-	if err := cmp.Or(v.fitTemplate(sections, a, from), v.fitCodes(sections, a)); err != nil {
+	if err := cmp.Or(v.adaptTemplate(sections, a, from), v.checkCodesVersion(sections, a)); err != nil {
 		return nil, err
 	}
 	sections = slices.DeleteFunc(sections, func(s txtar.File) bool {
@@ -178,7 +178,7 @@ func serverSettings(sharedAccount, allowNonTLS bool) (lines []string) {
 // adaptTemplate checks the amendment's template against the members for month, while errors can
 // still cite lines of the original file. For version 1, it removes start_by and mean_score so that
 // release 0.3.0 can read the template.
-func (v *Invitation) fitTemplate(sections []txtar.File, a Amendment, month string) error {
+func (v *Invitation) adaptTemplate(sections []txtar.File, a Amendment, month string) error {
 	if a.Session == "" {
 		return nil
 	}
@@ -210,7 +210,7 @@ func (v *Invitation) versionAfter(a Amendment) int {
 
 // checkCodesVersion returns an error if the codes section of a version 1 invitation uses features
 // that release 0.3.0 would reject or ignore.
-func (v *Invitation) fitCodes(sections []txtar.File, a Amendment) error {
+func (v *Invitation) checkCodesVersion(sections []txtar.File, a Amendment) error {
 	at := slices.IndexFunc(sections, func(f txtar.File) bool { return f.Name == codesSection })
 	if at < 0 || v.versionAfter(a) > 1 {
 		return nil
@@ -243,17 +243,17 @@ func certificatesIn(data []byte) (certificates []byte) {
 // Changes returns a month-by-month diff from earlier to v, or the full history of v if earlier is
 // nil. It returns an error unless v extends earlier.
 func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
-	if err := v.continues(earlier); err != nil {
+	if err := v.checkExtends(earlier); err != nil {
 		return nil, err
 	}
 	var before terms
-	var told []string
+	var lastChanges []string
 	for _, month := range slices.Compact(slices.Clone(v.months)) {
 		if earlier != nil {
 			before = earlier.terms(month)
 		}
 		changes := v.terms(month).changes(before)
-		if !slices.Equal(changes, told) {
+		if !slices.Equal(changes, lastChanges) {
 			heading := "From " + month + " on:"
 			if month == "" {
 				heading = "From the start:"
@@ -264,14 +264,14 @@ func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 			lines = slices.Concat(lines, []string{heading}, changes)
 		}
 		before = v.terms(month)
-		told = changes
+		lastChanges = changes
 	}
 	return lines, nil
 }
 
 // checkExtends returns an error unless v consists of earlier, which may be nil, followed by zero or
 // more editions.
-func (v *Invitation) continues(earlier *Invitation) error {
+func (v *Invitation) checkExtends(earlier *Invitation) error {
 	earlier = cmp.Or(earlier, &Invitation{text: txtar.Parse(v.text).Comment})
 	rest, continues := bytes.CutPrefix(v.text, earlier.text)
 	beginsEdition := bytes.HasPrefix(rest, []byte("-- "+fromPrefix)) && len(txtar.Parse(rest).Comment) == 0

@@ -12,14 +12,14 @@ import (
 )
 
 // nearCeilingPercent is the percentage of its account ceiling at which a bank gets a warning.
-const nearCeiling = 90
+const nearCeilingPercent = 90
 
 // ceilings reads the per-member form of max_accounts into s.Ceilings.
 func (m *mapping) ceilings(s *Session) {
 	s.Ceilings = make(map[string]int)
 	for _, entry := range entries(m.fields["max_accounts"]) {
-		name, _ := plain(entry.Key)
-		text, _ := plain(entry.Value)
+		name, _ := scalarText(entry.Key)
+		text, _ := scalarText(entry.Value)
 		number, _ := strconv.Atoi(text)
 		at := entry.Key.GetToken()
 		switch err := schema.ValidateName(name); {
@@ -39,12 +39,12 @@ func (m *mapping) ceilings(s *Session) {
 // CheckCeilings returns an error unless the session's ceilings, if any, cover exactly the members
 // of c, including absent ones. It is exported for riskprop's own commands.
 func (s *Session) CheckCeilings(c *Consortium) error {
-	const both = "; when the members change, run invite with both their public files and --session"
+	const hint = "; when the members change, run invite with both their public files and --session"
 	members := slices.Concat(c.roster.Names(), c.Absent)
 	for _, key := range s.ceilingKeys {
 		if !slices.Contains(members, key.Value) {
 			return errorAt(s.file, key, fmt.Sprintf("max_accounts: %s is not among the members %s: "+
-				"correct or remove the name%s", key.Value, human.List(members), both))
+				"correct or remove the name%s", key.Value, human.List(members), hint))
 		}
 	}
 	missing := slices.DeleteFunc(members, func(name string) bool { return s.Ceilings[name] > 0 })
@@ -55,7 +55,7 @@ func (s *Session) CheckCeilings(c *Consortium) error {
 		return fmt.Errorf("the session's Ceilings omit %s: add a number for every member", human.List(missing))
 	}
 	return errorAt(s.file, s.ceilingKeys[0],
-		fmt.Sprintf("max_accounts is missing %s: add a number for every member%s", human.List(missing), both))
+		fmt.Sprintf("max_accounts is missing %s: add a number for every member%s", human.List(missing), hint))
 }
 
 // ceiling returns the maximum number of accounts that bank may announce.
@@ -76,7 +76,7 @@ func (s *Session) CheckAccounts(bank string, accounts int) (warnings []string, e
 		return nil, fmt.Errorf("%s: max_accounts is missing %s: add a number for every member", s.file, bank)
 	case accounts > limit:
 		return nil, fmt.Errorf("%s: correct the data, or agree on a higher limit", text)
-	case 100*accounts >= nearCeiling*limit:
+	case 100*accounts >= nearCeilingPercent*limit:
 		return []string{text + ": agree on a higher limit soon, since a bank above its ceiling cannot take part"}, nil
 	}
 	return nil, nil

@@ -66,7 +66,7 @@ func (m *mapping) rates() map[string]Rate {
 // agreedRates reads an invitation's exchange rates and adds a rate of 1 for base.
 func (m *mapping) agreedRates(base string) map[string]Rate {
 	if base == "" {
-		m.exclude("needs a base currency, such as currency: EUR", "rates")
+		m.forbid("needs a base currency, such as currency: EUR", "rates")
 		return nil
 	}
 	rates := map[string]Rate{base: OneRate}

@@ -21,11 +21,11 @@ func (v *Invitation) MonthOf(session string) string {
 	if v == nil || (len(candidates) == 1 && only != "") {
 		return only
 	}
-	names := func(t Terms) bool {
+	matchesSession := func(t Terms) bool {
 		return t.Session.ID == session || t.Session.ID == attemptSuffix.ReplaceAllString(session, "")
 	}
 	for _, month := range candidates {
-		if slices.ContainsFunc(v.History(month), names) {
+		if slices.ContainsFunc(v.History(month), matchesSession) {
 			return month
 		}
 	}
@@ -68,7 +68,7 @@ func (v *Invitation) EarlierRuns(month, session string) []string {
 	if !found {
 		return nil
 	}
-	ids := []string{repeat.of}
+	ids := []string{repeat.baseID}
 	for id, r := range repeats {
 		if r.number < repeat.number {
 			ids = append(ids, id)

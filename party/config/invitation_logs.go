@@ -17,7 +17,7 @@ import (
 
 // Log name suffixes that select a separate log per month or per year.
 const (
-	monthlyLog = "-" + monthly
+	monthlyLog = "-" + monthPlaceholder
 	yearlyLog  = "-YEAR"
 )
 
@@ -68,7 +68,7 @@ func (s *section) parseLog(source string) error {
 //   - it is the consortium's first log,
 //   - the invitation is version 1, or
 //   - it is not periodic, a.From is empty and no log section exists, as in release 0.3.0.
-func (v *Invitation) logTerm(a *Amendment, from string) ([]txtar.File, error) {
+func (v *Invitation) logSections(a *Amendment, from string) ([]txtar.File, error) {
 	name := a.Log
 	if v.versionAfter(*a) == 1 && isPeriodic(name) {
 		return nil, errors.New("a log for each period needs version 2 of the invitation: " +

@@ -29,7 +29,7 @@ func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 		return nil, errors.New("--repeat can change only one month's public files, --session and --codes: " +
 			"run invite separately for other changes")
 	}
-	month, err := v.repeatable(a.Repeat, now)
+	month, err := v.repeatableMonth(a.Repeat, now)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(v.fitTemplate(changed, a, month), v.fitCodes(changed, a)); err != nil {
+	if err := cmp.Or(v.adaptTemplate(changed, a, month), v.checkCodesVersion(changed, a)); err != nil {
 		return nil, err
 	}
 	if a.Session == "" {
@@ -60,7 +60,7 @@ func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 }
 
 // repeatableMonth parses text as a month and checks that it is in the range that may be repeated.
-func (v *Invitation) repeatable(text string, now time.Time) (string, error) {
+func (v *Invitation) repeatableMonth(text string, now time.Time) (string, error) {
 	rest, month := cutMonth("@"+text, now)
 	if v.text == nil {
 		return "", errors.New("there is no invitation yet, so no month to repeat: omit --repeat")
@@ -112,13 +112,13 @@ func (v *Invitation) repeatTemplate(file string, data []byte, month string, now 
 	number, limit := 1, current.MaxRuns
 	for id, r := range v.repeats(month) { // include undone repeats, since they may have run
 		if id == current.Session.ID {
-			name = r.of
+			name = r.baseID
 		}
 		number = max(number, r.number)
 		limit = max(limit, r.maxRuns)
 	}
 	settings := map[string]string{
-		"session":  quoted(fmt.Sprintf("%s-%d", strings.ReplaceAll(name, month, monthly), number+1)),
+		"session":  quoted(fmt.Sprintf("%s-%d", strings.ReplaceAll(name, month, monthPlaceholder), number+1)),
 		"max_runs": strconv.Itoa(cmp.Or(limit, number) + 1),
 		"start_by": "", // wait for all banks: runs with and without one would reveal its contribution
 	}
@@ -157,12 +157,12 @@ func withSettings(file string, data []byte, settings map[string]string) (text []
 // repeatedRun describes a repeat, whose ID is that of an earlier session of the month plus a
 // numeric suffix.
 type repeatedRun struct {
-	of      string
+	baseID  string
 	number  int
 	maxRuns int
 }
 
-var numbered = regexp.MustCompile(`^(.+)-([1-9][0-9]{0,3})$`)
+var numberedID = regexp.MustCompile(`^(.+)-([1-9][0-9]{0,3})$`)
 
 // repeats returns the repeats of month by session ID, including those undone by later editions.
 func (v *Invitation) repeats(month string) map[string]repeatedRun {
@@ -173,14 +173,14 @@ func (v *Invitation) repeats(month string) map[string]repeatedRun {
 			continue
 		}
 		if template.from < month { // parsing every template for every month would take quadratic time
-			earlier[strings.ReplaceAll(template.session, monthly, month)] = true
+			earlier[strings.ReplaceAll(template.session, monthPlaceholder, month)] = true
 			continue
 		}
 		s, err := parseMonthly(template.name, template.data, month)
 		if err != nil { // the month is out of range
 			continue
 		}
-		if found := numbered.FindStringSubmatch(s.ID); found != nil && earlier[found[1]] {
+		if found := numberedID.FindStringSubmatch(s.ID); found != nil && earlier[found[1]] {
 			number, _ := strconv.Atoi(found[2]) // the pattern matches at most four digits
 			repeats[s.ID] = repeatedRun{found[1], number, int(s.propagate.MaxRuns)}
 		}

@@ -116,7 +116,7 @@ type TermWarning struct {
 // A month that is new to the party is compared with the nearest earlier accepted month, or else
 // with the party's first month. On a first join, every month is compared with the party's first.
 func (r Review) Check(v *Invitation) ([]TermWarning, error) {
-	if err := v.continues(r.Accepted); err != nil {
+	if err := v.checkExtends(r.Accepted); err != nil {
 		return nil, err
 	}
 	if err := r.checkKeys(v); err != nil {

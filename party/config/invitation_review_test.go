@@ -490,5 +490,5 @@ func TestReviewWarnsOfAFirstCurrency(t *testing.T) {
 func TestContinuationBeginsWithAnEdition(t *testing.T) {
 	accepted := amended(t, founding(t))
 	offered := &Invitation{text: append(accepted.Marshal(), "-- from here\n-- from 2030-07 --\n"...)}
-	wantError(t, offered.continues(accepted), "is not based on")
+	wantError(t, offered.checkExtends(accepted), "is not based on")
 }

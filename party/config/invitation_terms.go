@@ -62,7 +62,7 @@ func (m *mapping) monthTerms(s *Session) {
 		m.ceilings(s)
 	}
 	if !s.propagate.OwnKey() {
-		m.exclude("this needs version: 3: change the version, or remove the line", "start_by")
+		m.forbid("this needs version: 3: change the version, or remove the line", "start_by")
 		if s.Ceilings != nil {
 			m.refuse("max_accounts", "a number for each member needs version: 3: change the version, "+
 				"or use one number for all")
@@ -122,7 +122,7 @@ var attemptSuffix = regexp.MustCompile(`-try[0-9]+$`)
 
 // checkAttemptNames returns an error if id is too long for an attempt suffix (-tryN) or already has
 // one.
-func checkAttempts(id string) error {
+func checkAttemptNames(id string) error {
 	const longest = schema.MaxSession - len("-try9999")
 	if len(id) > longest || attemptSuffix.MatchString(id) {
 		return fmt.Errorf("cannot append an attempt number to the session name %s: in the session template, use a "+

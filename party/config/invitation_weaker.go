@@ -124,7 +124,7 @@ func (c *monthComparison) parameters(a, b schema.PropagateManifest) {
 	old := a.Fields() // same order as b.Fields, since all templates have the same version
 	for i, f := range b.Fields() {
 		if change := changes[f.Name]; change.weaker {
-			values := strings.ReplaceAll(old[i].Value+" to "+valueText(f), c.month, monthly)
+			values := strings.ReplaceAll(old[i].Value+" to "+valueText(f), c.month, monthPlaceholder)
 			c.warn(f.Name, "%s changes from %s: %s", f.Name, values, change.effect)
 		}
 	}
@@ -283,13 +283,13 @@ func codeChanges(before, after map[string]string) (changes []string) {
 		byChange[change] = append(byChange[change], code)
 	}
 	for _, change := range slices.Sorted(maps.Keys(byChange)) {
-		changes = append(changes, "bank codes "+change+": "+someCodes(byChange[change]))
+		changes = append(changes, "bank codes "+change+": "+abbreviateCodes(byChange[change]))
 	}
 	return changes
 }
 
 // abbreviateCodes sorts codes and formats the first few, followed by a count of the rest.
-func someCodes(codes []string) string {
+func abbreviateCodes(codes []string) string {
 	const most = 5
 	var names []string
 	slices.Sort(codes)

@@ -132,7 +132,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 		}
 	}
 	m.mapSources(described)
-	if described.Accounts.Bank != "" && !described.maps(func(c TransactionColumns) string { return c.SourceBank }) {
+	if described.Accounts.Bank != "" && !described.hasColumn(func(c TransactionColumns) string { return c.SourceBank }) {
 		m.refuse("accounts", "remove the column bank, since the transactions name no banks")
 	}
 	m.mapTime(described)
@@ -173,7 +173,7 @@ func (m *mapping) mapFormat(described *Map) {
 	if m.has("header") {
 		described.Header = new(m.choice("header", "true", "false") == "true")
 	}
-	if text, _ := plain(m.fields["delimiter"]); text == "\x01" { // choice would reject this unprintable character
+	if text, _ := scalarText(m.fields["delimiter"]); text == "\x01" { // choice would reject this unprintable character
 		described.Delimiter = 1
 	} else if m.has("delimiter") {
 		delimiters := map[string]rune{",": ',', ";": ';', "|": '|', "~": '~', "tab": '\t', `\x01`: 1}
@@ -189,7 +189,7 @@ func (m *mapping) mapRows(described *Map) {
 		m.refuse("transactions", "set both source_bank and destination_bank, or neither")
 	}
 	m.mapBookings(described)
-	if text, _ := plain(m.fields["cash"]); text == "all" {
+	if text, _ := scalarText(m.fields["cash"]); text == "all" {
 		described.AllCash = true
 		if c.Counterparty+c.Source != "" {
 			m.refuse("cash", "all is for a source that maps account and no other party: list the kinds under cash.in")
@@ -214,12 +214,12 @@ func (m *mapping) mapTransactions() TransactionColumns {
 		Label: t.textOr("label", ""), Count: t.textOr("count", ""), TimeOfDay: t.textOr("time_of_day", ""),
 	}
 	if c.Time == "" {
-		t.exclude("also set transactions.time to the date column", "time_of_day")
+		t.forbid("also set transactions.time to the date column", "time_of_day")
 	}
 	c.ID, c.IDPart = t.idColumns()
 	parties := t.has("source") || t.has("destination")
 	if (t.has("account") && !parties) || t.has("counterparty") || t.has("counterparty_bank") {
-		t.exclude("name either source and destination, or account and counterparty",
+		t.forbid("name either source and destination, or account and counterparty",
 			"source", "source_bank", "destination", "destination_bank")
 		c.Account = t.text("account")
 		if t.has("counterparty_bank") { // counterparty is otherwise optional: cash and card tables have none
@@ -231,14 +231,14 @@ func (m *mapping) mapTransactions() TransactionColumns {
 		c.Destination, c.DestinationBank = t.text("destination"), t.textOr("destination_bank", "")
 		c.Account = t.textOr("account", "")
 		if c.Account == c.Source || c.Account == c.Destination {
-			t.exclude("the statement's account needs a column of its own: remove this", "account")
+			t.forbid("the statement's account needs a column of its own: remove this", "account")
 		}
 	}
 	if cmp.Or(c.Source, c.Account) == c.Destination+c.Counterparty {
-		t.exclude("the two sides of a payment need two columns", "destination", "counterparty")
+		t.forbid("the two sides of a payment need two columns", "destination", "counterparty")
 	}
 	if t.has("debit") || t.has("credit") {
-		t.exclude("remove this, since debit and credit give the amount and its direction", "amount", "direction")
+		t.forbid("remove this, since debit and credit give the amount and its direction", "amount", "direction")
 		c.Debit, c.Credit = t.text("debit"), t.text("credit")
 	} else {
 		c.Amount, c.Direction = t.text("amount"), t.textOr("direction", "")
@@ -291,12 +291,12 @@ func (m *mapping) conditions(key string) (all []Condition) {
 	table, columns := m.anyKeys(key, limit)
 	for _, column := range columns {
 		nodes := []ast.Node{table.fields[column]}
-		if _, single := plain(nodes[0]); !single {
+		if _, single := scalarText(nodes[0]); !single {
 			nodes = table.nodes(column, limit)
 		}
 		c := Condition{Column: column}
 		for _, node := range nodes {
-			text, ok := plain(node)
+			text, ok := scalarText(node)
 			if !ok || text != "" { // "" matches an empty cell
 				text = table.scalar(column, node)
 			}
@@ -313,7 +313,7 @@ func (m *mapping) mapMoney(described *Map) {
 	stated := described.Currency != "" ||
 		slices.ContainsFunc(described.Sources, func(s Source) bool { return s.Currency != "" })
 	for _, rate := range described.Rates {
-		if rate != OneRate && !stated && !described.maps(func(c TransactionColumns) string { return c.Currency }) {
+		if rate != OneRate && !stated && !described.hasColumn(func(c TransactionColumns) string { return c.Currency }) {
 			m.refuse("rates", "also set transactions.currency to the currency column or, if there is none, "+
 				"set currency to the currency of all amounts")
 		}

@@ -32,9 +32,9 @@ func (m *mapping) mapSources(described *Map) {
 		return
 	}
 	if !m.has("transactions") {
-		m.exclude(belongsToSource, rowKeys...)
+		m.forbid(belongsToSource, rowKeys...)
 		if !m.has("accounts") {
-			m.exclude(belongsToSource, formatKeys...)
+			m.forbid(belongsToSource, formatKeys...)
 		}
 	}
 	keys := slices.Concat([]string{"name", "files", "time", "currency"}, formatKeys, rowKeys)
@@ -74,7 +74,7 @@ func (m *mapping) patterns(key string) []string {
 		_, err := path.Match(pattern, "")
 		return err
 	}
-	if _, single := plain(m.fields[key]); !single {
+	if _, single := scalarText(m.fields[key]); !single {
 		return m.texts(key, maxPairs, valid)
 	}
 	pattern := m.text(key)
@@ -83,7 +83,7 @@ func (m *mapping) patterns(key string) []string {
 }
 
 // hasColumn reports whether the field selected by column is set in m or in any of its sources.
-func (m *Map) maps(column func(TransactionColumns) string) bool {
+func (m *Map) hasColumn(column func(TransactionColumns) string) bool {
 	return column(m.Transactions) != "" ||
 		slices.ContainsFunc(m.Sources, func(s Source) bool { return column(s.Transactions) != "" })
 }

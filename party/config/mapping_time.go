@@ -51,7 +51,7 @@ func (m *mapping) mapTime(described *Map) {
 		return
 	}
 	if described.Sources != nil && !m.has("transactions") {
-		f.exclude(belongsToSource, "layout")
+		f.forbid(belongsToSource, "layout")
 		t.Layout = described.Sources[0].Time.Layout // a non-empty Layout marks times as calendar dates
 	} else if !m.mapTimeLayout(f, described) {
 		return

@@ -109,7 +109,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 		m.check("inbox_prefix", checkInboxPrefix(p.InboxPrefix))
 	}
 	if m.has("invitation") {
-		m.invited(p)
+		m.loadInvitation(p)
 	} else {
 		p.Consortium = m.path("consortium")
 		p.SharedAccount = m.flag("shared_account")
@@ -117,7 +117,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	if p.Servers == nil || m.has("servers") {
 		p.Servers, p.AllowNonTLS = m.servers()
 	} else {
-		m.exclude("applies only to servers listed in this file: add servers, or remove the line", "allow_non_tls")
+		m.forbid("applies only to servers listed in this file: add servers, or remove the line", "allow_non_tls")
 	}
 	p.Log = m.textOr("log", p.Log)
 	if m.has("monthly") {
@@ -125,7 +125,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 			"exports", "mapping", "labels", "learn", "reports", "train_on", "experience", "alerts").monthly()
 	}
 	if p.Data != "" && !filepath.IsAbs(m.text("data")) {
-		p.literalMonths = strings.Count(p.Data, monthly) - strings.Count(filepath.Clean(m.text("data")), monthly)
+		p.literalMonths = strings.Count(p.Data, monthPlaceholder) - strings.Count(filepath.Clean(m.text("data")), monthPlaceholder)
 	}
 	if m.has("hub_limit") {
 		p.HubLimit = uint32(m.count("hub_limit", math.MaxUint32))
@@ -151,7 +151,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 func (m *mapping) servers() (servers []string, allowNonTLS bool) {
 	allowNonTLS = m.flag("allow_non_tls")
 	servers = m.texts("servers", maxServers, func(text string) error { return CheckServer(text, allowNonTLS) })
-	if slices.ContainsFunc(servers, func(s string) bool { return websocket(s) != websocket(servers[0]) }) {
+	if slices.ContainsFunc(servers, func(s string) bool { return isWebSocket(s) != isWebSocket(servers[0]) }) {
 		m.refuse("servers", "use wss:// for all servers or for none")
 	}
 	return servers, allowNonTLS
@@ -239,7 +239,7 @@ func checkServer(text string) error {
 		return errors.New("WebSockets need TLS: use wss://, or the address of the server's NATS port")
 	case err != nil || address.Path != "":
 		return errors.New(form)
-	case address.Scheme == "tls", address.Scheme == "nats" && loopback(address.Hostname()):
+	case address.Scheme == "tls", address.Scheme == "nats" && isLoopback(address.Hostname()):
 		return nil
 	case address.Scheme == "nats":
 		return errNeedsTLS
@@ -248,7 +248,7 @@ func checkServer(text string) error {
 }
 
 // isWebSocket reports whether the address server has the wss scheme.
-func websocket(server string) bool { return strings.HasPrefix(strings.ToLower(server), "wss:") }
+func isWebSocket(server string) bool { return strings.HasPrefix(strings.ToLower(server), "wss:") }
 
 // hostAndOptionalPort reports whether u has a host and its port, if any, is valid.
 func hostAndOptionalPort(u *url.URL) bool {
@@ -281,7 +281,7 @@ func bareURL(text string) (*url.URL, error) {
 }
 
 // isLoopback reports whether host is localhost or a loopback IP address.
-func loopback(host string) bool {
+func isLoopback(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return host == "localhost" || (err == nil && ip.IsLoopback())
 }

@@ -27,7 +27,7 @@ const MaxAlerts = 5000
 // monthly reads the "monthly" section of a party's configuration.
 func (m *mapping) monthly() *Monthly {
 	settings := &Monthly{
-		Exports: m.path("exports"), Mapping: m.path("mapping"), Labels: inAnyFormat(m.path("labels")),
+		Exports: m.path("exports"), Mapping: m.path("mapping"), Labels: resolveLabelFile(m.path("labels")),
 		Learn:       m.flag("learn"),
 		HideReports: m.choice("reports", "hidden", "visible") == "hidden",
 		Experience:  m.pathOr("experience"),
@@ -46,9 +46,9 @@ func (m *mapping) monthly() *Monthly {
 
 // loadInvitation loads the file named by the "invitation" field, which supplies p's consortium and
 // its default servers, log and CA.
-func (m *mapping) invited(p *Party) {
-	m.exclude("the invitation already defines the consortium: remove the line", "consortium")
-	m.exclude("the invitation decides this for all parties: remove the line", "shared_account")
+func (m *mapping) loadInvitation(p *Party) {
+	m.forbid("the invitation already defines the consortium: remove the line", "consortium")
+	m.forbid("the invitation decides this for all parties: remove the line", "shared_account")
 	p.Consortium = m.path("invitation")
 	if m.doc.err != nil {
 		return

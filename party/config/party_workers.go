@@ -43,10 +43,10 @@ func checkWorkersServer(text string) error {
 
 // workers reads the "workers" section. It rejects any server in logServers, the consortium's
 // servers, because jobs reveal the bank's data.
-func (m *mapping) workers(log []string) *Workers {
+func (m *mapping) workers(logServers []string) *Workers {
 	w := &Workers{CA: m.pathOr("ca"), Credentials: m.path("credentials")}
 	w.Servers = m.texts("servers", maxServers, func(server string) error {
-		if slices.ContainsFunc(log, func(s string) bool { return strings.EqualFold(s, server) }) {
+		if slices.ContainsFunc(logServers, func(s string) bool { return strings.EqualFold(s, server) }) {
 			return errors.New("this is a server of the consortium, and jobs reveal the bank's data: " +
 				"see riskprop worker-config")
 		}

@@ -23,8 +23,8 @@ func checkPrivate(info os.FileInfo) error {
 // checkMode returns an error if mode gives other users access. Group read access is allowed if
 // providedByRoot is set, meaning that root owns the file and this process is not root. That is how
 // systemd and Kubernetes pass secrets to a service.
-func checkMode(mode fs.FileMode, handed bool) error {
-	if (handed && mode&0o037 == 0) || mode&0o077 == 0 {
+func checkMode(mode fs.FileMode, providedByRoot bool) error {
+	if (providedByRoot && mode&0o037 == 0) || mode&0o077 == 0 {
 		return nil
 	}
 	return fmt.Errorf("mode %04o gives other users access to this secret: chmod 600 the file (for a Kubernetes "+

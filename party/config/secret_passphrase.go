@@ -36,7 +36,7 @@ func (p Passphrase) Read(ctx context.Context) (line []byte, err error) {
 	if p.File != "" {
 		data, err = readFile(p.File, checkPrivate)
 	} else {
-		data, err = output(ctx, p.Command)
+		data, err = commandOutput(ctx, p.Command)
 	}
 	defer clear(data)
 	if err != nil {
@@ -75,7 +75,7 @@ func CheckNewPassphrase(passphrase []byte) error {
 
 // commandOutput runs command and returns its standard output, limited to 64 KiB. Standard error is
 // passed through to the user. The caller must wipe the result, even on error.
-func output(ctx context.Context, command []string) ([]byte, error) {
+func commandOutput(ctx context.Context, command []string) ([]byte, error) {
 	c := exec.CommandContext(ctx, command[0], command[1:]...)
 	c.Stdin, c.Stderr = os.Stdin, os.Stderr
 	pipe, err := c.StdoutPipe()

@@ -85,7 +85,7 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		"leave_out", "outside", "min_sources", "covers", "max_runs", "mismatch", "max_unmatched", "randomizer",
 		"disclosure", "max_accounts", "max_edges", "grace", "start_by",
 		"method", "min_amount", "noise", "open_share", "alert_share", "mean_score"}
-	m := open(&document{file: file, newest: schema.ManifestVersion3}, data, slices.Concat(common, keygen, propagate))
+	m := open(&document{file: file, maxVersion: schema.ManifestVersion3}, data, slices.Concat(common, keygen, propagate))
 	s := &Session{file: file, Version: uint8(m.count("version", math.MaxUint8))}
 	m.require("kind")
 	s.Kind = m.choice("kind", schema.Keygen, schema.Propagate)
@@ -101,13 +101,13 @@ func ParseSession(file string, data []byte) (*Session, error) {
 			m.refuse("kind", "version 3 needs no key generation, since each propagation generates its own key: "+
 				"write kind: propagate, or version: 2")
 		}
-		m.exclude(misplaced, propagate...)
+		m.forbid(misplaced, propagate...)
 		s.keygen = m.keygen()
 		s.keygen.Version = s.Version
 		s.keygen.Session = s.ID
 		s.keygen.Deadline = deadline
 	} else {
-		m.exclude(misplaced, keygen...)
+		m.forbid(misplaced, keygen...)
 		s.propagate = defaultPropagate()
 		s.propagate.Version = s.Version
 		s.propagate.Session = s.ID
@@ -134,9 +134,9 @@ func ParseSession(file string, data []byte) (*Session, error) {
 func (m *mapping) count32(key string) uint32 { return uint32(m.count(key, math.MaxUint32)) }
 
 // count32Or is like count32 but returns fallback if the field is missing.
-func (m *mapping) count32Or(key string, otherwise uint32) uint32 {
+func (m *mapping) count32Or(key string, fallback uint32) uint32 {
 	if !m.has(key) {
-		return otherwise
+		return fallback
 	}
 	return m.count32(key)
 }
@@ -165,11 +165,11 @@ func (m *mapping) keySize() (bits, threshold uint32) {
 // propagate reads the fields of a propagation.
 func (m *mapping) propagate(p *schema.PropagateManifest) {
 	if p.OwnKey() {
-		m.exclude("a session of version 3 generates its own key: remove the line", "key_session")
+		m.forbid("a session of version 3 generates its own key: remove the line", "key_session")
 		p.KeySession = ""
 		p.KeyBits, p.Threshold = m.keySize()
 	} else {
-		m.exclude("in a propagation this needs version: 3 and no key_session: change those settings, "+
+		m.forbid("in a propagation this needs version: 3 and no key_session: change those settings, "+
 			"or remove the line",
 			"alert_share", "key_bits", "threshold")
 		p.KeySession = m.session("key_session")

@@ -35,7 +35,7 @@ func useAlerts(p *schema.PropagateManifest, share uint32) {
 // method reads the method, its periods, and the limits on disclosure.
 func (m *mapping) method(p *schema.PropagateManifest) {
 	if !schema.VersionFeatures(p.Version).Extended {
-		m.exclude("this needs version: 2 at the top of the file",
+		m.forbid("this needs version: 2 at the top of the file",
 			"max_unmatched", "method", "min_amount", "noise", "open_share")
 	}
 	if m.choice("method", schema.Flow, schema.Neighbourhood) == schema.Neighbourhood {
@@ -44,7 +44,7 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 		if p.Periods != 1 {
 			m.refuse("periods", "the method neighbourhood supports only one period: remove the line")
 		}
-		m.exclude("the method neighbourhood has no such parameter: remove the line",
+		m.forbid("the method neighbourhood has no such parameter: remove the line",
 			"iterations", "delta", "rules", "outside")
 	} else {
 		p.Periods = m.count32("periods")
@@ -54,7 +54,7 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 		if p.AlertShare == 0 {
 			m.refuse("alert_share", "there would be no alerts: write a share above 0, such as 0.02")
 		}
-		m.exclude("cannot be combined with alert_share: remove the line", "noise", "open_share")
+		m.forbid("cannot be combined with alert_share: remove the line", "noise", "open_share")
 	}
 	if m.has("min_amount") {
 		var amount fixed.Amount

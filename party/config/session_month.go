@@ -16,7 +16,7 @@ import (
 )
 
 // monthPlaceholder is replaced by the month in session templates and in a party's data path.
-const monthly = "MONTH"
+const monthPlaceholder = "MONTH"
 
 // LoadSession reads a session file, or the session template of an invitation. If path has a suffix
 // such as @2026-11, that month replaces the word MONTH in the file; @last selects the previous
@@ -25,7 +25,7 @@ func LoadSession(path string) (*Session, error) {
 	file, month := cutMonth(path, time.Now())
 	data, err := readPublic(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w%s", err, meant(file))
+		return nil, fmt.Errorf("%w%s", err, missingFileHint(file))
 	}
 	if err != nil {
 		return nil, err
@@ -44,19 +44,19 @@ func LoadSession(path string) (*Session, error) {
 // parseMonthly parses data as a template for month, or as an ordinary session file if month is
 // empty.
 func parseMonthly(file string, data []byte, month string) (*Session, error) {
-	switch repeated := regexp.MustCompile(`(?m)^session:.*` + monthly).Match(data); {
+	switch repeated := regexp.MustCompile(`(?m)^session:.*` + monthPlaceholder).Match(data); {
 	case repeated && month == "":
 		return nil, fmt.Errorf("%s needs a month, as in %s@2026-11 or %s@last", file, file, file)
 	case !repeated && month != "":
 		return nil, fmt.Errorf("%s: a month was given, so the session name must contain the placeholder %s",
-			file, monthly)
+			file, monthPlaceholder)
 	}
-	return ParseSession(file, bytes.ReplaceAll(data, []byte(monthly), []byte(month)))
+	return ParseSession(file, bytes.ReplaceAll(data, []byte(monthPlaceholder), []byte(month)))
 }
 
 // missingFileHint returns an error suffix suggesting a correction to a nonexistent session file
 // path, or "".
-func meant(path string) string {
+func missingFileHint(path string) string {
 	if at := strings.LastIndex(path, "@"); at >= 0 && store.Exists(path[:at]) {
 		return fmt.Sprintf(": specify the month as in %s@2026-11 or %s@last", path[:at], path[:at])
 	}

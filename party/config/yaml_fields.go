@@ -25,11 +25,11 @@ const maxText = 8192
 // document is a YAML file being parsed. It records the first error, so callers can read many fields
 // and check for an error once at the end.
 type document struct {
-	file   string
-	secret bool   // errors must not quote the file's keys or values
-	limits limits // parser limits; the zero value means fileLimits
-	newest uint8  // highest supported file version; 0 means fileVersion
-	err    error
+	file       string
+	secret     bool   // errors must not quote the file's keys or values
+	limits     limits // parser limits; the zero value means fileLimits
+	maxVersion uint8  // highest supported file version; 0 means fileVersion
+	err        error
 }
 
 // mapping is a YAML mapping with typed accessors for its fields. After an error, the accessors
@@ -64,18 +64,18 @@ func open(doc *document, data []byte, keys []string) *mapping {
 		return &mapping{doc: doc}
 	}
 	m := doc.mapping("", top, append([]string{"version"}, keys...))
-	other := doc.err // an unsupported version takes precedence over this error
+	keysErr := doc.err // an unsupported version takes precedence over this error
 	doc.err = nil
 	switch version := int(m.count("version", 1<<31-1)); {
 	case doc.err != nil || version == fileVersion:
-	case doc.newest == 0:
+	case doc.maxVersion == 0:
 		m.refuse("version", fmt.Sprintf("%d is not supported: this release reads version %d", version, fileVersion))
-	case version < fileVersion || version > int(doc.newest):
+	case version < fileVersion || version > int(doc.maxVersion):
 		m.refuse("version", fmt.Sprintf("%d is not supported: this release reads versions %d to %d",
-			version, fileVersion, doc.newest))
+			version, fileVersion, doc.maxVersion))
 	}
-	if other != nil && (doc.err == nil || !m.has("version")) {
-		doc.err = other
+	if keysErr != nil && (doc.err == nil || !m.has("version")) {
+		doc.err = keysErr
 	}
 	return m
 }
@@ -87,7 +87,7 @@ func (d *document) mapping(name string, node ast.Node, keys []string) *mapping {
 		m.prefix = name + "."
 	}
 	for _, entry := range entries(node) {
-		key, _ := plain(entry.Key)
+		key, _ := scalarText(entry.Key)
 		at := entry.Key.GetToken()
 		switch _, twice := m.fields[key]; {
 		case !slices.Contains(keys, key) && d.secret:
@@ -119,7 +119,7 @@ func entries(node ast.Node) []*ast.MappingValueNode {
 
 // scalarText returns the text of a scalar as written. It returns false for null and non-scalar
 // nodes.
-func plain(node ast.Node) (string, bool) {
+func scalarText(node ast.Node) (string, bool) {
 	switch node := node.(type) {
 	case *ast.StringNode:
 		return node.Value, true
@@ -161,7 +161,7 @@ func (m *mapping) refuse(key, why string) {
 }
 
 // forbid records an error if any of keys is present.
-func (m *mapping) exclude(why string, keys ...string) {
+func (m *mapping) forbid(why string, keys ...string) {
 	for _, key := range keys {
 		if m.has(key) {
 			m.refuse(key, why)
@@ -191,7 +191,7 @@ func (m *mapping) text(key string) string {
 
 // scalar validates and returns the text of node. key names the field in errors.
 func (m *mapping) scalar(key string, node ast.Node) string {
-	text, ok := plain(node)
+	text, ok := scalarText(node)
 	why := ""
 	switch _, null := node.(*ast.NullNode); {
 	case null:
@@ -212,9 +212,9 @@ func (m *mapping) scalar(key string, node ast.Node) string {
 }
 
 // textOr is like text, but returns fallback if the field is missing.
-func (m *mapping) textOr(key, otherwise string) string {
+func (m *mapping) textOr(key, fallback string) string {
 	if !m.has(key) {
-		return otherwise
+		return fallback
 	}
 	return m.text(key)
 }
@@ -339,13 +339,13 @@ func (m *mapping) nodes(key string, limit int) []ast.Node {
 }
 
 // texts parses a field as a list of 1 to limit strings, checking each with validate.
-func (m *mapping) texts(key string, limit int, valid func(string) error) []string {
+func (m *mapping) texts(key string, limit int, validate func(string) error) []string {
 	var texts []string
 	for i, node := range m.nodes(key, limit) {
 		element := fmt.Sprintf("%s[%d]", key, i)
 		text := m.scalar(element, node)
 		if m.doc.err == nil {
-			if err := valid(text); err != nil {
+			if err := validate(text); err != nil {
 				m.doc.fail(node.GetToken(), m.prefix+element+": "+err.Error())
 			}
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // kinds identifies the types of configuration file, each by a top-level key unique to it.
-var kinds = []struct{ key, what string }{
+var kinds = []struct{ key, description string }{
 	{"seed", "the SECRET identity of a party, with which anybody can act in its name: if it has left its owner, " +
 		"destroy this copy and tell the owner, who needs a new identity (riskprop init)"},
 	{"identity", "a party's configuration, for --config"},
@@ -23,11 +23,11 @@ var kinds = []struct{ key, what string }{
 func checkKind(file string, top *ast.MappingNode, keys []string) error {
 	for _, kind := range kinds {
 		has := slices.ContainsFunc(top.Values, func(v *ast.MappingValueNode) bool {
-			key, _ := plain(v.Key)
+			key, _ := scalarText(v.Key)
 			return key == kind.key
 		})
 		if has && !slices.Contains(keys, kind.key) {
-			return fmt.Errorf("%s: this is %s", file, kind.what)
+			return fmt.Errorf("%s: this is %s", file, kind.description)
 		}
 	}
 	return nil

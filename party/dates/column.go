@@ -30,16 +30,16 @@ func NewColumn(layout string, values []string) *Column {
 	c := &Column{layout: layout, parsers: make(map[string]*Parser), excluded: make(map[string]bool)}
 	for _, text := range values {
 		layouts := c.candidates(text)
-		var misfits []string
+		var mismatched []string
 		for _, layout := range layouts {
 			if c.parse(layout, text) == 0 {
-				misfits = append(misfits, layout)
+				mismatched = append(mismatched, layout)
 			}
 		}
-		if len(misfits) == len(layouts) {
+		if len(mismatched) == len(layouts) {
 			continue
 		}
-		for _, layout := range misfits {
+		for _, layout := range mismatched {
 			c.excluded[layout] = true
 		}
 	}

@@ -106,9 +106,9 @@ func (d *Parser) Parse(text string) (Stamp, bool) {
 			continue
 		}
 		field := func(name byte) string { return found[2+strings.IndexByte(form.order, name)] }
-		year := digits(field('Y'))
+		year := intOrZero(field('Y'))
 		month := monthOf(field('M'))
-		day := digits(field('D'))
+		day := intOrZero(field('D'))
 		if len(field('Y')) == 2 {
 			year = 1969 + (year+31)%100 // two-digit years map to 1969 through 2068, as in POSIX
 		}
@@ -147,7 +147,7 @@ func parseSerial(text string) (Stamp, bool) {
 	share, _ := strconv.ParseFloat("0."+fraction, 64) // only digits, so it cannot fail
 	const day = 24 * time.Hour
 	clock := min(time.Duration(share*float64(day)).Round(time.Second), day-time.Second)
-	date := time.Date(1899, time.December, 30+digits(whole), 0, 0, 0, 0, time.UTC)
+	date := time.Date(1899, time.December, 30+intOrZero(whole), 0, 0, 0, 0, time.UTC)
 	return Stamp{Wall: date.Add(clock), Timed: share > 0}, true
 }
 
@@ -183,7 +183,7 @@ func (d *Parser) WithTime(date time.Time, text string) (Stamp, bool) {
 	if found == nil {
 		return Stamp{Wall: date, Unread: text != "" && d.zone(strings.TrimSpace(text)) == nil}, true
 	}
-	hour, minute := digits(found[1]), digits(found[2])
+	hour, minute := intOrZero(found[1]), intOrZero(found[2])
 	if hour > 24 || minute > 59 {
 		return Stamp{}, false
 	}
@@ -214,7 +214,7 @@ func (d *Parser) zone(text string) *time.Location {
 	if hours, ok := zoneHours[strings.ToUpper(text)]; ok {
 		zone = time.FixedZone("", 3600*hours)
 	} else if found := zoneOffset.FindStringSubmatch(text); found != nil {
-		zone = time.FixedZone("", digits(found[1]+"60")*(60*digits(found[2])+digits(found[3])))
+		zone = time.FixedZone("", intOrZero(found[1]+"60")*(60*intOrZero(found[2])+intOrZero(found[3])))
 	} else if strings.Contains(text, "/") {
 		name, _, _ := strings.Cut(text, " ")                                            // drop any abbreviation
 		zone, _ = time.LoadLocation(zoneWord.ReplaceAllStringFunc(name, spellZoneWord)) // nil for an unknown zone
@@ -240,7 +240,7 @@ func spellZoneWord(word string) string {
 }
 
 // intOrZero parses a decimal integer, returning 0 for empty or non-numeric text.
-func digits(text string) int {
+func intOrZero(text string) int {
 	n, _ := strconv.Atoi(cmp.Or(text, "0"))
 	return n
 }
@@ -258,7 +258,7 @@ var monthNames = [12]string{
 // name.
 func monthOf(text string) (month time.Month) {
 	if len(text) < 3 {
-		return time.Month(digits(text))
+		return time.Month(intOrZero(text))
 	}
 	text = " " + strings.ToLower(text)
 	for i, names := range monthNames {

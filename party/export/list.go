@@ -80,7 +80,7 @@ func List(dir string) ([]File, error) {
 	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if isManifest(dir) || filepath.Base(dir) == symlinks { // a shell glob can pass a manifest directly
+	if isManifest(dir) || filepath.Base(dir) == symlinkManifestDir { // a shell glob can pass a manifest directly
 		_, err := List(filepath.Dir(filepath.Clean(dir)))
 		return nil, err
 	}
@@ -99,7 +99,7 @@ type listing struct {
 	manifests  []string
 }
 
-func (l *listing) waitFor(file string) {
+func (l *listing) markUnfinished(file string) {
 	const format = "%s: %w or hidden: wait for its upload or job to finish, or remove or rename it"
 	l.unfinished = cmp.Or(l.unfinished, fmt.Errorf(format, file, ErrUnfinished))
 }
@@ -122,10 +122,10 @@ func (l *listing) add(file, name string, parents []fs.FileInfo) error {
 	case started.MatchString(info.Name()):
 		committed := strings.Replace(info.Name(), "started", "committed", 1)
 		if _, err := os.Stat(filepath.Join(filepath.Dir(file), committed)); err != nil {
-			l.waitFor(file)
+			l.markUnfinished(file)
 		}
 	case upload.MatchString(info.Name()): // a shell glob can pass a partial file directly
-		l.waitFor(file)
+		l.markUnfinished(file)
 	case marker.MatchString(info.Name()), isTrigger(file), info.Size() == 0 && MayBeEmptyPart(info):
 	default:
 		l.files = append(l.files, File{name, info.Size(), info.ModTime()})
@@ -146,7 +146,7 @@ func (l *listing) addFolder(folder, name string, parents []fs.FileInfo) error {
 		switch {
 		case systemFolder.MatchString(entry.Name()):
 		case isUnfinished(entry.Name()) && !isTrigger(file):
-			l.waitFor(file)
+			l.markUnfinished(file)
 		case backup.MatchString(entry.Name()) && l.has(path.Join(name, backup.ReplaceAllString(entry.Name(), ""))):
 			return fmt.Errorf("%s: a backup next to its original may duplicate rows: remove or rename it", file)
 		default:
@@ -211,28 +211,28 @@ func MayBeEmptyPart(info fs.FileInfo) bool {
 
 // tableLogs lists glob patterns for transaction logs, whose presence means that a folder may
 // contain superseded files.
-var logs = []string{"_delta_log", ".hoodie", "metadata/*.metadata.json", "_spark_metadata"}
+var tableLogs = []string{"_delta_log", ".hoodie", "metadata/*.metadata.json", "_spark_metadata"}
 
 const superseded = "%s: the files of an overwriting job, a stream, or a Delta, " +
 	"Hudi or Iceberg table may have duplicate or missing rows: export the table to a new folder"
 
 // tableSubfolder matches subfolders that a user or shell glob may pass instead of the table's root:
 // partitions, logs and Iceberg's data folder.
-var inner = regexp.MustCompile(`=|^_|^data$`)
+var tableSubfolder = regexp.MustCompile(`=|^_|^data$`)
 
 // checkFolder rejects the root or a subfolder of a table with a transaction log. A _temporary entry
 // marks the listing as unfinished.
 func (l *listing) checkFolder(folder string) error {
 	job := filepath.Join(folder, "_temporary")
 	if _, err := os.Lstat(job); err == nil {
-		l.waitFor(job)
+		l.markUnfinished(job)
 	}
-	for _, log := range logs {
+	for _, log := range tableLogs {
 		if found, _ := fs.Glob(os.DirFS(folder), log); found != nil {
 			return fmt.Errorf(superseded, filepath.Join(folder, found[0]))
 		}
 	}
-	if inner.MatchString(filepath.Base(folder)) {
+	if tableSubfolder.MatchString(filepath.Base(folder)) {
 		return l.checkFolder(filepath.Join(folder, ".."))
 	}
 	return nil

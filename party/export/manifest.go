@@ -15,7 +15,7 @@ import (
 )
 
 // symlinkManifestDir is the subfolder in which Delta and Druid keep a table's manifests.
-const symlinks = "_symlink_format_manifest"
+const symlinkManifestDir = "_symlink_format_manifest"
 
 var (
 	// manifestName matches the files in which Redshift, Athena, Hive and Hadoop list a job's parts.
@@ -146,7 +146,7 @@ func seriesOf(file string) string {
 // locate finds the part's local file by resolving the longest possible suffix of its URL against
 // the folder that the manifest describes. It returns "" if no file matches.
 func (p part) locate() (file string, size int64) {
-	folder, _, _ := strings.Cut(filepath.Dir(p.manifest), symlinks)
+	folder, _, _ := strings.Cut(filepath.Dir(p.manifest), symlinkManifestDir)
 	root := os.DirFS(filepath.Clean(folder)) // DirFS rejects ".." path elements
 	const maxURL = 2048
 	for url, more := p.URL, len(p.URL) <= maxURL; more; _, url, more = strings.Cut(url, "/") {

@@ -111,20 +111,20 @@ func Prepare(ctx context.Context, program string, r Request) (Reply, error) {
 	stop := context.AfterFunc(ctx, func() { _ = output.Close() })
 	defer stop()
 	_ = send(input, r) // a failed write shows up as a missing reply
-	reply, unread := receive[Reply](output, r.Progress)
+	reply, receiveErr := receive[Reply](output, r.Progress)
 	_ = input.Close()
 	_ = output.Close()
 	err = child.Wait()
 	switch {
 	case ctx.Err() != nil:
 		return Reply{}, context.Cause(ctx)
-	case errors.Is(unread, errVersion), child.ProcessState.ExitCode() == statusUsage:
+	case errors.Is(receiveErr, errVersion), child.ProcessState.ExitCode() == statusUsage:
 		return Reply{}, fmt.Errorf("%s is from a different release than this program: "+
 			"install the same release and restart", program)
 	case err != nil:
 		return Reply{}, fmt.Errorf("%s failed while preparing %s (%w): check that it has enough memory, "+
 			"and run riskprop prepare on the export to see the cause", program, r.Export, err)
-	case unread != nil, reply.Kept < 0, reply.Kept > reply.Read:
+	case receiveErr != nil, reply.Kept < 0, reply.Kept > reply.Read:
 		return Reply{}, fmt.Errorf("%s gave no valid reply: check that it is the riskprop binary", program)
 	}
 	return reply, nil

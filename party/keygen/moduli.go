@@ -31,7 +31,7 @@ type modulus struct {
 }
 
 // withStats returns a copy of r whose statistics are stats plus this batch.
-func (r *moduli) counted(stats Stats) *moduli {
+func (r *moduli) withStats(stats Stats) *moduli {
 	counted := *r
 	counted.stats = stats
 	counted.stats.Attempts++

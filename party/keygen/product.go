@@ -20,7 +20,7 @@ type product struct {
 }
 
 // roundName returns name, with the suffix ".2" in the second pass.
-func inPass(name string, pass int) string {
+func roundName(name string, pass int) string {
 	if pass == 2 {
 		return name + ".2"
 	}
@@ -37,7 +37,7 @@ func (r *product) Plan() party.Plan {
 		Sealed:  "key shares",
 		Own:     "its own key share",
 	}
-	return r.plan(inPass("product", r.pass), about, party.EachToEach(r.n, r.multipliers(), r.reshareWidth(), 1))
+	return r.plan(roundName("product", r.pass), about, party.EachToEach(r.n, r.multipliers(), r.reshareWidth(), 1))
 }
 
 func (r *product) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

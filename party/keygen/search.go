@@ -86,7 +86,7 @@ func (r *search) Verify(message party.Message, data []byte) error {
 
 // searchLimitFactor limits the search to this multiple of the expected number of candidates. If all
 // parties are honest, the limit is reached with probability e^-25, which is less than 10^-10.
-const patience = 25
+const searchLimitFactor = 25
 
 func (r *search) Next(in party.Inbox) (party.Round, error) {
 	next := &search{setup: r.setup, stats: r.stats, prepare: r.prepare}
@@ -112,12 +112,12 @@ func (r *search) Next(in party.Inbox) (party.Round, error) {
 		}
 	}
 	if prepared, ready := next.prepare.(*moduli); ready && next.test == nil {
-		if next.stats.Candidates >= patience*r.form.Expected {
+		if next.stats.Candidates >= searchLimitFactor*r.form.Expected {
 			return nil, fmt.Errorf("none of %d candidates is the product of two primes, but one in %d should be: "+
 				"a party sabotages the search, and public data do not tell which",
 				next.stats.Candidates, r.form.Expected)
 		}
-		next.test = prepared.counted(next.stats)
+		next.test = prepared.withStats(next.stats)
 		next.prepare = &sieve{r.setup}
 	}
 	return next, nil

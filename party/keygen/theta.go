@@ -32,7 +32,7 @@ func (r *theta) Plan() party.Plan {
 		Purpose: "The banks reveal θ, a masked residue of the private key that is needed to decrypt.",
 		Public:  "a share of θ",
 	}
-	return r.plan(inPass("theta", r.pass), about, party.EachToAll(r.n, r.width(), 1))
+	return r.plan(roundName("theta", r.pass), about, party.EachToAll(r.n, r.width(), 1))
 }
 
 func (r *theta) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {

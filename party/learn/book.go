@@ -26,7 +26,7 @@ type flow struct {
 }
 
 // meanAmount returns the mean amount per payment.
-func (f flow) each() float64 { return f.amount / float64(f.count) }
+func (f flow) meanAmount() float64 { return f.amount / float64(f.count) }
 
 // account holds an account's payments by direction, sorted by counterparty. Own funds appear as
 // incoming payments from the account itself.

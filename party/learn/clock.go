@@ -19,52 +19,52 @@ func (e extent) middle() float64 { return (e.first + e.last) / 2 }
 // values that lie outside the middle 98 % by more than a quarter of that interval's width.
 func extentOf(list []ledger.Payment, column func(ledger.Payment) float64) extent {
 	const stride = 1 << 14
-	runs := slices.Concat(parallel.Map(len(list), stride, func(from, to int) []run {
-		return runsOf(list[from:to], column)
+	counts := slices.Concat(parallel.Map(len(list), stride, func(from, to int) []valueCount {
+		return countValues(list[from:to], column)
 	})...)
-	if len(runs) == 0 {
+	if len(counts) == 0 {
 		return extent{}
 	}
-	parallel.Sort(runs, func(a, b run) int { return cmp.Compare(a.value, b.value) })
+	parallel.Sort(counts, func(a, b valueCount) int { return cmp.Compare(a.value, b.value) })
 	n := 0
-	for _, r := range runs {
+	for _, r := range counts {
 		n += r.count
 	}
-	middle := extent{valueAt(runs, n/100), valueAt(runs, n-1-n/100)}
-	runs = slices.DeleteFunc(runs, func(r run) bool { return math.Abs(r.value-middle.middle()) > 0.75*middle.span() })
-	return extent{runs[0].value, runs[len(runs)-1].value}
+	middle := extent{valueAt(counts, n/100), valueAt(counts, n-1-n/100)}
+	counts = slices.DeleteFunc(counts, func(r valueCount) bool { return math.Abs(r.value-middle.middle()) > 0.75*middle.span() })
+	return extent{counts[0].value, counts[len(counts)-1].value}
 }
 
 // valueCount records how often a value occurs.
-type run struct {
+type valueCount struct {
 	value float64
 	count int
 }
 
 // countValues counts the occurrences of each non-NaN value of column in list. The result is
 // unordered, and is usually short because a month has few distinct times.
-func runsOf(list []ledger.Payment, column func(ledger.Payment) float64) []run {
+func countValues(list []ledger.Payment, column func(ledger.Payment) float64) []valueCount {
 	counts := make(map[float64]int)
 	for _, p := range list {
 		if x := column(p); !math.IsNaN(x) {
 			counts[x]++
 		}
 	}
-	runs := make([]run, 0, len(counts))
+	result := make([]valueCount, 0, len(counts))
 	for value, count := range counts {
-		runs = append(runs, run{value, count})
+		result = append(result, valueCount{value, count})
 	}
-	return runs
+	return result
 }
 
 // valueAt returns the value at the given zero-based rank, counting duplicates. counts must be
 // sorted by value.
-func valueAt(runs []run, rank int) float64 {
-	for rank >= runs[0].count {
-		rank -= runs[0].count
-		runs = runs[1:]
+func valueAt(counts []valueCount, rank int) float64 {
+	for rank >= counts[0].count {
+		rank -= counts[0].count
+		counts = counts[1:]
 	}
-	return runs[0].value
+	return counts[0].value
 }
 
 // ordinal converts d to a day number, treating every month as 31 days long. It returns NaN for the

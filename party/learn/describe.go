@@ -43,7 +43,7 @@ func (d *describer) describe(a account) {
 	var sums [2]float64
 	var times [2]summary
 	for direction, side := range [2]string{in: behaviour.In, out: behaviour.Out} {
-		d.divide(side, direction, a)
+		d.splitFlows(side, direction, a)
 		sums[direction], times[direction] = d.describeEdges(side, d.edges[direction])
 	}
 	funds := 0.0
@@ -62,12 +62,12 @@ func (d *describer) describe(a account) {
 	if d.column != "" {
 		d.emit("", "lag", min(1, times[in].n*times[out].n)*(times[out].mean-times[in].mean))
 	}
-	d.describePassage(sums[out])
+	d.describePassThrough(sums[out])
 }
 
 // splitFlows fills d.rows and d.edges with a's payments in one direction, skipping own funds.
 // Payments with mass counterparties are instead totalled and emitted as separate features.
-func (d *describer) divide(side string, direction int, a account) {
+func (d *describer) splitFlows(side string, direction int, a account) {
 	var mass, massCount float64
 	// Preallocate, since repeated growth would leave several copies of a busy account's rows in
 	// memory.
@@ -108,7 +108,7 @@ func (d *describer) describeEdges(side string, edges []flow) (sum float64, times
 		if count == 1 {
 			oneOff++
 		}
-		amounts.add(ln(e.each()))
+		amounts.add(ln(e.meanAmount()))
 		logReach := ln(float64(d.reach[e.other]))
 		reach.add(logReach)
 		weightedReach += e.amount * logReach
@@ -137,7 +137,7 @@ func (d *describer) describeEdges(side string, edges []flow) (sum float64, times
 
 // describePassThrough emits the features that measure money arriving and soon leaving in a similar
 // amount. It sorts d.rows and d.edges by time.
-func (d *describer) describePassage(paid float64) {
+func (d *describer) describePassThrough(paid float64) {
 	for _, flows := range [][]flow{d.edges[in], d.edges[out], d.rows[in], d.rows[out]} {
 		slices.SortFunc(flows, func(a, b flow) int { return cmp.Compare(a.time, b.time) })
 	}
@@ -189,10 +189,10 @@ func mutual(edges [2][]flow) (n int) {
 type matcher struct {
 	// latest records the most recent incoming flow in each bucket, for amounts from e^-40 to e^62.
 	latest [5120]struct {
-		search int
-		time   float64
+		generation int
+		time       float64
 	}
-	search int // incremented to invalidate the entries in latest without clearing them
+	generation int // incremented to invalidate the entries in latest without clearing them
 }
 
 // passed returns the count and total amount of the outgoing flows that match an incoming flow. A
@@ -200,16 +200,16 @@ type matcher struct {
 // must be sorted by time.
 func (m *matcher) passed(flows [2][]flow, window float64) (n, sum float64) {
 	const near = 5
-	step := func(f flow) int { return max(near, min(len(m.latest)-near-1, int(50*(40+math.Log(f.each()))))) }
-	m.search++
+	bucket := func(f flow) int { return max(near, min(len(m.latest)-near-1, int(50*(40+math.Log(f.meanAmount()))))) }
+	m.generation++
 	incoming := flows[in]
 	for _, f := range flows[out] {
 		for ; len(incoming) > 0 && incoming[0].time <= f.time; incoming = incoming[1:] {
-			latest := &m.latest[step(incoming[0])]
-			latest.search, latest.time = m.search, incoming[0].time
+			latest := &m.latest[bucket(incoming[0])]
+			latest.generation, latest.time = m.generation, incoming[0].time
 		}
-		for _, latest := range m.latest[step(f)-near:][:2*near+1] {
-			if latest.search == m.search && f.time-latest.time <= window {
+		for _, latest := range m.latest[bucket(f)-near:][:2*near+1] {
+			if latest.generation == m.generation && f.time-latest.time <= window {
 				n++
 				sum += f.amount
 				break

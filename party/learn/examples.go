@@ -51,7 +51,7 @@ type class struct {
 func (c *class) size() int { return len(c.positions) }
 
 // monthRange returns bounds such that positions[from:to] are in month k. positions must be sorted.
-func (h *History) within(positions []position, k int) (from, to int) {
+func (h *History) monthRange(positions []position, k int) (from, to int) {
 	from, _ = slices.BinarySearch(positions, h.starts[k])
 	to, _ = slices.BinarySearch(positions, h.starts[k+1])
 	return from, to
@@ -62,7 +62,7 @@ func (h *History) within(positions []position, k int) (from, to int) {
 // positions[i].
 func (h *History) eachMonth(positions []position, do func(from, to int, at func(i int) example)) error {
 	for k, m := range h.months {
-		from, to := h.within(positions, k)
+		from, to := h.monthRange(positions, k)
 		if from == to {
 			continue
 		}

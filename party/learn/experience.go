@@ -23,14 +23,14 @@ const (
 	resolution  = 1 << 16
 	sensitivity = 279_971 // upper bound on resolution · √(profileLength² + profileBias²)
 
-	experiencePrior = -3.9 // log-odds of a 2 % prior probability
-	experienceRidge = 16.0 // L2 penalty: profileRidge plus roughly the noise's standard deviation
-	mostAccounts    = 100_000
+	experiencePrior    = -3.9 // log-odds of a 2 % prior probability
+	experienceRidge    = 16.0 // L2 penalty: profileRidge plus roughly the noise's standard deviation
+	maxSampledAccounts = 100_000
 
 	// These limits bound the influence of one experience file on the scores. For comparison, the
 	// weight vectors of simulated banks have norms below 4.
-	mostNorm   = 10
-	mostWeight = 200
+	maxNorm   = 10
+	maxWeight = 200
 )
 
 // Experience is a model of a bank's reports that may be shared with other banks. It is the second
@@ -42,18 +42,18 @@ type Experience struct {
 	Weights []float64 `json:"weights"`
 }
 
-func (x *Experience) weight() float64 { return float64(min(x.Reports, mostWeight)) }
+func (x *Experience) weight() float64 { return float64(min(x.Reports, maxWeight)) }
 
 // Release computes an [Experience] with fresh noise. addNoise must be a Gaussian mechanism for
 // [Epsilon] and [Delta] with a secure sampler, as in the learn command. It is called for each
 // coordinate of one vector, with the Euclidean sensitivity of the whole vector. Each release spends
 // privacy budget, so cache the result under [History.Digest] and reuse it for the same reports.
 func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) (*Experience, error) {
-	if err := h.enough(); err != nil {
+	if err := h.checkClassSizes(); err != nil {
 		return nil, err
 	}
 	all := h.starts[len(h.months)]
-	examples, err := h.fetch(h.once, spaced(all, mostAccounts))
+	examples, err := h.fetch(h.firstReports, spaced(all, maxSampledAccounts))
 	if err != nil {
 		return nil, err
 	}
@@ -80,10 +80,10 @@ func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) 
 // no other information about the labels.
 func fitExperience(head header, sampled []example, all int, noisy []float64) *Experience {
 	x := &Experience{header: head, Reports: max(1, int(math.Round(noisy[len(noisy)-1]/profileBias)))}
-	rows := view(sampled, example.profile)
+	rows := rowsOf(sampled, example.profile)
 	floats.Scale(float64(len(rows))/float64(all), noisy)
 	weights := regress(rows, noisy, experiencePrior, experienceRidge)
-	floats.Scale(min(1, mostNorm/floats.Norm(weights, 2)), weights)
+	floats.Scale(min(1, maxNorm/floats.Norm(weights, 2)), weights)
 	for _, w := range weights {
 		x.Weights = append(x.Weights, math.Trunc(1e4*w)/1e4)
 	}
@@ -104,20 +104,20 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 	if m == nil {
 		m = h.newModel()
 	}
-	if err := m.fits(h.months[0].Features); err != nil {
+	if err := m.checkFeatures(h.months[0].Features); err != nil {
 		return nil, err
 	}
-	examples, err := h.fetch(spaced(h.starts[1], 4*mostReported),
-		h.classes[0].thinned(4*mostReported), h.classes[1].thinned(mostReported))
+	examples, err := h.fetch(spaced(h.starts[1], 4*maxReported),
+		h.classes[0].thinned(4*maxReported), h.classes[1].thinned(maxReported))
 	if err != nil {
 		return nil, err
 	}
 	firstMonth, others, reported := examples[0], examples[1], examples[2]
 	alone := *m
 	alone.Experience = nil
-	alone.Checked = m.Reported > 0 && h.enough() == nil
+	alone.Checked = m.Reported > 0 && h.checkClassSizes() == nil
 	advised := alone
-	allowance := 1 + 0.01*float64(min(h.classes[1].size(), mostReported)) // tolerates random variation in the loss
+	allowance := 1 + 0.01*float64(min(h.classes[1].size(), maxReported)) // tolerates random variation in the loss
 	var banks []string
 	for i, x := range files {
 		if x.Bank == h.months[0].Ledger.Bank || slices.ContainsFunc(files[:i], x.equal) {
@@ -128,7 +128,7 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 				x.file, x.Bank)
 		}
 		banks = append(banks, x.Bank)
-		if err := x.fits(h.months[0].Features); err != nil {
+		if err := x.checkFeatures(h.months[0].Features); err != nil {
 			return nil, err
 		}
 		x = x.levelled(firstMonth)

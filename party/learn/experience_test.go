@@ -281,9 +281,9 @@ func TestClaimedReportsAreCapped(t *testing.T) {
 		files := []*Experience{must(ParseExperience(ledger.File{Data: encoded(liar)})), taught()[1]}
 		return must(must(history(Month{Features: later()}).Consult(nil, files)).Score(later(), nil))
 	}
-	if capped := scores(mostWeight); !reflect.DeepEqual(scores(math.MaxInt), capped) {
+	if capped := scores(maxWeight); !reflect.DeepEqual(scores(math.MaxInt), capped) {
 		t.Error("the claim counts")
-	} else if reflect.DeepEqual(scores(mostWeight/2), capped) {
+	} else if reflect.DeepEqual(scores(maxWeight/2), capped) {
 		t.Error("reports below the limit do not count")
 	}
 }

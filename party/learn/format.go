@@ -44,7 +44,7 @@ func (f *Features) header(format, notice string) header {
 func (h header) profileWidth() int { return 2*len(h.Features) + 1 }
 
 // checkFeatures returns an error unless f has the same time column and feature names as h.
-func (h header) fits(f *Features) error {
+func (h header) checkFeatures(f *Features) error {
 	switch {
 	case h.Time != f.Time:
 		return fmt.Errorf("%s uses the time column %s, but %s uses %q: convert all data with riskprop prepare --days",
@@ -63,7 +63,7 @@ type modelFile struct {
 }
 
 // withChecksum returns a copy of f with SHA256 set.
-func (f modelFile) sealed() modelFile {
+func (f modelFile) withChecksum() modelFile {
 	f.SHA256 = ""
 	text, _ := json.Marshal(f) // fails only for non-finite numbers, which Encode then reports
 	f.SHA256 = fmt.Sprintf("%x", sha256.Sum256(text))
@@ -72,7 +72,7 @@ func (f modelFile) sealed() modelFile {
 
 // Encode writes m in the format read by [ParseModel]. The output must be kept secret.
 func (m *Model) Encode(to io.Writer) error {
-	return json.NewEncoder(to).Encode(modelFile{*m, m.repeats, ""}.sealed())
+	return json.NewEncoder(to).Encode(modelFile{*m, m.repeats, ""}.withChecksum())
 }
 
 // Encode writes x in the format read by [ParseExperience].
@@ -87,7 +87,7 @@ func ParseModel(f ledger.File) (*Model, error) {
 	m := &stored.Model
 	m.repeats = stored.Repeats
 	m.file = f.Name
-	if stored.sealed().SHA256 != stored.SHA256 || !m.valid() {
+	if stored.withChecksum().SHA256 != stored.SHA256 || !m.valid() {
 		return nil, fmt.Errorf("%s: the model is damaged or was edited: restore it, or train again", f.Name)
 	}
 	return m, nil
@@ -118,7 +118,7 @@ func ParseExperience(f ledger.File) (*Experience, error) {
 		return nil, err
 	}
 	x.file = f.Name
-	if !x.valid() || floats.Norm(x.Weights, 2) > mostNorm {
+	if !x.valid() || floats.Norm(x.Weights, 2) > maxNorm {
 		return nil, fmt.Errorf("%s: invalid bank name, report count or weights: contact the sender", f.Name)
 	}
 	return x, nil

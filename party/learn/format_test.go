@@ -76,7 +76,7 @@ func TestParseExperience(t *testing.T) {
 		"a weight more":      lie(func(x *Experience) { x.Weights = append(x.Weights, 0) }),
 		"no weights":         lie(func(x *Experience) { x.Weights = nil }),
 		"a feature less":     lie(func(x *Experience) { x.Features = x.Features[1:] }),
-		"a large weight":     lie(func(x *Experience) { x.Weights[0] = -mostNorm - 0.1 }),
+		"a large weight":     lie(func(x *Experience) { x.Weights[0] = -maxNorm - 0.1 }),
 		"many large weights": lie(func(x *Experience) { x.Weights = slices.Repeat([]float64{2}, len(x.Weights)) }),
 		"overflowing norm":   lie(func(x *Experience) { copy(x.Weights, []float64{1.7e308, 1.7e308}) }),
 		"no reports":         lie(func(x *Experience) { x.Reports = 0 }),
@@ -176,7 +176,7 @@ func FuzzParseModel(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file []byte) {
 		var stored modelFile
 		if json.Unmarshal(file, &stored) == nil { // else the checksum would refuse every change
-			file = must(json.Marshal(stored.sealed()))
+			file = must(json.Marshal(stored.withChecksum()))
 		}
 		m, err := ParseModel(ledger.File{Data: file})
 		if err != nil {

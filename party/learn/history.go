@@ -33,19 +33,19 @@ type History struct {
 	ByMonth  []int // number of reports used for training in each month
 	Unplaced int   // number of reports whose date or account is not in the data
 
-	months   []Month
-	reported []string       // sorted ids of reported accounts, even if missing from the data
-	current  []string       // ids of accounts reported for the last month
-	undated  bool           // whether any report for the last month has no date
-	more     []string       // labels to train on besides ledger.Reported
-	trained  map[string]int // number of reported examples per label
-	starts   []position     // first position of each month, followed by the total count
+	months      []Month
+	reported    []string       // sorted ids of reported accounts, even if missing from the data
+	current     []string       // ids of accounts reported for the last month
+	undated     bool           // whether any report for the last month has no date
+	extraLabels []string       // labels to train on besides ledger.Reported
+	trained     map[string]int // number of reported examples per label
+	starts      []position     // first position of each month, followed by the total count
 
 	// classes[0] holds the unreported examples, sorted by position, and classes[1] the reported
 	// ones, sorted by id. Months without reports contribute to neither class. A reported account
 	// appears only in the months for which it was reported.
-	classes [2]class
-	once    []position // one example of each reported account
+	classes      [2]class
+	firstReports []position // one example of each reported account
 }
 
 // report is a label that marks an account as a positive training example.
@@ -60,7 +60,7 @@ type report struct {
 func (m Month) reports(k int, more []string) map[string][]report {
 	reports := make(map[string][]report)
 	for id, label := range m.Labels.ByID {
-		if trains(label, more) {
+		if isTrainingLabel(label, more) {
 			reports[id] = []report{{label, k, m.Dates[id]}}
 		}
 	}
@@ -86,7 +86,7 @@ func (m Month) reports(k int, more []string) map[string][]report {
 func NewHistory(months []Month, more ...string) (*History, error) {
 	reports := make(map[string][]report)
 	for k, m := range months {
-		if err := months[0].header("", "").fits(m.Features); err != nil {
+		if err := months[0].header("", "").checkFeatures(m.Features); err != nil {
 			return nil, err
 		}
 		if k > 0 && m.dates.last != 0 && m.dates.last < months[k-1].dates.last {
@@ -105,7 +105,7 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 			}
 		}
 	}
-	h := &History{trained: make(map[string]int), ByMonth: make([]int, len(months)), months: months, more: more}
+	h := &History{trained: make(map[string]int), ByMonth: make([]int, len(months)), months: months, extraLabels: more}
 	h.reported = slices.Sorted(maps.Keys(reports))
 	h.starts = make([]position, len(months)+1)
 	for k, m := range months {
@@ -225,7 +225,7 @@ func (h *History) addReports(reports []placement) {
 		h.trained[r.label]++
 		h.ByMonth[r.month]++
 		if r.id != lastID {
-			h.once = append(h.once, r.position)
+			h.firstReports = append(h.firstReports, r.position)
 		}
 		lastID = r.id
 	}
@@ -244,8 +244,8 @@ func (h *History) isCurrent(id string, r report) bool {
 
 // checkClassSizes returns an error wrapping ErrTooFew if there are too few reported or unreported
 // accounts.
-func (h *History) enough() error {
-	reported := len(h.once)
+func (h *History) checkClassSizes() error {
+	reported := len(h.firstReports)
 	if min(h.classes[0].size(), reported) >= MinReported {
 		return nil
 	}

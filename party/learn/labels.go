@@ -25,8 +25,8 @@ func (f *Features) Select(labels map[string]string, more ...string) Selection {
 			continue
 		}
 		label := labels[id]
-		if trains(label, more) {
-			s.Unused = slices.DeleteFunc(s.Unused, names(label))
+		if isTrainingLabel(label, more) {
+			s.Unused = slices.DeleteFunc(s.Unused, matchesLabel(label))
 			s.Reported = append(s.Reported, id)
 			s.Trained[label]++
 		} else {
@@ -36,12 +36,12 @@ func (f *Features) Select(labels map[string]string, more ...string) Selection {
 	return s
 }
 
-func trains(label string, more []string) bool {
-	return label == ledger.Reported || slices.ContainsFunc(more, names(label))
+func isTrainingLabel(label string, more []string) bool {
+	return label == ledger.Reported || slices.ContainsFunc(more, matchesLabel(label))
 }
 
 // matchesLabel returns a function that reports whether word equals label, ignoring case and spaces
 // around word.
-func names(label string) func(word string) bool {
+func matchesLabel(label string) func(word string) bool {
 	return func(word string) bool { return strings.EqualFold(label, strings.TrimSpace(word)) }
 }

@@ -128,7 +128,7 @@ func TestRandomLabelsAreNotFound(t *testing.T) {
 
 // Without anything to tell accounts apart, the odds are those of the bank, not those of the sample.
 func TestSamplingIsCorrected(t *testing.T) {
-	accounts, _, ids := bank(1, 2*leastOthers, 0)
+	accounts, _, ids := bank(1, 2*baseUnreported, 0)
 	f := read(accounts, columns+"\n")
 	f.Names = f.Names[:1] // all are 0, and one trains faster
 	r := train(t, f, ids[:20], 1)

@@ -63,7 +63,7 @@ func (m *Model) Score(f *Features, reported []string) (*Result, error) {
 // scores returns the scores of f's accounts, scaled to the given mean. A mean of 0 disables
 // scaling.
 func (m *Model) scores(f *Features, mean float64) (scores []float64, err error) {
-	if err := m.fits(f); err != nil {
+	if err := m.checkFeatures(f); err != nil {
 		return nil, err
 	}
 	logOdds := m.logOdds(f.accounts, f.example)

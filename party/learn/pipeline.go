@@ -83,7 +83,7 @@ func (p Pipeline) Run(ctx context.Context, h *History) (*Scoring, error) {
 		s.Reported = slices.Compact(slices.Clone(h.current))
 		s.Undated = h.undated
 	} else if model != nil {
-		s.Reported = month.Select(month.Labels.ByID, h.more...).Reported
+		s.Reported = month.Select(month.Labels.ByID, h.extraLabels...).Reported
 	}
 	s.Sent = slices.Clone(s.unmarked)
 	for _, id := range s.Reported {

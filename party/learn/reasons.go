@@ -17,7 +17,7 @@ import (
 // Limits on the output of [Model.Reasons].
 const (
 	explainedAccounts = 10_000
-	leastContribution = 0.05 // smallest log-odds increase that is listed
+	minContribution   = 0.05 // smallest log-odds increase that is listed
 )
 
 // behaviours groups related features. It maps a feature name's prefix, ignoring the payment
@@ -108,7 +108,7 @@ func (m *Model) contributions(e example, groups []featureGroup) (list []contribu
 		if first := g.features[0]; e.row[first] > variants[i].row[first] {
 			c.level = behaviour.High
 		}
-		if c.logOdds >= leastContribution {
+		if c.logOdds >= minContribution {
 			list = append(list, c)
 		}
 	}

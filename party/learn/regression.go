@@ -75,7 +75,7 @@ func regress(rows [][]float64, reported []float64, offset, ridge float64) []floa
 	return result.X
 }
 
-func view(examples []example, row func(example) []float64) (rows [][]float64) {
+func rowsOf(examples []example, row func(example) []float64) (rows [][]float64) {
 	for _, e := range examples {
 		rows = append(rows, row(e))
 	}
@@ -84,7 +84,7 @@ func view(examples []example, row func(example) []float64) (rows [][]float64) {
 
 // regress fits a logistic regression to s, using row to compute each account's input vector.
 func (s sample) regress(row func(example) []float64, ridge float64) []float64 {
-	rows := view(s.examples, row)
+	rows := rowsOf(s.examples, row)
 	reported := make([]float64, len(rows[0]))
 	for i, y := range s.y {
 		floats.AddScaled(reported, y, rows[i])

@@ -14,8 +14,8 @@ const (
 	repeats = 3 // number of cross-validation runs, each with different folds and samples
 
 	// Sample size limits, which bound the cost of training one ensemble member.
-	mostReported = 2500
-	leastOthers  = 3600 // limit on unreported accounts; raised to 4 per reported account if that is larger
+	maxReported    = 2500
+	baseUnreported = 3600 // limit on unreported accounts; raised to 4 per reported account if that is larger
 )
 
 // Train fits a model to the reports. It may be called concurrently.
@@ -24,7 +24,7 @@ func (h *History) Train(ctx context.Context, seed uint64) (*Model, error) {
 }
 
 func (h *History) train(ctx context.Context, p Pipeline) (*Model, error) {
-	if err := h.enough(); err != nil {
+	if err := h.checkClassSizes(); err != nil {
 		return nil, err
 	}
 	p.show("training", 0, 0)
@@ -35,10 +35,10 @@ func (h *History) train(ctx context.Context, p Pipeline) (*Model, error) {
 	m.repeats = make([]repeat, repeats)
 	samples := make([]sample, repeats*folds) // one per ensemble member
 	for r := range repeats {
-		dealer := rand.New(rand.NewPCG(p.Seed, uint64(r)))
-		m.repeats[r].Salt = h.evenSalt(dealer)
+		rng := rand.New(rand.NewPCG(p.Seed, uint64(r)))
+		m.repeats[r].Salt = h.evenSalt(rng)
 		for fold := range folds {
-			samples[r*folds+fold].random = rand.New(rand.NewPCG(dealer.Uint64(), 0))
+			samples[r*folds+fold].random = rand.New(rand.NewPCG(rng.Uint64(), 0))
 		}
 		parallel.For(folds, func(fold int) { h.draw(&samples[r*folds+fold], m.repeats[r].Salt, fold) })
 	}
@@ -113,8 +113,8 @@ type sample struct {
 
 // draw fills s with the positions and labels of randomly chosen accounts outside the given fold.
 func (h *History) draw(s *sample, salt uint64, fold int) {
-	reported := min(h.classes[1].size(), mostReported)
-	for class, most := range [2]int{max(leastOthers, 4*reported), reported} {
+	reported := min(h.classes[1].size(), maxReported)
+	for class, most := range [2]int{max(baseUnreported, 4*reported), reported} {
 		c := &h.classes[class]
 		seen := make([]position, 0, c.size())
 		for i, hash := range c.hashes {

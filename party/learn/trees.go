@@ -11,7 +11,7 @@ const (
 	leaves      = 6
 	rate        = 0.12
 	leafRidge   = 8.0  // L2 penalty on the value of a leaf
-	leafRows    = 8    // minimum number of rows per leaf
+	minRows     = 8    // minimum number of rows per leaf
 	treeColumns = 0.35 // share of the features that a tree may use
 	bins        = 64
 )
@@ -75,7 +75,7 @@ func (m moments) minus(o moments) moments {
 }
 
 // score returns twice the loss reduction achieved by a leaf with moments m.
-func (m moments) worth() float64 { return m.gradient * m.gradient / (m.hessian + leafRidge) }
+func (m moments) score() float64 { return m.gradient * m.gradient / (m.hessian + leafRidge) }
 
 // grower holds the binned training data and working state for growing one forest.
 type grower struct {
@@ -203,13 +203,13 @@ func (g *grower) leaf(node int, rows []int32, h histogram) leaf {
 	for _, m := range &h[0] {
 		l.total = l.total.plus(m)
 	}
-	whole := l.total.worth()
+	whole := l.total.score()
 	for k, j := range g.columns {
 		var left moments
 		for bin := range g.cuts[j] {
 			left = left.plus(h[k][bin])
 			right := l.total.minus(left)
-			if gain := left.worth() + right.worth() - whole; gain > l.gain && min(left.rows, right.rows) >= leafRows {
+			if gain := left.score() + right.score() - whole; gain > l.gain && min(left.rows, right.rows) >= minRows {
 				l.gain = gain
 				l.feature = j
 				l.bin = bin

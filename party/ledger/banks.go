@@ -87,7 +87,7 @@ func (r *reader) addBank(t *Table, b *bank) *bank {
 	folded, others := tabular.Fold(b.name), r.names
 	if b.member { // the member list may itself contain typos if Banks derived it from this file
 		others = append([]string{r.ledger.Bank}, r.members[folded]...)
-	} else if tabular.IsPlaceholder(b.name) && (r.list == nil || r.list.report) {
+	} else if tabular.IsPlaceholder(b.name) && (r.list == nil || r.list.forReport) {
 		t.warn(fmt.Sprintf("bank %s is treated as a non-member", Quote(b.name)))
 	}
 	for _, other := range others[:min(len(others), 100)] {

@@ -44,7 +44,7 @@ type batch[T any] struct {
 func eachParsed[T any](t *Table, size int, parse func(*Table, *T) (flawless bool), take func(*T) error) error {
 	b := &batch[T]{table: t, parse: parse, size: size}
 	var value T
-	return t.eachOf(func() error {
+	return t.collectErrors(func() error {
 		if d := b.next(); d != nil {
 			return take(&d.value)
 		}
@@ -100,10 +100,10 @@ func (b *batch[T]) fill(text []byte) {
 	parallel.Ranges(len(b.drafts), pieceSize, b.draft)
 	b.size = min(2*b.size, maxBatch)
 	t := b.table
-	t.likely = t.size * int64(len(b.drafts)) / int64(size+1) * 21 / 20
+	t.estimatedLines = t.size * int64(len(b.drafts)) / int64(size+1) * 21 / 20
 	// Cap the estimate, since the rest of the file may not contain rows.
-	for t.likely > 64*int64(b.first+len(b.drafts)) {
-		t.likely /= 8
+	for t.estimatedLines > 64*int64(b.first+len(b.drafts)) {
+		t.estimatedLines /= 8
 	}
 }
 
@@ -123,12 +123,12 @@ func (b *batch[T]) draft(from, to int) {
 
 // reserveRows may grow a full slice to the capacity estimated for the whole file. Growing
 // incrementally would hold most rows in memory twice.
-func room[T any](rows []T, t *Table) []T {
+func reserveRows[T any](rows []T, t *Table) []T {
 	if len(rows) < cap(rows) {
 		return rows
 	}
 	kept, line := int64(len(rows)), int64(t.line)
-	if more := (t.likely - line) * min(kept, line) / line; more > kept/4 {
+	if more := (t.estimatedLines - line) * min(kept, line) / line; more > kept/4 {
 		return append(make([]T, 0, kept+more), rows...)
 	}
 	return rows
@@ -136,7 +136,7 @@ func room[T any](rows []T, t *Table) []T {
 
 // growIfFull returns list with capacity for at least one more element. Unlike append, it copies in
 // parallel.
-func grown[T any](list []T) []T {
+func growIfFull[T any](list []T) []T {
 	if len(list) < cap(list) {
 		return list
 	}

@@ -122,13 +122,13 @@ func largeFiles(rows int) Files {
 
 // countedText counts the rows that no fork has read.
 type countedText struct {
-	text
+	rowSource
 	rows int
 }
 
 func (c *countedText) next(t *Table) error {
 	c.rows++
-	return c.text.next(t)
+	return c.rowSource.next(t)
 }
 
 func TestForksReadMostRows(t *testing.T) {
@@ -137,13 +137,13 @@ func TestForksReadMostRows(t *testing.T) {
 	for name, open := range map[string]opener{"strict": openStrict, "lenient": open} {
 		r := newReader(Rules{}, "alice", banks, firstBatch)
 		r.sinks = []sink{r.addEdge}
-		if err := r.accounts(files.Accounts, open); err != nil {
+		if err := r.readAccounts(files.Accounts, open); err != nil {
 			t.Fatal(err)
 		}
 		counted := new(countedText)
-		err := r.transactions(files.Transactions, func(f Input, columns []string, required int) (*Table, error) {
+		err := r.readTransactions(files.Transactions, func(f Input, columns []string, required int) (*Table, error) {
 			table, err := open(f, columns, required)
-			counted.text, table.text = table.text, counted
+			counted.rowSource, table.text = table.text, counted
 			return table, err
 		})
 		if err != nil || len(r.rows) != rows || counted.rows > rows/100 || cap(r.rows) > rows*3/2 {

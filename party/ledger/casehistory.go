@@ -22,7 +22,7 @@ type conflict struct{ report, clearing *Event }
 func (e Event) month() month { return month(e.Date / 100) }
 
 // supersedes reports whether e replaces above, an event on an earlier line.
-func (e Event) follows(above Event) bool { return !e.Dated() || e.Date >= above.Date }
+func (e Event) supersedes(above Event) bool { return !e.Dated() || e.Date >= above.Date }
 
 // newCaseHistory summarizes one account's events, whose indices are in own. If all come from a case
 // system's export, it sorts own with the reports last, so that no report is withdrawn.
@@ -90,11 +90,11 @@ func replay(events []Event, own []uint32) (h caseHistory) {
 			case e.Dated():
 				withdraw(e.Date, e)
 			}
-			if e.follows(h.clearing) {
+			if e.supersedes(h.clearing) {
 				h.clearing = *e
 			}
 		default:
-			if e.follows(h.other) {
+			if e.supersedes(h.other) {
 				h.other = *e
 			}
 		}

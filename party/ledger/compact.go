@@ -199,11 +199,11 @@ func (l *Ledger) Compact() *Ledger {
 	others := order[len(l.Accounts):]
 	parallel.Sort(others, byEndpoint(endpoints))
 	relabel(links, inverse(order))
-	return l.with(newGraph(links[:l.Len()], links[l.Len():], newDirectory(pick(endpoints, others))))
+	return l.withGraph(newGraph(links[:l.Len()], links[l.Len():], newDirectory(pick(endpoints, others))))
 }
 
 // withGraph returns a compact copy of l with its entries replaced by g.
-func (l *Ledger) with(g graph) *Ledger {
+func (l *Ledger) withGraph(g graph) *Ledger {
 	copied := *l
 	g.digest = &cachedDigest{owner: &copied}
 	copied.Edges = nil

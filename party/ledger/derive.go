@@ -19,7 +19,7 @@ func (l *Ledger) Without(edges []int) *Ledger {
 		for _, at := range edges {
 			g.leftOut[at] = true
 		}
-		return l.with(g)
+		return l.withGraph(g)
 	}
 	copied := *l
 	copied.Edges = slices.Clone(l.Edges)
@@ -35,7 +35,7 @@ func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
 	c := l.Compact()
 	edges, margin := c.graph.links()
 	small := Rules{MinAmount: amount}.leaveOutSmall(edges, uint32(len(c.Accounts)))
-	c = c.with(newGraph(edges, margin, c.graph.others))
+	c = c.withGraph(newGraph(edges, margin, c.graph.others))
 	c.Rules.MinAmount = amount
 	c.Counts.Small += small
 	return c.inForm(l.graph != nil)
@@ -69,7 +69,7 @@ func (l *Ledger) OnePeriod() *Ledger {
 	relabel(edges, inverse(sorted))
 	edges, _ = c.Rules.addUp(edges)
 	relabel(edges, sorted)
-	return c.with(newGraph(edges, nil, c.graph.others)).inForm(l.graph != nil)
+	return c.withGraph(newGraph(edges, nil, c.graph.others)).inForm(l.graph != nil)
 }
 
 // ReadOnePeriod is like [Files.Read], but merges all periods before applying the minimum amount.

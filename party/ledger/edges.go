@@ -10,7 +10,7 @@ func (r *reader) addEdge(t *Table, w *row) {
 		counts.ToOutside++
 		return
 	case w.source.own && !w.source.scored:
-		r.omit(t, w)
+		r.countUnscored(t, w)
 		return
 	case w.leftOut:
 		counts.LeftOut++
@@ -30,7 +30,7 @@ func (r *reader) addEdge(t *Table, w *row) {
 			return
 		}
 	}
-	r.rows = append(room(r.rows, t), k)
+	r.rows = append(reserveRows(r.rows, t), k)
 }
 
 func (w *row) link() link {

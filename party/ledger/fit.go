@@ -28,7 +28,7 @@ func (l *Ledger) Month() string { return l.month().name() }
 func monthOf(date string) month { return month(parseDate(date) / 100) }
 
 // parseMonth parses text as YYYY-MM, returning 0 if it is invalid.
-func covered(text string) month {
+func parseMonth(text string) month {
 	if len(text) != len("2026-11") {
 		return 0
 	}
@@ -41,7 +41,7 @@ func covered(text string) month {
 // few readable ones; see [Ledger.SessionWarnings].
 func (l *Ledger) CheckMonth(covers string) error {
 	found := l.month()
-	wanted := covered(covers)
+	wanted := parseMonth(covers)
 	if wanted == 0 || found == 0 || found == wanted {
 		return nil
 	}
@@ -67,7 +67,7 @@ func (l *Ledger) month() month {
 // named by covers. With Reconcile, it also flags ids formatted as numbers, such as 4100123.0.
 func (l *Ledger) SessionWarnings(covers string) []string {
 	list := slices.Clone(l.idWarnings)
-	if rows := l.months[0]; rows > 0 && covered(covers) != 0 {
+	if rows := l.months[0]; rows > 0 && parseMonth(covers) != 0 {
 		list = append(list, fmt.Sprintf("%s: the dates of %d rows cannot be compared with %s, "+
 			"which the session covers: use the format YYYY-MM-DD", l.datedFile, rows, covers))
 	}

@@ -26,7 +26,7 @@ func fractionOf(text string) string {
 // isSpreadsheetRounded reports whether id is in spreadsheet scientific notation, such as
 // 1.23457E+15. The reader accepts other numeric forms, because stored data containing them must
 // remain readable.
-func isRefused(id string) bool {
+func isSpreadsheetRounded(id string) bool {
 	mantissa, exponent, _ := strings.Cut(id, "E+")
 	return consistsOf(exponent, digits) && consistsOf(mantissa, digits+".,")
 }
@@ -44,12 +44,12 @@ func IsRounded(id string) bool {
 	}
 	id = strings.ToUpper(id)
 	mantissa, exponent, _ := strings.Cut(id, "E")
-	return isRefused(strings.TrimPrefix(id, "-")) ||
+	return isSpreadsheetRounded(strings.TrimPrefix(id, "-")) ||
 		(fractionOf(mantissa) != "" && consistsOf(strings.TrimPrefix(exponent, "-"), digits))
 }
 
 // numericIDWarning returns a warning if id looks like a floating-point number, and otherwise "".
-func asNumber(id string) string {
+func numericIDWarning(id string) string {
 	const remedy = ": export the ids as text, in pandas with dtype=str"
 	switch {
 	case IsRounded(id):
@@ -65,7 +65,7 @@ func asNumber(id string) string {
 func (r *reader) warnOfID(t *Table, id string) {
 	switch {
 	case r.ledger.Rules.Reconcile:
-		if cause := asNumber(id); cause != "" {
+		if cause := numericIDWarning(id); cause != "" {
 			t.warnOnce(&r.ledger.idWarnings, cause)
 		}
 	case tabular.IsPlaceholder(id), tabular.IsCaption(id):

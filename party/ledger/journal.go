@@ -250,7 +250,7 @@ func (j *Journal) event(t *Table, word string, meanings map[string]string) (Even
 	case err != nil:
 		return Event{}, err
 	}
-	if cause := asNumber(id); cause != "" {
+	if cause := numericIDWarning(id); cause != "" {
 		t.warn(cause)
 	}
 	j.count(meaning, word, 1)

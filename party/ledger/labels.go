@@ -28,7 +28,7 @@ const Open = "open"
 // interpreted.
 func ParseLabels(f File) (map[string]string, error) {
 	j := ReadJournal(f, JournalFormat{})
-	return j.fold(new(Ledger), func(id string) string { return id }, nil).asWritten().ByID, j.Err()
+	return j.buildLabels(new(Ledger), func(id string) string { return id }, nil).asWritten().ByID, j.Err()
 }
 
 // Labels holds a bank's labelled accounts, and diagnostics from reading the labels file.
@@ -57,11 +57,11 @@ type Labels struct {
 	// labelled counts the accounts with a label or outcome; found counts how many of them are in
 	// the ledger.
 	labelled, found int
-	strangers       []stranger // labelled accounts not in the ledger, unless dated in another month
+	unknownAccounts []unknownAccount // labelled accounts not in the ledger, unless dated in another month
 }
 
 // unknownAccount is a labelled account that is missing from the ledger.
-type stranger struct {
+type unknownAccount struct {
 	id   string
 	line int
 }
@@ -111,7 +111,7 @@ func (j *Journal) Labels(l *Ledger) Labels { return j.Select(l, nil) }
 // keep receives each account's reports still in force and the event that determines its status.
 // Warnings cover all accounts.
 func (j *Journal) Select(l *Ledger, keep func(id string, reports []Event, status Event) bool) Labels {
-	return j.fold(l, l.speller(), keep)
+	return j.buildLabels(l, l.speller(), keep)
 }
 
 // byAccount yields each account id, normalized by spell, with its event indices, in order of first
@@ -152,7 +152,7 @@ func (j *Journal) byAccount(spell func(id string) string) iter.Seq2[string, []ui
 	}
 }
 
-func (j *Journal) fold(l *Ledger, spell func(id string) string, keep func(string, []Event, Event) bool) Labels {
+func (j *Journal) buildLabels(l *Ledger, spell func(id string) string, keep func(string, []Event, Event) bool) Labels {
 	labels := Labels{
 		ByID: make(map[string]string), Reports: make(map[string][]Date), Dates: make(map[string]Date),
 		Outcomes: make(map[string]string), Words: make(map[string]string),
@@ -172,7 +172,7 @@ func (j *Journal) fold(l *Ledger, spell func(id string) string, keep func(string
 			if l.hasAccount(id) {
 				labels.found++
 			} else if status.Line > 0 && (covered == 0 || !status.Dated() || status.month() == covered) {
-				labels.strangers = append(labels.strangers, stranger{id, status.Line})
+				labels.unknownAccounts = append(labels.unknownAccounts, unknownAccount{id, status.Line})
 			}
 		}
 		if keep != nil && !keep(id, h.reports, status) {
@@ -298,10 +298,10 @@ func (j *Journal) strangers(l *Ledger, labels Labels) (warnings, redacted []stri
 	if labels.labelled == 0 && len(labels.Words) > 0 { // caller-constructed Labels are missing the unexported fields
 		labels = j.Labels(l)
 	}
-	warnings = firstFew(j, labels.strangers, shown, kind, func(s stranger) string {
+	warnings = firstFew(j, labels.unknownAccounts, shown, kind, func(s unknownAccount) string {
 		return fmt.Sprintf(text, j.Name, s.line, Quote(s.id))
 	})
-	redacted = firstFew(j, labels.strangers, shown, kind, func(s stranger) string {
+	redacted = firstFew(j, labels.unknownAccounts, shown, kind, func(s unknownAccount) string {
 		return fmt.Sprintf(text, j.Name, s.line, "with this id")
 	})
 	wrong := j.wrongIDs(l, labels)

@@ -12,20 +12,20 @@ import (
 )
 
 // paymentList collects individual payments, including those with non-member banks.
-type list struct {
+type paymentList struct {
 	*reader
 	*Payments
 	kinds map[string]uint16
 
 	// forReport is set if the payments accompany a ledger. They then include withdrawals and all
 	// income of its accounts, and no row that the ledger accepts causes an error.
-	report bool
+	forReport bool
 	// needsReread is set if any row would be rejected or handled differently without forReport.
-	differs bool
+	needsReread bool
 }
 
 // paymentFields holds the values of a row that only a paymentList needs.
-type item struct {
+type paymentFields struct {
 	amount  fixed.Amount
 	day     float64
 	count   uint32
@@ -37,22 +37,22 @@ type item struct {
 
 // addList adds a sink that collects individual payments.
 func (r *reader) addList(report bool) {
-	r.list = &list{reader: r, Payments: &Payments{Ledger: r.ledger, Kinds: []string{""}},
-		kinds: map[string]uint16{"": 0}, report: report}
+	r.list = &paymentList{reader: r, Payments: &Payments{Ledger: r.ledger, Kinds: []string{""}},
+		kinds: map[string]uint16{"": 0}, forReport: report}
 	r.sinks = append(r.sinks, r.list.add)
 }
 
 // opener wraps open so that it also locates the day, count and date columns.
-func (p *list) opener(open opener) opener {
+func (p *paymentList) opener(open opener) opener {
 	return func(f Input, columns []string, required int) (*Table, error) {
 		t, err := open(f, append(columns, paymentColumns()...), required)
 		switch {
-		case err != nil && p.report:
+		case err != nil && p.forReport:
 			p.Warnings = append(p.Warnings, fmt.Sprintf("%v; until this is fixed, the report has no days or dates",
 				err))
 			return open(f, columns, required)
-		case err != nil, t.plain():
-		case p.report: // a stray quote in day, count or date must not invalidate the row
+		case err != nil, t.isStrict():
+		case p.forReport: // a stray quote in day, count or date must not invalidate the row
 			t.reader.Use(t.Field[:day]...)
 		default:
 			t.reader.Use(t.Field[:date]...)
@@ -62,7 +62,7 @@ func (p *list) opener(open opener) opener {
 }
 
 // parse parses a transaction row, including its paymentFields.
-func (p *list) parse(t *Table, w *row) error {
+func (p *paymentList) parse(t *Table, w *row) error {
 	if err := p.parseTransaction(t, w); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (p *list) parse(t *Table, w *row) error {
 	} else if w.item.listed {
 		err = w.parseTime(t)
 	}
-	if p.report {
+	if p.forReport {
 		return nil
 	}
 	return err
@@ -80,8 +80,8 @@ func (p *list) parse(t *Table, w *row) error {
 
 // parsePayment parses the source and amount, even where parseTransaction skipped them, and decides
 // whether the row belongs in the list.
-func (p *list) parsePayment(t *Table, w *row) (err error) {
-	if (w.form == withdrawal && !p.report) || (w.destination.placeholder && t.isBlank(sourceID, sourceBank)) {
+func (p *paymentList) parsePayment(t *Table, w *row) (err error) {
+	if (w.form == withdrawal && !p.forReport) || (w.destination.placeholder && t.isBlank(sourceID, sourceBank)) {
 		return nil
 	}
 	source := w.source
@@ -93,15 +93,15 @@ func (p *list) parsePayment(t *Table, w *row) (err error) {
 	if w.form == withdrawal && !source.scored {
 		return nil
 	}
-	if source.scored || !p.report { // numbering a new account could change the case of a known id; see mergeTwin
+	if source.scored || !p.forReport { // numbering a new account could change the case of a known id; see mergeTwin
 		w.source = source
 	}
 	// For a report, parse the amount with separate state: amounts that the ledger skips must not
 	// determine its decimal mark.
-	if w.item.amount, err = t.money(amount, w.currency, p.report); err != nil {
+	if w.item.amount, err = t.money(amount, w.currency, p.forReport); err != nil {
 		return err
 	}
-	w.item.listed = source.scored || (w.destination.scored && (p.report || !source.own))
+	w.item.listed = source.scored || (w.destination.scored && (p.forReport || !source.own))
 	return nil
 }
 
@@ -132,7 +132,7 @@ func (w *row) parseTime(t *Table) error {
 }
 
 // add is the sink that appends w to the list if w.item.listed is set.
-func (p *list) add(t *Table, w *row) {
+func (p *paymentList) add(t *Table, w *row) {
 	it := &w.item
 	if it.flaw != "" {
 		t.warnOnce(&p.Warnings, it.flaw)
@@ -144,20 +144,20 @@ func (p *list) add(t *Table, w *row) {
 	unscoredPayer := w.source.own && !w.source.scored
 	hasBadID := w.source.badID || w.destination.badID
 	if !it.listed || unscoredPayer || hasBadID || likeWithdrawal {
-		p.differs = true
+		p.needsReread = true
 	}
 	if it.listed {
-		p.List = room(p.List, t)
+		p.List = reserveRows(p.List, t)
 		p.append(Payment{From: w.source.number, To: w.destination.number, Count: it.count, Date: it.date,
 			Period: w.period, Kind: p.kind(w.kind), Day: it.day}, it.amount)
-	} else if w.source.own && !p.report {
-		p.omit(t, w)
+	} else if w.source.own && !p.forReport {
+		p.countUnscored(t, w)
 	}
 }
 
 // kind returns the index of name in p.Kinds, adding it if necessary. Kinds beyond maxKinds get
 // index 0.
-func (p *list) kind(name string) uint16 {
+func (p *paymentList) kind(name string) uint16 {
 	if name == "" {
 		return 0
 	}
@@ -171,7 +171,7 @@ func (p *list) kind(name string) uint16 {
 
 // finish renumbers the accounts and returns the payments. final lists the reader's account numbers
 // in the order of [Ledger.Numbers].
-func (p *list) finish(final []uint32) *Payments {
+func (p *paymentList) finish(final []uint32) *Payments {
 	p.addUp()
 	numbers := inverse(final)
 	for i, e := range p.endpoints {

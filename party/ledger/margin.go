@@ -7,7 +7,7 @@ import (
 )
 
 // readMargin reads the margin file into r.marginRows. The transactions must be read first.
-func (r *reader) margin(f Input) error {
+func (r *reader) readMargin(f Input) error {
 	t, err := openTransactions(f, open)
 	if err != nil {
 		return err
@@ -17,7 +17,7 @@ func (r *reader) margin(f Input) error {
 		r.admit(t, &w.source)
 		r.admit(t, &w.destination)
 		if w.form != void {
-			r.marginRows = append(room(r.marginRows, t), w.link())
+			r.marginRows = append(reserveRows(r.marginRows, t), w.link())
 		}
 		return w.err
 	})
@@ -41,13 +41,13 @@ func (r Rules) addMargin(edges, rows []link) (_, margin []link) {
 		for len(edges) > 0 && edges[0].compare(pair) < 0 {
 			kept, edges = append(kept, edges[0]), edges[1:]
 		}
-		counts := !pair.amount.IsZero() && pair.amount.Compare(r.MinAmount) >= 0
+		included := !pair.amount.IsZero() && pair.amount.Compare(r.MinAmount) >= 0
 		listed := len(edges) > 0 && edges[0].compare(pair) == 0
-		if listed && edges[0].leftOut && counts { // an included margin row overrides an excluded edge
+		if listed && edges[0].leftOut && included { // an included margin row overrides an excluded edge
 			edges, listed = edges[1:], false
 		}
 		if !listed {
-			margin = append(margin, link{pair.source, pair.destination, pair.period, !counts, fixed.Amount{}})
+			margin = append(margin, link{pair.source, pair.destination, pair.period, !included, fixed.Amount{}})
 		}
 	}
 	return append(kept, edges...), margin

@@ -97,14 +97,14 @@ func (l *Ledger) Summarize(status []Status, peers []PeerMatch, periods int) Matc
 		return part
 	}) {
 		for i := range peers {
-			peers[i].join(part[i])
+			peers[i].merge(part[i])
 		}
 	}
 	return Matching{Status: status, Peers: peers}
 }
 
 // merge adds the counts and totals of o to p, except OnlyThere.
-func (p *PeerMatch) join(o PeerMatch) {
+func (p *PeerMatch) merge(o PeerMatch) {
 	p.Agreed += o.Agreed
 	p.AmountsDiffer += o.AmountsDiffer
 	p.InMargin += o.InMargin
@@ -159,8 +159,8 @@ func Match(ledgers []*Ledger) []Matching {
 			if n := numbers.Get(key); n > 0 && firsts[n-1].ledger != b {
 				first := firsts[n-1]
 				other := ledgers[first.ledger]
-				status[b][i] = other.lists(first.index, e)
-				status[first.ledger][first.index] = l.lists(i, other.Entry(first.index))
+				status[b][i] = other.statusFor(first.index, e)
+				status[first.ledger][first.index] = l.statusFor(i, other.Entry(first.index))
 				here, there := l.Entry(i), other.Entry(first.index)
 				if id := there.at(other.Bank).ID; id != here.at(other.Bank).ID {
 					spelled[b][i] = id
@@ -199,7 +199,7 @@ func Match(ledgers []*Ledger) []Matching {
 
 // statusFor returns the status of a peer's edge, theirs, given that entry i of l has the same pair
 // of accounts.
-func (l *Ledger) lists(i int, theirs Edge) Status {
+func (l *Ledger) statusFor(i int, theirs Edge) Status {
 	switch e := l.Entry(i); {
 	case e.LeftOut:
 		return Excluded

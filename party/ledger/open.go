@@ -27,9 +27,9 @@ func openEncoded(f Input, columns []string, required int, encoding string) (*Tab
 	r, err := tabular.NewReader(name, source, tabular.Options{IsHeader: isHeader, Canonical: true, Encoding: encoding})
 	// Neither the format check nor the header is conclusive alone: a title line can look like
 	// markup, and an archive can contain a readable header.
-	other := tabular.CheckFormat(start)
-	if other != nil && (err != nil || !isHeader(r.Header) || bytes.IndexByte(start, 0) >= 0) {
-		return nil, fmt.Errorf("%s: %w", name, other)
+	formatErr := tabular.CheckFormat(start)
+	if formatErr != nil && (err != nil || !isHeader(r.Header) || bytes.IndexByte(start, 0) >= 0) {
+		return nil, fmt.Errorf("%s: %w", name, formatErr)
 	}
 	if errors.Is(err, tabular.ErrEmpty) {
 		return nil, fmt.Errorf("%w: expected a header line with the columns %s",
@@ -80,7 +80,7 @@ func (t *Table) locate(header []string, required int, find func(header []string,
 
 // each calls do for every row after the header and returns the accumulated errors.
 func (t *Table) each(do func() error) error {
-	return t.eachOf(func() error {
+	return t.collectErrors(func() error {
 		if err := t.text.next(t); err != nil {
 			return err
 		}
@@ -90,7 +90,7 @@ func (t *Table) each(do func() error) error {
 
 // collectErrors calls next until it returns io.EOF or too many rows have failed, and returns the
 // accumulated errors.
-func (t *Table) eachOf(next func() error) error {
+func (t *Table) collectErrors(next func() error) error {
 	found := new(Problems)
 	for err := next(); err != io.EOF; err = next() {
 		found.Add(err)
@@ -130,7 +130,7 @@ func (t *Table) warnings() (list []string) {
 	if len(t.ignored) > 0 {
 		list = append(list, fmt.Sprintf("%s: columns ignored: %s", t.Name, QuoteAll(t.ignored)))
 	}
-	if !t.plain() {
+	if !t.isStrict() {
 		list = append(list, t.reader.Notes()...)
 	}
 	for _, d := range t.rowWarnings {

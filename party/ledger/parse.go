@@ -31,13 +31,13 @@ const (
 const Withdrawal = "withdrawal"
 
 // rowForm classifies a transaction row.
-type form uint8
+type rowForm uint8
 
 const (
-	transfer   form = iota // payment from one account to another
-	funds                  // own funds; source and destination are the same account
-	withdrawal             // cash withdrawal; the ledger ignores its source and amount
-	void                   // ignored row, such as a payment from a placeholder at this bank to another bank
+	transfer   rowForm = iota // payment from one account to another
+	funds                     // own funds; source and destination are the same account
+	withdrawal                // cash withdrawal; the ledger ignores its source and amount
+	void                      // ignored row, such as a payment from a placeholder at this bank to another bank
 )
 
 // row is a parsed transaction or margin row, or the own funds from a row of the accounts file.
@@ -48,10 +48,10 @@ type row struct {
 	month               month // month of the row's date, if dated is set
 	dated               bool
 	period              uint16
-	form                form
-	leftOut             bool // the row's kind is in Rules.LeaveOut
-	ambiguous           bool // the amount's point may be a thousands separator
-	item                item // used only by paymentList
+	form                rowForm
+	leftOut             bool          // the row's kind is in Rules.LeaveOut
+	ambiguous           bool          // the amount's point may be a thousands separator
+	item                paymentFields // used only by paymentList
 	err                 error
 }
 
@@ -150,7 +150,7 @@ func checkScored(t *Table, account side) error {
 		return nil
 	}
 	return t.errorf(destinationID, "account %s receives money but has no score: %s",
-		Quote(account.id), cmp.Or(asNumber(account.id), "add it to the accounts file"))
+		Quote(account.id), cmp.Or(numericIDWarning(account.id), "add it to the accounts file"))
 }
 
 // parseSide parses the source or destination of the current row.
@@ -169,7 +169,7 @@ func (r *reader) parseSide(t *Table, idColumn, bankColumn int) (side, error) {
 	}
 	s.number = b.accounts.Get(id)
 	if s.number == 0 {
-		if _, err := t.id(idColumn); err != nil && !s.member && r.list.report {
+		if _, err := t.id(idColumn); err != nil && !s.member && r.list.forReport {
 			s.badID = true
 			return s, nil
 		} else if err != nil {

@@ -54,13 +54,13 @@ func (p *Payments) Nobody() uint32 { return uint32(len(p.Ledger.Accounts)) }
 func (f Files) Payments(bank string) (*Payments, error) {
 	r := newReader(Rules{Reconcile: true}, bank, []string{bank}, firstBatch)
 	r.addList(false)
-	if err := r.accounts(f.Accounts, open); err != nil {
+	if err := r.readAccounts(f.Accounts, open); err != nil {
 		return nil, err
 	}
-	if err := r.transactions(f.Transactions, open); err != nil {
+	if err := r.readTransactions(f.Transactions, open); err != nil {
 		return nil, err
 	}
-	_, final := r.orders()
+	_, final := r.sortEndpoints()
 	return r.list.finish(final), nil
 }
 
@@ -85,10 +85,10 @@ func (l *Ledger) TakePayments() *Payments {
 func ReadAccounts(accounts Input, bank string) (*Ledger, error) {
 	r := newReader(Rules{Reconcile: true}, bank, []string{bank}, firstBatch)
 	r.addList(false)
-	if err := r.accounts(accounts, open); err != nil {
+	if err := r.readAccounts(accounts, open); err != nil {
 		return nil, err
 	}
-	_, final := r.orders()
+	_, final := r.sortEndpoints()
 	return r.list.finish(final).Ledger, nil
 }
 
@@ -131,7 +131,7 @@ func (p *Payments) append(row Payment, amount fixed.Amount) {
 	p.List = append(p.List, row)
 	if row.Amount >= exactAmount {
 		p.grow()
-		p.transfer(row.From, row.To, amount)
+		p.addToTotals(row.From, row.To, amount)
 	}
 }
 
@@ -141,12 +141,12 @@ func (p *Payments) addUp() {
 	p.grow()
 	for _, row := range p.List {
 		if row.Amount < exactAmount {
-			p.transfer(row.From, row.To, fixed.Units(uint64(row.Amount*10_000+0.5)))
+			p.addToTotals(row.From, row.To, fixed.Units(uint64(row.Amount*10_000+0.5)))
 		}
 	}
 }
 
-func (p *Payments) transfer(from, to uint32, amount fixed.Amount) {
+func (p *Payments) addToTotals(from, to uint32, amount fixed.Amount) {
 	if int(to) < len(p.In) {
 		p.In[to] = p.In[to].Add(amount)
 	}

@@ -48,21 +48,21 @@ func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledge
 	}
 	var r *reader
 	var err error
-	for _, second := range openers {
-		for _, first := range openers {
+	for _, transactionsOpener := range openers {
+		for _, accountsOpener := range openers {
 			r = newReader(rules, bank, banks, batch)
 			r.sinks = []sink{r.addEdge}
 			if rules.Itemize {
 				r.addList(true)
 			}
-			if err = r.accounts(f.Accounts, first); err == nil {
+			if err = r.readAccounts(f.Accounts, accountsOpener); err == nil {
 				break
 			}
 		}
 		if err != nil {
 			return nil, err
 		}
-		if err = r.transactions(f.Transactions, second); err == nil {
+		if err = r.readTransactions(f.Transactions, transactionsOpener); err == nil {
 			break
 		}
 	}
@@ -70,7 +70,7 @@ func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledge
 		return nil, err
 	}
 	if rules.Reconcile && f.Margin != nil {
-		if err := r.margin(f.Margin); err != nil {
+		if err := r.readMargin(f.Margin); err != nil {
 			return nil, err
 		}
 	}
@@ -92,7 +92,7 @@ type reader struct {
 	sinks      []sink
 	rows       []link // rows collected by addEdge
 	marginRows []link
-	list       *list // collects individual payments; may be nil
+	list       *paymentList // collects individual payments; may be nil
 
 	currency       string          // currency shared by all amounts
 	unscored       map[string]bool // ids of this bank's payers that have no score
@@ -154,7 +154,7 @@ func (r *reader) number(t *Table, bank *bank, id string) uint32 {
 		id = strings.Clone(id)
 		number = uint32(len(r.endpoints))
 		bank.accounts.Add(id, number)
-		r.endpoints = append(grown(r.endpoints), Endpoint{bank.name, id})
+		r.endpoints = append(growIfFull(r.endpoints), Endpoint{bank.name, id})
 		if bank.member {
 			r.warnOfID(t, id)
 		}
@@ -163,7 +163,7 @@ func (r *reader) number(t *Table, bank *bank, id string) uint32 {
 }
 
 // readAccounts reads the accounts file and passes any own funds to the sinks.
-func (r *reader) accounts(f Input, open opener) error {
+func (r *reader) readAccounts(f Input, open opener) error {
 	l := r.ledger
 	t, err := open(f, accountColumns(), accountScore+1)
 	if err != nil {
@@ -187,14 +187,14 @@ func (r *reader) accounts(f Input, open opener) error {
 				Quote(a.id), Quote(other), lines.Get(other))
 		}
 		a.scores.ID = r.endpoints[number].ID
-		l.Accounts = append(grown(l.Accounts), a.scores)
+		l.Accounts = append(growIfFull(l.Accounts), a.scores)
 		w := &a.funds
 		if w.form != funds || w.err != nil {
 			return w.err
 		}
 		account := side{number: number, own: true, scored: true, member: true}
 		w.source, w.destination = account, account
-		w.item = item{amount: w.amount, day: math.NaN(), count: 1, listed: true}
+		w.item = paymentFields{amount: w.amount, day: math.NaN(), count: 1, listed: true}
 		r.add(t, w)
 		return nil
 	})
@@ -250,7 +250,7 @@ func (t *Table) initialScores() (Account, error) {
 }
 
 // readTransactions reads the transactions file and passes each row to the sinks.
-func (r *reader) transactions(f Input, open opener) error {
+func (r *reader) readTransactions(f Input, open opener) error {
 	parse := r.parseTransaction
 	if r.list != nil {
 		open, parse = r.list.opener(open), r.list.parse
@@ -304,7 +304,7 @@ func (r *reader) checkCurrency(t *Table, w *row) error {
 	if r.currency == "" {
 		r.currency = strings.Clone(w.currency)
 	}
-	if w.currency != r.currency && (t.plain() || !strings.EqualFold(w.currency, r.currency)) {
+	if w.currency != r.currency && (t.isStrict() || !strings.EqualFold(w.currency, r.currency)) {
 		return t.errorf(currency, "found %s after %s: amounts in several currencies cannot be added up; "+
 			"riskprop prepare converts them", Quote(w.currency), Quote(r.currency))
 	}
@@ -325,7 +325,7 @@ func (r *reader) add(t *Table, w *row) {
 }
 
 // countUnscored records that a sink skipped w because its payer has no score.
-func (r *reader) omit(t *Table, w *row) {
+func (r *reader) countUnscored(t *Table, w *row) {
 	id := r.endpoints[w.source.number].ID
 	if r.omitted == 0 {
 		r.unscoredSample = fmt.Sprintf("%s on line %d", Quote(id), t.idLine)

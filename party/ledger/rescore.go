@@ -43,9 +43,9 @@ func (l *Ledger) RescoreSent(accounts Input, scores, sent []float64) ([]byte, er
 		switch {
 		case found:
 			copy(row, t.Row)
-			row[t.Field[accountScore]] = short(sent[i])
+			row[t.Field[accountScore]] = formatTrimmed(sent[i])
 			if scores[i] > sent[i] {
-				row[private] = short(scores[i])
+				row[private] = formatTrimmed(scores[i])
 			} else if private >= 0 {
 				row[private] = ""
 			}
@@ -63,6 +63,6 @@ func (l *Ledger) RescoreSent(accounts Input, scores, sent []float64) ([]byte, er
 	return text.Bytes(), err
 }
 
-func short(score float64) string {
+func formatTrimmed(score float64) string {
 	return strings.TrimSuffix(strings.TrimRight(decimals(score), "0"), ".")
 }

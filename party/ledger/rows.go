@@ -30,7 +30,7 @@ type Rows struct {
 // next one is read.
 func NewRows(text io.Reader, comma rune) *Rows {
 	all := tabular.NewLines(text)
-	return newRows(&lines{next: func() ([]byte, error) { return all.Next(math.MaxInt) }}, comma)
+	return newRows(&lineReader{next: func() ([]byte, error) { return all.Next(math.MaxInt) }}, comma)
 }
 
 // newRows is like NewRows, for text whose lines end in LF.
@@ -108,12 +108,12 @@ func (r *Rows) explain(parse *csv.ParseError, fields int) (line int, plain error
 }
 
 // lineReader is an io.Reader that fetches lines from next on demand and ends each with LF.
-type lines struct {
+type lineReader struct {
 	next func() ([]byte, error)
 	rest bytes.Buffer
 }
 
-func (l *lines) Read(p []byte) (int, error) {
+func (l *lineReader) Read(p []byte) (int, error) {
 	if l.rest.Len() == 0 {
 		line, err := l.next()
 		if err != nil {

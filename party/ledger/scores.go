@@ -105,7 +105,7 @@ func (s Score) Row() []string {
 func ParseScores(f File) ([]Score, error) {
 	var scores []Score
 	err := EachScore(f, func(_ int, s Score) error {
-		scores = append(grown(scores), s)
+		scores = append(growIfFull(scores), s)
 		return nil
 	})
 	if err != nil {
@@ -175,13 +175,13 @@ func (t *Table) parseScore(neighbourhood bool) (s Score, err error) {
 // readNeighbourhood validates the current row's basis column and parses its g column.
 func (s *Score) readNeighbourhood(t *Table) (err error) {
 	if !strings.EqualFold(t.Text(scoreBasis), string(s.Basis())) {
-		return t.refuse(scoreBasis, "expected withheld if risk_score is empty, otherwise joint or alone")
+		return t.invalidValue(scoreBasis, "expected withheld if risk_score is empty, otherwise joint or alone")
 	}
 	if s.Withheld {
 		return nil
 	}
 	if s.G, err = tabular.ParseScore(t.Text(scoreG)); err != nil {
-		return t.refuse(scoreG, "%w", err)
+		return t.invalidValue(scoreG, "%w", err)
 	}
 	return nil
 }

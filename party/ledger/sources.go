@@ -11,7 +11,7 @@ import (
 type Sources struct {
 	accounts int
 	hops     iter.Seq[hop]
-	payers   sets
+	payers   boundedSets
 	agreed   *Sources // restricted to edges with status Agreed; nil if all have that status
 }
 
@@ -24,31 +24,31 @@ type hop struct {
 
 // Sources returns the sources for a subset of the ledger's edges, given as a reusable iterator.
 // [Sources.Payers] is capped at limit. With [Rules.Neighbourhood], payees also count as payers.
-func (l *Ledger) Sources(edges iter.Seq[Edge], most int) *Sources {
+func (l *Ledger) Sources(edges iter.Seq[Edge], limit int) *Sources {
 	c := (&Ledger{Bank: l.Bank, Rules: l.Rules, Accounts: l.Accounts, Edges: slices.Collect(edges)}).Compact()
-	return c.MatchedSources(c.Unmatched(), most)
+	return c.MatchedSources(c.Unmatched(), limit)
 }
 
 // MatchedSources returns the sources for the edges that remain included after matching. A payer
 // counts towards min_sources only if both banks list the same amount. Otherwise a bank could edit
 // its own amounts to make all but one of an account's payers negligible.
-func (l *Ledger) MatchedSources(m Matching, most int) *Sources {
+func (l *Ledger) MatchedSources(m Matching, limit int) *Sources {
 	l = l.Compact()
-	s := newSources(len(l.Accounts), l.hops(m, false), most)
+	s := newSources(len(l.Accounts), l.hops(m, false), limit)
 	if slices.ContainsFunc(m.Status, func(s Status) bool { return s != Agreed }) {
-		s.agreed = newSources(len(l.Accounts), l.hops(m, true), most)
+		s.agreed = newSources(len(l.Accounts), l.hops(m, true), limit)
 	}
 	return s
 }
 
 // hops yields the hops along the included edges of a compact ledger. If agreedOnly is set, it uses
 // only edges with status Agreed.
-func (l *Ledger) hops(m Matching, agreed bool) iter.Seq[hop] {
+func (l *Ledger) hops(m Matching, agreedOnly bool) iter.Seq[hop] {
 	own := uint32(len(l.Accounts)) // also the number of the zero endpoint
 	return func(yield func(hop) bool) {
 		for i := range l.Len() {
 			k := l.graph.link(i)
-			if l.effect(m, i, k.leftOut, true) != Counted || (agreed && m.Status[i] != Agreed) || k.source == own {
+			if l.effect(m, i, k.leftOut, true) != Counted || (agreedOnly && m.Status[i] != Agreed) || k.source == own {
 				continue
 			}
 			if k.destination < own && !yield(hop{int(k.period), k.source, k.destination}) {
@@ -61,8 +61,8 @@ func (l *Ledger) hops(m Matching, agreed bool) iter.Seq[hop] {
 	}
 }
 
-func newSources(accounts int, hops iter.Seq[hop], most int) *Sources {
-	s := &Sources{accounts: accounts, hops: hops, payers: newSets(accounts, most)}
+func newSources(accounts int, hops iter.Seq[hop], limit int) *Sources {
+	s := &Sources{accounts: accounts, hops: hops, payers: newBoundedSets(accounts, limit)}
 	for h := range hops {
 		if s.isForeign(h) {
 			s.payers.add(h.to, h.from)
@@ -75,8 +75,8 @@ func (s *Sources) isForeign(h hop) bool { return int(h.from) >= s.accounts }
 
 // Few reports whether account has at least one foreign payer, but fewer than minSources whose
 // amounts both banks agree on.
-func (s *Sources) Few(account, least int) bool {
-	return s.Payers(account) > 0 && cmp.Or(s.agreed, s).Payers(account) < least
+func (s *Sources) Few(account, minSources int) bool {
+	return s.Payers(account) > 0 && cmp.Or(s.agreed, s).Payers(account) < minSources
 }
 
 // Payers returns the number of foreign accounts that have paid account, capped at the limit s was
@@ -87,26 +87,26 @@ func (s *Sources) Payers(account int) int { return len(s.payers.of[account]) }
 // [Sources.Few] is true, or if the same test holds for all foreign accounts that the score depends
 // on, directly or through this bank's other accounts. minSources must not exceed the limit s was
 // created with.
-func (s *Sources) Withheld(least, periods, iterations int) []bool {
+func (s *Sources) Withheld(minSources, periods, iterations int) []bool {
 	withheld := make([]bool, s.accounts)
-	if least < 2 {
+	if minSources < 2 {
 		return withheld
 	}
-	all := s.follow(least, periods, iterations)
+	all := s.dependencies(minSources, periods, iterations)
 	agreed := all
 	if s.agreed != nil {
-		agreed = s.agreed.follow(least, periods, iterations)
+		agreed = s.agreed.dependencies(minSources, periods, iterations)
 	}
 	for account := range withheld {
-		withheld[account] = s.Few(account, least) || (len(all.of[account]) > 0 && len(agreed.of[account]) < least)
+		withheld[account] = s.Few(account, minSources) || (len(all.of[account]) > 0 && len(agreed.of[account]) < minSources)
 	}
 	return withheld
 }
 
 // dependencies returns up to limit foreign accounts that each score depends on. It simulates the
 // propagation: in each iteration, an account inherits its payers' previous dependencies.
-func (s *Sources) follow(most, periods, iterations int) sets {
-	all, before := newSets(s.accounts, most), make([]int, s.accounts)
+func (s *Sources) dependencies(limit, periods, iterations int) boundedSets {
+	all, before := newBoundedSets(s.accounts, limit), make([]int, s.accounts)
 	byPeriod := make([][]hop, periods)
 	for h := range s.hops {
 		if h.period < periods {
@@ -133,16 +133,18 @@ func (s *Sources) follow(most, periods, iterations int) sets {
 }
 
 // boundedSets holds, for each own account, a set of at most limit foreign accounts.
-type sets struct {
-	most int
-	of   [][]uint32
+type boundedSets struct {
+	limit int
+	of    [][]uint32
 }
 
-func newSets(accounts, most int) sets { return sets{most, make([][]uint32, accounts)} }
+func newBoundedSets(accounts, limit int) boundedSets {
+	return boundedSets{limit, make([][]uint32, accounts)}
+}
 
-func (s sets) add(account uint32, sources ...uint32) {
+func (s boundedSets) add(account uint32, sources ...uint32) {
 	for _, source := range sources {
-		if len(s.of[account]) < s.most && !slices.Contains(s.of[account], source) {
+		if len(s.of[account]) < s.limit && !slices.Contains(s.of[account], source) {
 			s.of[account] = append(s.of[account], source)
 		}
 	}

@@ -22,7 +22,7 @@ func openStrict(f Input, columns []string, required int) (*Table, error) {
 	comma, source := NewRows(io.LimitReader(textOf(f), 1<<14), 0).Comma, textOf(f)
 	text := &strictText{lines: tabular.NewLines(source), comma: byte(comma)}
 	name, _ := f.Open()
-	t := &Table{Rows: newRows(&lines{next: text.record}, comma), Name: name, Columns: columns, text: text,
+	t := &Table{Rows: newRows(&lineReader{next: text.nextRecord}, comma), Name: name, Columns: columns, text: text,
 		size: source.Size()}
 	t.apostropheOnly = true
 	if err := t.Next(); err != nil {
@@ -95,9 +95,9 @@ func (s *strictText) Skip(lines, size int) {
 // nextRecord returns the next record, guarding against huge ones because encoding/csv needs 100
 // bytes per field. If an oversized record has a single field or over a million, it is dropped if
 // blank and rejected otherwise.
-func (s *strictText) record() ([]byte, error) {
-	record, err := s.join()
-	if len(record) > tabular.MaxRow && !s.hasFields(record) {
+func (s *strictText) nextRecord() ([]byte, error) {
+	record, err := s.joinLines()
+	if len(record) > tabular.MaxRow && !s.hasValidFieldCount(record) {
 		record = bytes.Trim(record, " \t\""+string(rune(s.comma)))
 		if len(record) > 0 {
 			return nil, errNotStrict
@@ -107,7 +107,7 @@ func (s *strictText) record() ([]byte, error) {
 }
 
 // joinLines reads one record by joining lines until one ends outside quotes.
-func (s *strictText) join() (record []byte, err error) {
+func (s *strictText) joinLines() (record []byte, err error) {
 	for quotes := 0; ; record = append(record, '\n') {
 		line, err := s.lines.Next(math.MaxInt)
 		if (err == io.EOF && record != nil) || !utf8.Valid(line) {
@@ -140,7 +140,7 @@ func (s *strictText) endsInStrayQuote(line []byte) bool {
 }
 
 // hasValidFieldCount reports whether record has between 1 and tabular.MaxRow unquoted delimiters.
-func (s *strictText) hasFields(record []byte) bool {
+func (s *strictText) hasValidFieldCount(record []byte) bool {
 	commas, quoted := 0, false
 	for _, c := range record {
 		switch {
@@ -165,7 +165,7 @@ func cutApostrophe(text string) string {
 // read as 9 but might mean 9000.
 func (t *Table) ambiguousAmount(text string) bool {
 	hasThreeDecimals := len(text) > 4 && text[len(text)-4] == '.'
-	if t.plain() && hasThreeDecimals && (t.Comma != ',' || strings.HasSuffix(text, "0")) {
+	if t.isStrict() && hasThreeDecimals && (t.Comma != ',' || strings.HasSuffix(text, "0")) {
 		_, err := tabular.ParseNumber(text, 0)
 		return err != nil
 	}

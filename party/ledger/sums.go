@@ -55,7 +55,7 @@ func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 func (r *reader) finish() *Ledger {
 	l := r.ledger
 	rows, margin := r.rows, r.marginRows
-	sorted, final := r.orders()
+	sorted, final := r.sortEndpoints()
 	ranks := inverse(sorted)
 	relabel(rows, ranks)
 	relabel(margin, ranks)
@@ -65,10 +65,10 @@ func (r *reader) finish() *Ledger {
 	numbers := pick(inverse(final), sorted)
 	relabel(rows, numbers)
 	relabel(margin, numbers)
-	l = l.with(newGraph(rows, margin, newDirectory(r.endpoints[len(l.Accounts):])))
+	l = l.withGraph(newGraph(rows, margin, newDirectory(r.endpoints[len(l.Accounts):])))
 	if r.list != nil {
 		l.Payments = r.list.finish(final)
-		l.learnable = l.Rules.Reconcile && !r.list.differs && l.Payments.Warnings == nil &&
+		l.learnable = l.Rules.Reconcile && !r.list.needsReread && l.Payments.Warnings == nil &&
 			len(l.Payments.Kinds) < maxKinds
 		l.Warnings = slices.Concat(l.Warnings, l.Payments.Warnings)
 	}
@@ -78,7 +78,7 @@ func (r *reader) finish() *Ledger {
 // sortEndpoints returns the reader's account numbers in two orders: sorted is by bank and id, and
 // final is the order of [Ledger.Numbers]. It rearranges r.endpoints to match final, so no more rows
 // can be read.
-func (r *reader) orders() (sorted, final []uint32) {
+func (r *reader) sortEndpoints() (sorted, final []uint32) {
 	r.banks = nil // free the per-bank id tables
 	sorted = identity(len(r.endpoints))
 	parallel.Sort(sorted, byEndpoint(r.endpoints))

@@ -25,11 +25,11 @@ type Table struct {
 	ended   bool     // a read error ended the input early
 
 	// The remaining fields are set by an opener. This package reads rows through the text field.
-	text         text
-	reader       *tabular.Reader // used instead of Rows; nil for strict CSV
-	size, likely int64           // file size in bytes, and estimated line count
-	line, idLine int             // starting lines of the current row and of its id field
-	rowWarnings  []rowWarning
+	text                 rowSource
+	reader               *tabular.Reader // used instead of Rows; nil for strict CSV
+	size, estimatedLines int64           // file size in bytes, and estimated line count
+	line, idLine         int             // starting lines of the current row and of its id field
+	rowWarnings          []rowWarning
 
 	// dateField is the index in Row of the date column, or -1. It is located separately from
 	// Columns so that it cannot cause a file to be rejected.
@@ -145,7 +145,7 @@ func (t *Table) errorf(column int, format string, args ...any) error {
 }
 
 // invalidValue is like errorf, but appends the quoted value to the message.
-func (t *Table) refuse(column int, format string, args ...any) error {
+func (t *Table) invalidValue(column int, format string, args ...any) error {
 	return t.errorf(column, format+", found %s", append(args, Quote(t.Text(column)))...)
 }
 
@@ -156,11 +156,11 @@ func (t *Table) id(column int) (string, error) {
 	case id == "":
 		return "", t.errorf(column, "an account id is missing")
 	case utf8.RuneCountInString(id) > MaxID:
-		return "", t.refuse(column, "an account id must have at most %d characters", MaxID)
+		return "", t.invalidValue(column, "an account id must have at most %d characters", MaxID)
 	case strings.ContainsFunc(id, unicode.IsControl):
-		return "", t.refuse(column, "an account id must not contain control characters")
-	case isRefused(id):
-		return "", t.refuse(column, Rounded)
+		return "", t.invalidValue(column, "an account id must not contain control characters")
+	case isSpreadsheetRounded(id):
+		return "", t.invalidValue(column, Rounded)
 	}
 	return id, nil
 }

@@ -3,7 +3,7 @@ package ledger
 import "riskprop/party/ledger/tabular"
 
 // A rowSource splits a file into table rows. It is implemented by [strictText] and [anyText].
-type text interface {
+type rowSource interface {
 	// next reads the next row and its line number into t. It returns errors as [Table.Next] does.
 	next(t *Table) error
 	// review is called after each row with the error count so far, and reports whether to continue.

@@ -12,21 +12,21 @@ import (
 
 // isStrict reports whether t is being read as strict CSV, which accepts only plainly formatted
 // values. Any other value causes the file to be reread leniently.
-func (t *Table) plain() bool { return t.reader == nil }
+func (t *Table) isStrict() bool { return t.reader == nil }
 
 // score parses the value of a column as a score.
 func (t *Table) score(column int) (float64, error) {
 	x, err := fixed.ParseDecimal(t.Text(column))
-	if err != nil && !t.plain() {
+	if err != nil && !t.isStrict() {
 		if other, failed := tabular.ParseScore(t.Text(column)); failed == nil {
 			x, err = other, nil
 		}
 	}
 	if err != nil {
-		return 0, t.refuse(column, "%w", err)
+		return 0, t.invalidValue(column, "%w", err)
 	}
 	if x < 0 || x > 1 {
-		return 0, t.refuse(column, "the score must be between 0 and 1")
+		return 0, t.invalidValue(column, "the score must be between 0 and 1")
 	}
 	return x, nil
 }
@@ -35,14 +35,14 @@ func (t *Table) score(column int) (float64, error) {
 // it uses [tabular.Reader.NumberAside].
 func (t *Table) money(column int, currency string, aside bool) (money fixed.Amount, err error) {
 	text := t.Text(column)
-	if !t.plain() && text != "" && len(text) <= MaxID {
+	if !t.isStrict() && text != "" && len(text) <= MaxID {
 		text, err = t.plainAmount(column, currency, aside)
 	}
 	if err == nil {
 		money, err = fixed.ParseAmount(text)
 	}
 	if err != nil {
-		return money, t.refuse(column, "%w", err)
+		return money, t.invalidValue(column, "%w", err)
 	}
 	return money, nil
 }
@@ -80,7 +80,7 @@ func plainText(n tabular.Number, cell string) string {
 // isZero reports whether an optional amount is missing or 0.
 func (t *Table) isZero(column int) bool {
 	text := t.Text(column)
-	if t.plain() || text == "" {
+	if t.isStrict() || text == "" {
 		return strings.Trim(text, "0.") == ""
 	}
 	n, err := tabular.ParseNumber(text, 0)
@@ -100,14 +100,14 @@ func periodOf(t *Table) (uint16, error) {
 		return 0, nil
 	}
 	text := t.Text(period)
-	if len(text) > 2 && !t.plain() && strings.ContainsAny(text, ".,Ee") { // data-frame libraries may write 0 as 0.0
+	if len(text) > 2 && !t.isStrict() && strings.ContainsAny(text, ".,Ee") { // data-frame libraries may write 0 as 0.0
 		if n, err := tabular.ParseNumber(text, 0); err == nil && n.Currency == "" {
 			text = n.String()
 		}
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 || n > MaxPeriod || strconv.Itoa(n) != text {
-		return 0, t.refuse(period, "the period must be a whole number from 0 to %d, without leading zeros", MaxPeriod)
+		return 0, t.invalidValue(period, "the period must be a whole number from 0 to %d, without leading zeros", MaxPeriod)
 	}
 	return uint16(n), nil
 }

@@ -47,10 +47,10 @@ func parseDate(text string) Date {
 func (t *Table) day() (float64, error) {
 	x, err := t.float(day)
 	if errors.Is(err, tabular.ErrAmbiguous) {
-		return math.NaN(), t.refuse(day, "%w", err)
+		return math.NaN(), t.invalidValue(day, "%w", err)
 	}
 	if err != nil || !(math.Abs(x) <= maxDay) {
-		return math.NaN(), t.refuse(day, "the day must be a number of days from any fixed start, "+
+		return math.NaN(), t.invalidValue(day, "the day must be a number of days from any fixed start, "+
 			"such as 12.5 (riskprop prepare --days converts dates)")
 	}
 	return x, nil
@@ -60,7 +60,7 @@ func (t *Table) day() (float64, error) {
 func (t *Table) count() (uint32, error) {
 	x, err := t.float(count)
 	if err != nil || x < 1 || x > maxCount || x != math.Trunc(x) {
-		return 1, t.refuse(count, "the payment count must be a whole number from 1 to %d, without separators",
+		return 1, t.invalidValue(count, "the payment count must be a whole number from 1 to %d, without separators",
 			maxCount)
 	}
 	return uint32(x), nil
@@ -68,7 +68,7 @@ func (t *Table) count() (uint32, error) {
 
 // float parses the value of a column as a number without a currency.
 func (t *Table) float(column int) (float64, error) {
-	if t.plain() {
+	if t.isStrict() {
 		return strconv.ParseFloat(t.Text(column), 64)
 	}
 	n, err := t.reader.Number(t.Field[column])

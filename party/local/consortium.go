@@ -189,9 +189,9 @@ func (c *Consortium) BytesWritten() map[string]int64 {
 type failures struct {
 	cancel context.CancelCauseFunc // cancels all members' nodes
 
-	mu    sync.Mutex
-	first error // first error other than a peer's abort
-	told  error // first error that reports a peer's abort
+	mu        sync.Mutex
+	first     error // first error other than a peer's abort
+	peerAbort error // first error that reports a peer's abort
 }
 
 // add records a member's error and cancels the other members, unless err reports a peer's abort. In
@@ -202,7 +202,7 @@ func (f *failures) add(err error) {
 	var aborted *party.Aborted
 	switch {
 	case errors.As(err, &aborted):
-		f.told = cmp.Or(f.told, err)
+		f.peerAbort = cmp.Or(f.peerAbort, err)
 	case f.first == nil:
 		f.first = err
 		f.cancel(err)
@@ -213,5 +213,5 @@ func (f *failures) add(err error) {
 func (f *failures) cause() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return cmp.Or(f.first, f.told)
+	return cmp.Or(f.first, f.peerAbort)
 }

@@ -18,17 +18,17 @@ import (
 const (
 	// minReadAheadParts is the length of the shortest message worth reading ahead. For shorter
 	// ones, polling costs more than it saves.
-	leastAhead = 16
+	minReadAheadParts = 16
 	// pollInterval is the delay between requests for a part that has not been written yet.
-	aheadPause = 250 * time.Millisecond
+	pollInterval = 250 * time.Millisecond
 	// defaultAheadBudget is the read-ahead limit, in bytes, if the process has no memory limit.
-	defaultAhead = 1 << 30
+	defaultAheadBudget = 1 << 30
 )
 
 // aheadReader downloads incoming parts while this party computes and uploads its own. The heads
 // that authenticate them may not exist yet, so the records are cached unopened. Each saves a later
 // Get, and is verified at that point like any other part.
-type readingAhead struct {
+type aheadReader struct {
 	node    *node
 	cancel  context.CancelFunc
 	ended   chan struct{}
@@ -38,14 +38,14 @@ type readingAhead struct {
 
 // readAhead starts downloading the current round's long messages, up to their planned minimum size.
 // If they exceed the memory budget, it reads the same fraction of each.
-func (n *node) readAhead() *readingAhead {
+func (n *node) readAhead() *aheadReader {
 	ctx, cancel := context.WithCancel(n.ctx)
-	a := &readingAhead{node: n, cancel: cancel, ended: make(chan struct{})}
+	a := &aheadReader{node: n, cancel: cancel, ended: make(chan struct{})}
 	if reads, _ := bus.Window(n.Log); reads == 0 {
 		return a
 	}
 	messages := slices.DeleteFunc(slices.Clone(n.Machine.Round().Plan().Messages), func(m party.Message) bool {
-		return !n.canRead(m) || m.Withheld || schema.Parts(m.Min, m.Width) < leastAhead
+		return !n.canRead(m) || m.Withheld || schema.Parts(m.Min, m.Width) < minReadAheadParts
 	})
 	total := 0.0
 	for _, m := range messages {
@@ -55,13 +55,13 @@ func (n *node) readAhead() *readingAhead {
 	for _, m := range messages {
 		var slots []schema.Slot
 		for part := range int(share * float64(schema.Parts(m.Min, m.Width))) {
-			if slot := n.partOf(m, part); n.found[slot].data == nil {
+			if slot := n.partSlot(m, part); n.cache[slot].data == nil {
 				slots = append(slots, slot)
 			}
 		}
 		read := make(map[schema.Slot][]byte)
 		a.read = append(a.read, read)
-		a.running.Go(func() { a.follow(ctx, slots, read) })
+		a.running.Go(func() { a.poll(ctx, slots, read) })
 	}
 	return a
 }
@@ -71,7 +71,7 @@ func (n *node) readAhead() *readingAhead {
 func aheadBudget() float64 {
 	limit := debug.SetMemoryLimit(-1)
 	if limit == math.MaxInt64 {
-		return defaultAhead
+		return defaultAheadBudget
 	}
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)
@@ -80,19 +80,19 @@ func aheadBudget() float64 {
 
 // poll downloads the parts in slots into read as they appear on the log. It stops silently on an
 // oversized part or a log error, leaving the regular fetch to report the problem.
-func (a *readingAhead) follow(ctx context.Context, slots []schema.Slot, read map[schema.Slot][]byte) {
+func (a *aheadReader) poll(ctx context.Context, slots []schema.Slot, read map[schema.Slot][]byte) {
 	for len(slots) > 0 {
 		select {
 		case <-a.ended:
 			return
-		case <-time.After(aheadPause):
+		case <-time.After(pollInterval):
 		}
 		var absent []schema.Slot
 		// Probe with a single request. If that part exists, fetch the rest concurrently until one
 		// is missing.
-		for _, most := range []int{1, len(slots)} {
-			due := func(yield func(schema.Slot) bool) {
-				for ; most > 0 && len(slots) > 0 && absent == nil && !a.hasEnded(); most-- {
+		for _, limit := range []int{1, len(slots)} {
+			requests := func(yield func(schema.Slot) bool) {
+				for ; limit > 0 && len(slots) > 0 && absent == nil && !a.hasEnded(); limit-- {
 					slot := slots[0]
 					slots = slots[1:]
 					if !yield(slot) {
@@ -100,7 +100,7 @@ func (a *readingAhead) follow(ctx context.Context, slots []schema.Slot, read map
 					}
 				}
 			}
-			err := bus.GetEach(ctx, a.node.Log, due, func(slot schema.Slot, data []byte, err error) error {
+			err := bus.GetEach(ctx, a.node.Log, requests, func(slot schema.Slot, data []byte, err error) error {
 				if errors.Is(err, bus.ErrNone) {
 					absent = append(absent, slot)
 					return nil
@@ -119,7 +119,7 @@ func (a *readingAhead) follow(ctx context.Context, slots []schema.Slot, read map
 	}
 }
 
-func (a *readingAhead) hasEnded() bool {
+func (a *aheadReader) hasEnded() bool {
 	select {
 	case <-a.ended:
 		return true
@@ -131,7 +131,7 @@ func (a *readingAhead) hasEnded() bool {
 // stop ends the read-ahead. If written is true, meaning that the party's own writes succeeded, it
 // waits for the reads in flight and adds all results to the node's cache. Otherwise it discards
 // them.
-func (a *readingAhead) end(written bool) {
+func (a *aheadReader) stop(written bool) {
 	defer a.running.Wait()
 	defer a.cancel()
 	close(a.ended)
@@ -141,7 +141,7 @@ func (a *readingAhead) end(written bool) {
 	a.running.Wait()
 	for _, read := range a.read {
 		for slot, data := range read {
-			a.node.found[slot] = foundPart{data: data}
+			a.node.cache[slot] = cachedPart{data: data}
 		}
 	}
 }
@@ -153,7 +153,7 @@ func (n *node) canRead(message party.Message) bool {
 }
 
 // partSlot returns the slot of the given part of message in the current round.
-func (n *node) partOf(message party.Message, part int) schema.Slot {
+func (n *node) partSlot(message party.Message, part int) schema.Slot {
 	slot := n.Machine.Session().HeadSlot(n.Machine.Number(), n.Roster.Member(message.From).Name)
 	slot.Part = schema.Part(part)
 	if message.To != party.Everybody {

@@ -15,14 +15,14 @@ import (
 // Bounds on the interval between reports that the party is still waiting. A report can be up to a
 // second later, because it is made on a tick.
 const (
-	firstReminder = 9 * time.Second
-	lastReminder  = time.Hour
+	minReportInterval = 9 * time.Second
+	maxReportInterval = time.Hour
 )
 
 // Due reports whether an ongoing wait should be reported again, given the times of its start
 // (since) and of its last report (reported). Reports become less frequent as the wait lengthens.
 func Due(since, reported, now time.Time) bool {
-	return now.Sub(reported) >= min(max(firstReminder, reported.Sub(since)/2), lastReminder)
+	return now.Sub(reported) >= min(max(minReportInterval, reported.Sub(since)/2), maxReportInterval)
 }
 
 // clockInterval is how long to wait before querying the log's clock again.
@@ -30,7 +30,7 @@ const clockInterval = 30 * time.Second
 
 // backlogTicks is the number of consecutive ticks without a backlog after which a download is
 // considered finished. A shorter gap may just be a lagging replica.
-const spareTicks = 5
+const backlogTicks = 5
 
 // clock holds a node's state for timeouts and the deadline.
 type clock struct {
@@ -39,8 +39,8 @@ type clock struct {
 	voted    int  // round number in the slot of this run's last vote
 	// observingSince is the first tick after the deadline at which the session was continuing
 	// without this party.
-	observing time.Time
-	asked     time.Time // local time when the log's clock was last found to be before the deadline
+	observingSince time.Time
+	lastQuery      time.Time // local time when the log's clock was last found to be before the deadline
 
 	abortSince time.Time // when awaitAbort began waiting at the end of the log
 	waiting
@@ -48,11 +48,11 @@ type clock struct {
 
 // waiting tracks this party's wait for other members in the current round.
 type waiting struct {
-	since    time.Time // when the wait began
-	reported time.Time // when the wait was last reported
-	enough   time.Time // when a majority's heads had arrived; reset when a late member makes progress
-	over     time.Time // when the grace period or the deadline expired; zero until then
-	spare    int       // ticks left until this party's download is considered finished
+	since         time.Time // when the wait began
+	reported      time.Time // when the wait was last reported
+	graceStart    time.Time // when a majority's heads had arrived; reset when a late member makes progress
+	graceEnd      time.Time // when the grace period or the deadline expired; zero until then
+	downloadTicks int       // ticks left until this party's download is considered finished
 
 	signed  party.Set             // members whose head has been applied
 	written map[party.Message]int // number of parts seen so far of each late member's message
@@ -60,7 +60,7 @@ type waiting struct {
 
 // runTicks calls tick for each value from n.Ticks until the run ends or the channel is closed. If
 // tick fails, it cancels the run.
-func (n *node) watch(cancel context.CancelCauseFunc) {
+func (n *node) runTicks(cancel context.CancelCauseFunc) {
 	for {
 		select {
 		case now, ok := <-n.Ticks:
@@ -80,7 +80,7 @@ func (n *node) watch(cancel context.CancelCauseFunc) {
 // tick handles the grace period, the deadline and progress reports. Unless an abort is pending, it
 // acts only once this party has read the whole log and sent its head.
 func (n *node) tick(now time.Time) error {
-	if n.abort != nil {
+	if n.pendingAbort != nil {
 		return n.awaitAbort(now)
 	}
 	m := n.Machine
@@ -95,10 +95,10 @@ func (n *node) tick(now time.Time) error {
 	if w.since.IsZero() {
 		w.since, w.reported = now, now
 	}
-	waits := m.Enough()
-	if waits {
+	awaitingVotes := m.Enough()
+	if awaitingVotes {
 		var err error
-		if waits, err = n.waitForVotes(now); err != nil {
+		if awaitingVotes, err = n.waitForVotes(now); err != nil {
 			return err
 		}
 	} else if n.backlog {
@@ -107,9 +107,9 @@ func (n *node) tick(now time.Time) error {
 		}
 	}
 	// The round may have begun after the deadline, so allow it a grace period of its own.
-	patient := m.Majority() && now.Sub(w.since) < n.Grace
-	gaveUp := n.clock.aborted > 0 || !n.clock.observing.IsZero()
-	if !waits && (gaveUp || (!patient && n.deadlinePassed(now))) {
+	inGrace := m.Majority() && now.Sub(w.since) < n.Grace
+	gaveUp := n.clock.aborted > 0 || !n.clock.observingSince.IsZero()
+	if !awaitingVotes && (gaveUp || (!inGrace && n.deadlinePassed(now))) {
 		if err := n.giveUp(now); err != nil || !m.Observing() {
 			return err
 		}
@@ -131,29 +131,29 @@ func (n *node) deadlinePassed(now time.Time) bool {
 		return true
 	}
 	// Rate-limit the queries. Abs handles a local clock that has been set back.
-	if asked := n.clock.asked; !asked.IsZero() && now.Sub(asked).Abs() < clockInterval {
+	if asked := n.clock.lastQuery; !asked.IsZero() && now.Sub(asked).Abs() < clockInterval {
 		return false
 	}
-	told, err := n.Now(n.ctx)
+	logTime, err := n.Now(n.ctx)
 	if err != nil {
 		n.Logger.Warn().Err(err).
 			Msg("the deadline has passed by this machine's clock; cannot get the log's time")
 		return true
 	}
-	if !told.Before(n.Deadline) {
+	if !logTime.Before(n.Deadline) {
 		return true
 	}
-	if n.clock.asked.IsZero() {
-		n.Logger.Warn().Float64("ahead_seconds", now.Sub(told).Seconds()).Time("deadline", n.Deadline).
+	if n.clock.lastQuery.IsZero() {
+		n.Logger.Warn().Float64("ahead_seconds", now.Sub(logTime).Seconds()).Time("deadline", n.Deadline).
 			Msg("this machine's clock is ahead of the log's, by which the deadline has not passed; continuing: " +
 				"set the clock, preferably with NTP")
 	}
-	n.clock.asked = now
+	n.clock.lastQuery = now
 	return false
 }
 
 // joinsLate reports whether this party would be joining the session after its deadline.
-func (n *node) late() bool {
+func (n *node) joinsLate() bool {
 	m := n.Machine
 	return m.Number() == 0 && m.MustSend() && n.deadlinePassed(n.Start)
 }
@@ -163,39 +163,39 @@ func (n *node) late() bool {
 // second grace period, it tries to finish the session locally and returns false.
 func (n *node) waitForVotes(now time.Time) (bool, error) {
 	w := &n.clock.waiting
-	if w.enough.IsZero() {
-		w.enough = now
-		n.othersAtWork() // take a baseline, so that existing parts do not extend the grace period
+	if w.graceStart.IsZero() {
+		w.graceStart = now
+		n.othersProgressed() // take a baseline, so that existing parts do not extend the grace period
 	}
 	// Do not treat the others as late while this party is still downloading.
-	w.spare = max(w.spare-1, 0)
+	w.downloadTicks = max(w.downloadTicks-1, 0)
 	if n.backlog {
-		w.spare = spareTicks
+		w.downloadTicks = backlogTicks
 	}
-	expired := func() bool { return w.over.IsZero() && now.Sub(w.enough) >= n.Grace && w.spare == 0 }
-	if expired() && n.othersAtWork() {
-		w.enough = now
+	expired := func() bool { return w.graceEnd.IsZero() && now.Sub(w.graceStart) >= n.Grace && w.downloadTicks == 0 }
+	if expired() && n.othersProgressed() {
+		w.graceStart = now
 	}
-	if expired() || (w.over.IsZero() && n.deadlinePassed(now)) {
-		w.over = now
+	if expired() || (w.graceEnd.IsZero() && n.deadlinePassed(now)) {
+		w.graceEnd = now
 	}
 	if err := n.prefetch(); err != nil {
 		return true, err
 	}
-	if err := n.vote(!w.over.IsZero()); err != nil {
+	if err := n.vote(!w.graceEnd.IsZero()); err != nil {
 		return true, err
 	}
-	if w.over.IsZero() || now.Sub(w.over) < n.Grace {
+	if w.graceEnd.IsZero() || now.Sub(w.graceEnd) < n.Grace {
 		return true, nil
 	}
-	_, err := n.hold(nil)
+	_, err := n.finishLocally(nil)
 	return false, err
 }
 
 // othersProgressed reports whether a member whose head is missing has written more parts since the
 // last call. Parts are unsigned, but the round's plan limits their number and hence the delay they
 // can cause.
-func (n *node) othersAtWork() (working bool) {
+func (n *node) othersProgressed() (working bool) {
 	w, awaited := &n.clock.waiting, n.Machine.Waiting()
 	if w.written == nil {
 		w.written = make(map[party.Message]int)
@@ -207,10 +207,10 @@ func (n *node) othersAtWork() (working bool) {
 			continue
 		}
 		more := sort.Search(parts-known, func(i int) bool {
-			slot := n.partOf(message, known+i)
+			slot := n.partSlot(message, known+i)
 			data, err := n.Log.Get(n.ctx, slot.Subject())
 			if err == nil && len(data) <= schema.MaxRecord {
-				n.found[slot] = foundPart{data: data}
+				n.cache[slot] = cachedPart{data: data}
 			}
 			return err != nil
 		})
@@ -234,7 +234,7 @@ func (n *node) vote(overdue bool) error {
 // finishLocally tries to compute the result from the available messages, without waiting for the
 // other members; see [party.Machine.Hold]. On success it returns true and errFinished. cause is the
 // error that ended the session, if any, and is only logged.
-func (n *node) hold(cause error) (held bool, err error) {
+func (n *node) finishLocally(cause error) (held bool, err error) {
 	if !n.Machine.Majority() {
 		return false, nil
 	}
@@ -247,7 +247,7 @@ func (n *node) hold(cause error) (held bool, err error) {
 		return false, nil
 	}
 	n.Logger.Warn().AnErr("cause", cause).Msg("the members did not end the session together; this party has its result")
-	return true, n.reportRounds()
+	return true, n.syncRound()
 }
 
 // giveUp publishes an abort because the deadline has passed. Log order decides whether that ends
@@ -259,10 +259,10 @@ func (n *node) giveUp(now time.Time) error {
 	late := fmt.Errorf("%w %s has passed in round %d (%s), waiting for %s", party.ErrDeadline,
 		n.Deadline.UTC().Format(time.RFC3339), m.Number(), m.Name(), strings.Join(m.Waiting(), ", "))
 	if m.Observing() {
-		if n.clock.observing.IsZero() {
-			n.clock.observing = now
+		if n.clock.observingSince.IsZero() {
+			n.clock.observingSince = now
 		}
-		if now.Sub(n.clock.observing) >= n.Grace {
+		if now.Sub(n.clock.observingSince) >= n.Grace {
 			return &party.Aborted{By: m.Self(), Reason: late.Error(), Code: schema.AbortDeadline}
 		}
 		return nil

@@ -16,29 +16,29 @@ import (
 // machine computes the next one and the node reads ahead. Any other effect first waits for those
 // writes to finish.
 func (n *node) perform() (err error) {
-	w := &writing{node: n}
+	w := &writeWindow{node: n}
 	w.ctx, w.cancel = context.WithCancel(n.ctx)
 	defer w.close()
-	var ahead *readingAhead
+	var ahead *aheadReader
 	defer func() {
 		if ahead != nil {
-			ahead.end(err == nil)
+			ahead.stop(err == nil)
 		}
 	}()
 	var fetches []schema.Slot // fetched together after all other effects
 	withheld := make(map[schema.Slot]bool)
 	for effect, err := range n.Machine.Ready() {
-		part := err == nil && effect.Op == party.Append && effect.Slot.Part != schema.HeadPart
-		if !part {
+		isPartWrite := err == nil && effect.Op == party.Append && effect.Slot.Part != schema.HeadPart
+		if !isPartWrite {
 			if failure := w.drainTo(0); failure != nil {
 				return failure
 			}
 		}
 		switch {
 		case err != nil:
-			return n.settle(err)
+			return n.handleError(err)
 		case effect.Op == party.Append && n.ReadOnly: // replaying an old round: the part is already on the log
-		case part:
+		case isPartWrite:
 			if ahead == nil && n.Machine.MustSend() { // start at the first write, when the lookups are finished
 				ahead = n.readAhead()
 			}
@@ -76,7 +76,7 @@ func (n *node) checkAppend(effect party.Effect, err error) error {
 	subject := effect.Slot.Subject()
 	switch {
 	case errors.Is(err, bus.ErrTaken):
-		return n.conflict(effect, err)
+		return n.resolveConflict(effect, err)
 	case err != nil:
 		return fmt.Errorf("writing %s: %w; run the same command to resume", subject, err)
 	}
@@ -87,28 +87,28 @@ func (n *node) checkAppend(effect party.Effect, err error) error {
 
 // resolveConflict handles an effect whose slot already holds a different record. It returns nil if
 // that record is an acceptable substitute.
-func (n *node) conflict(effect party.Effect, err error) error {
-	judged, slot := party.ErrInput, effect.Slot
+func (n *node) resolveConflict(effect party.Effect, err error) error {
+	verdict, slot := party.ErrInput, effect.Slot
 	if slot.Part == schema.HeadPart || effect.FirstWins {
-		there, failure := n.get(slot)
+		existing, failure := n.get(slot)
 		if failure != nil {
 			return errors.Join(err, failure)
 		}
-		judged = n.Machine.ResolveConflict(effect, there)
+		verdict = n.Machine.ResolveConflict(effect, existing)
 	}
 	var aborted *party.Aborted
 	switch {
-	case judged == nil || errors.As(judged, &aborted):
-		return judged
-	case errors.Is(judged, schema.ErrUntrusted):
+	case verdict == nil || errors.As(verdict, &aborted):
+		return verdict
+	case errors.Is(verdict, schema.ErrUntrusted):
 		return fmt.Errorf("writing %s: somebody else has written there (%w), so the session cannot continue: "+
-			"check the log's write permissions: %w", slot.Subject(), judged, err)
+			"check the log's write permissions: %w", slot.Subject(), verdict, err)
 	}
-	return fmt.Errorf("writing %s: %w: %w", slot.Subject(), judged, err)
+	return fmt.Errorf("writing %s: %w: %w", slot.Subject(), verdict, err)
 }
 
 // restoreOwn reads back a part listed in this party's own head and passes it to the machine.
-func (n *node) recall(slot schema.Slot) error {
+func (n *node) restoreOwn(slot schema.Slot) error {
 	data, err := n.get(slot)
 	if errors.Is(err, bus.ErrNone) {
 		return fmt.Errorf("%w: %s is not there", party.ErrMissing, slot.Subject())
@@ -136,7 +136,7 @@ func (n *node) get(slot schema.Slot) ([]byte, error) {
 		if !errors.Is(err, bus.ErrNone) {
 			return data, err
 		}
-		n.noteFailure(slot, err)
+		n.recordFailure(slot, err)
 		end = end.Add(max(time.Since(asked)-time.Second, 0)) // a log outage does not count towards the timeout
 		if !untilDeadline && !time.Now().Before(end) {
 			return nil, err

@@ -75,13 +75,13 @@ func (n *node) reportApplied(record bus.Record, event schema.Event, err error) {
 }
 
 // partTotals sums up the parts listed in one member's head and pages.
-type listed struct {
+type partTotals struct {
 	parts int
 	bytes int64 // size of the parts, pages and head together
 }
 
 // plus returns the totals after adding event, which is a page or a head.
-func (l listed) and(event schema.Event) listed {
+func (l partTotals) plus(event schema.Event) partTotals {
 	l.parts += len(event.Head.Parts)
 	l.bytes += int64(len(event.Raw))
 	for _, ref := range event.Head.Parts {
@@ -93,18 +93,18 @@ func (l listed) and(event schema.Event) listed {
 // reportHead emits an event for a head. The event carries the head's own round, which may already
 // have ended.
 func (n *node) reportHead(kind Kind, event schema.Event, record bus.Record) {
-	total := n.pages[event.Slot.From].and(event)
+	total := n.pages[event.Slot.From].plus(event)
 	delete(n.pages, event.Slot.From)
 	e := Event{Kind: kind, Round: event.Slot.Round, Party: event.Slot.From, Abort: event.Head.Abort != nil,
 		Software: event.Head.Software, Parts: total.parts, Bytes: total.bytes, At: record.Time}
 	if event.Head.Kind == schema.Vote {
 		e.Kind, e.Awaited = Voted, event.Head.Absent
 	}
-	if e.Round > n.shown && n.majority {
-		e.Round = n.shown // votes and aborts use higher numbers than the round they belong to
+	if e.Round > n.reportedRound && n.majority {
+		e.Round = n.reportedRound // votes and aborts use higher numbers than the round they belong to
 	}
 	e.Name = n.Machine.NameOf(e.Round)
-	if e.Round == n.shown {
+	if e.Round == n.reportedRound {
 		e.Name = n.round.name
 	}
 	n.emit(e)
@@ -121,17 +121,17 @@ func (n *node) reportSent(records int, bytes int64, took time.Duration) {
 
 // syncRound checks whether the machine has entered a new round. If so, it reports the change and
 // resets the per-round state. It returns errFinished once the machine is done.
-func (n *node) reportRounds() error {
+func (n *node) syncRound() error {
 	number := n.Machine.Number()
-	if number > n.shown {
-		if n.shown >= 0 {
+	if number > n.reportedRound {
+		if n.reportedRound >= 0 {
 			n.reportEnd()
 		}
 		plan := n.Machine.Round().Plan()
-		n.shown = number
+		n.reportedRound = number
 		n.clock.waiting = waiting{}
 		clear(n.pages)
-		clear(n.found)
+		clear(n.cache)
 		clear(n.failures)
 		n.majority = plan.Majority
 		n.round = roundStats{began: time.Now(), name: n.Machine.Name(), phase: plan.Phase}
@@ -149,7 +149,7 @@ func (n *node) reportRounds() error {
 func (n *node) reportLeft() {
 	for _, reason := range n.Machine.Left()[n.left:] {
 		n.left++
-		n.Logger.Warn().Int("round", n.shown).Err(reason).Msg("a member has dropped out; the session continues")
+		n.Logger.Warn().Int("round", n.reportedRound).Err(reason).Msg("a member has dropped out; the session continues")
 	}
 }
 
@@ -160,9 +160,9 @@ func (n *node) reportExcluded() {
 		return
 	}
 	n.excluded = len(excluded)
-	n.Logger.Warn().Int("round", n.shown).Strs("without", excluded).Msg("continuing without some members")
+	n.Logger.Warn().Int("round", n.reportedRound).Strs("without", excluded).Msg("continuing without some members")
 	if slices.Contains(excluded, n.Machine.Self()) {
-		n.Logger.Warn().Int("round", n.shown).
+		n.Logger.Warn().Int("round", n.reportedRound).
 			Msg("the others have continued without this party: it still receives messages, but sends none")
 	}
 }
@@ -177,9 +177,9 @@ func (n *node) reportEnd() {
 	if n.round.records == 0 {
 		level = zerolog.DebugLevel
 	}
-	n.Logger.WithLevel(level).Int("round", n.shown).Str("name", n.round.name).Str("phase", n.round.phase).
+	n.Logger.WithLevel(level).Int("round", n.reportedRound).Str("name", n.round.name).Str("phase", n.round.phase).
 		Int("records", n.round.records).Int64("bytes", n.round.bytes).Float64("seconds", took.Seconds()).
 		Msg(RoundComplete)
-	n.emit(Event{Kind: Completed, Round: n.shown, Name: n.round.name,
+	n.emit(Event{Kind: Completed, Round: n.reportedRound, Name: n.round.name,
 		Records: n.round.records, Bytes: n.round.bytes, Duration: took})
 }

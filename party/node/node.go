@@ -129,18 +129,18 @@ func Run(ctx context.Context, config Config) (Stats, error) {
 	inner, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	n := &node{
-		Config: config, ctx: inner, sentRound: -1, shown: -1,
-		warned: make(map[string]int), pages: make(map[string]listed),
-		found: make(map[schema.Slot]foundPart), failures: make(map[schema.Slot]failedPart),
+		Config: config, ctx: inner, sentRound: -1, reportedRound: -1,
+		warned: make(map[string]int), pages: make(map[string]partTotals),
+		cache: make(map[schema.Slot]cachedPart), failures: make(map[schema.Slot]failedPart),
 	}
 	session := config.Machine.Session()
 	n.Logger = config.Logger.With().Str("session", session.ID).Str("protocol", session.Proto).
 		Str("party", config.Machine.Self()).Logger()
-	if err := n.reportRounds(); err != nil {
+	if err := n.syncRound(); err != nil {
 		return n.stats, nil // the machine was already done
 	}
 	var ticking sync.WaitGroup
-	ticking.Go(func() { n.watch(cancel) })
+	ticking.Go(func() { n.runTicks(cancel) })
 	err := config.Log.Tail(inner, 0, config.Machine.Filter(),
 		func(r bus.Record) error { return n.locked(func() error { return n.fold(r) }) },
 		func() error { return n.locked(n.caughtUp) })
@@ -166,25 +166,25 @@ var errFinished = errors.New("the session has ended")
 // the fields below it.
 type node struct {
 	Config
-	ctx       context.Context
-	mu        sync.Mutex
-	failed    error // error that ended the run
-	stats     Stats
-	sentRound int           // last round in which this run finished sending, or -1
-	shown     int           // last round for which a Began event was emitted, or -1
-	majority  bool          // whether reportedRound is decided by votes
-	excluded  int           // number of excluded members already logged
-	left      int           // number of departed members already logged
-	withheld  bool          // whether the last fetch found a withheld part missing
-	abort     error         // abort seen by lookForAborts before the log reader reached it
-	pause     time.Duration // current polling delay in awaitWithheld
-	asked     time.Time     // when a report on withheld parts was requested; zero if none
-	round     roundStats
-	pages     map[string]listed // totals of each member's pages, until its head arrives
-	clock     clock
-	warned    map[string]int // by member: 1 + the last round with an ignored-record warning
+	ctx             context.Context
+	mu              sync.Mutex
+	failed          error // error that ended the run
+	stats           Stats
+	sentRound       int           // last round in which this run finished sending, or -1
+	reportedRound   int           // last round for which a Began event was emitted, or -1
+	majority        bool          // whether reportedRound is decided by votes
+	excluded        int           // number of excluded members already logged
+	left            int           // number of departed members already logged
+	withheldMissing bool          // whether the last fetch found a withheld part missing
+	pendingAbort    error         // abort seen by lookForAborts before the log reader reached it
+	backoff         time.Duration // current polling delay in awaitWithheld
+	reportRequested time.Time     // when a report on withheld parts was requested; zero if none
+	round           roundStats
+	pages           map[string]partTotals // totals of each member's pages, until its head arrives
+	clock           clock
+	warned          map[string]int // by member: 1 + the last round with an ignored-record warning
 
-	found        map[schema.Slot]foundPart // this round's parts from lookup, readAhead and othersProgressed
+	cache        map[schema.Slot]cachedPart // this round's parts from lookup, readAhead and othersProgressed
 	failures     map[schema.Slot]failedPart
 	warnedAbsent int  // 1 + the last round with a missing-part warning
 	backlog      bool // whether prefetch has more to download; eventually becomes false
@@ -205,7 +205,7 @@ func (n *node) locked(f func() error) error {
 // parts.
 func (n *node) fold(record bus.Record) error {
 	n.clock.caughtUp = false
-	if n.abort != nil {
+	if n.pendingAbort != nil {
 		return n.foldAbort(record)
 	}
 	if err := n.apply(record); err != nil {
@@ -213,7 +213,7 @@ func (n *node) fold(record bus.Record) error {
 	}
 	for n.Machine.HeadsComplete() && !n.skip() {
 		if len(n.Machine.Waiting()) > 0 { // some withheld parts are still unread
-			if err := n.lookForAborts(); err != nil || n.abort != nil {
+			if err := n.lookForAborts(); err != nil || n.pendingAbort != nil {
 				return err
 			}
 		}
@@ -224,7 +224,7 @@ func (n *node) fold(record bus.Record) error {
 			return err
 		}
 	}
-	return n.reportRounds()
+	return n.syncRound()
 }
 
 // foldAbort handles record while an abort is pending. It ends the run if record is a valid abort,
@@ -234,7 +234,7 @@ func (n *node) foldAbort(record bus.Record) error {
 	if err != nil {
 		return nil
 	}
-	err = n.abortIn(event)
+	err = n.abortError(event)
 	if err != nil {
 		n.reportApplied(record, event, err)
 	}
@@ -265,15 +265,15 @@ func (n *node) apply(record bus.Record) error {
 	if len(n.Machine.Left()) > n.left && event.Head.Abort == nil {
 		kind = Late
 	} else if err == nil && event.Head.Kind == schema.Page {
-		n.pages[event.Slot.From] = n.pages[event.Slot.From].and(event)
+		n.pages[event.Slot.From] = n.pages[event.Slot.From].plus(event)
 		return nil
 	}
 	if err == nil && event.Head.Kind == schema.Regular {
-		n.noteHead(event.Sender)
+		n.recordHead(event.Sender)
 	}
 	n.reportHead(kind, event, record)
 	n.reportLeft()
-	return n.settle(err)
+	return n.handleError(err)
 }
 
 // largeRound is the number of bytes a party must write in a round to trigger a garbage collection.
@@ -282,7 +282,7 @@ const largeRound = 8 << 20
 // recordHead records that member's head has been applied. Once this party's own head is applied,
 // the previous round's data is garbage. For a large round it is collected immediately, or the heap
 // would grow by the same amount again while this round is received.
-func (n *node) noteHead(member int) {
+func (n *node) recordHead(member int) {
 	n.clock.signed |= party.SetOf(member)
 	if n.Roster.Member(member).Name == n.Machine.Self() && n.round.bytes >= largeRound {
 		runtime.GC()
@@ -310,9 +310,9 @@ func (n *node) caughtUp() error {
 	n.clock.caughtUp = true
 	n.observe(Event{Kind: CaughtUp})
 	if n.ReadOnly {
-		return cmp.Or(n.abort, ErrIncomplete)
+		return cmp.Or(n.pendingAbort, ErrIncomplete)
 	}
-	if n.abort != nil {
+	if n.pendingAbort != nil {
 		return nil // foldAbort or awaitAbort will end the run
 	}
 	if n.sentRound < n.Machine.Number() {
@@ -329,13 +329,13 @@ func (n *node) caughtUp() error {
 // send writes this party's messages and head for the current round.
 func (n *node) send() error {
 	number := n.Machine.Number()
-	if n.late() {
+	if n.joinsLate() {
 		return fmt.Errorf("%w (deadline %s): use a new session id and a later deadline, or check this machine's clock",
 			ErrLate, n.Deadline.UTC().Format(time.RFC3339))
 	}
 	if number == 0 {
-		if err := n.Machine.VerifyOwn(n.recall); err != nil {
-			return n.settle(err)
+		if err := n.Machine.VerifyOwn(n.restoreOwn); err != nil {
+			return n.handleError(err)
 		}
 	}
 	before, start := n.stats, time.Now()
@@ -354,12 +354,12 @@ func (n *node) send() error {
 // handleError ends the run because of err, unless err is nil. If the session has ended but this
 // party can finish locally, it returns errFinished. Otherwise it returns err, after publishing an
 // abort if the error concerns the other members.
-func (n *node) settle(err error) error {
+func (n *node) handleError(err error) error {
 	if err == nil {
 		return nil
 	}
 	if party.VerdictOf(err).Ended() {
-		if held, failure := n.hold(err); held || failure != nil {
+		if held, failure := n.finishLocally(err); held || failure != nil {
 			return failure
 		}
 	}

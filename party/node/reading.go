@@ -15,7 +15,7 @@ import (
 )
 
 // cachedPart is a part that this party has read ahead, or wrote to a remote log before a restart.
-type foundPart struct {
+type cachedPart struct {
 	digest [sha256.Size]byte // record hash, to avoid a second upload; zero if read ahead
 	data   []byte            // record contents, to avoid a second download; may be nil
 }
@@ -33,10 +33,10 @@ func (n *node) skip() bool {
 // it also restores the following parts of the same message.
 func (n *node) lookup(first schema.Slot) error {
 	ahead, _ := bus.Window(n.Log)
-	remote, whole := ahead > 0, true
+	remote, contiguous := ahead > 0, true
 	slots := func(yield func(schema.Slot) bool) {
-		for slot := first; whole && slot.Part <= schema.MaxPart; slot.Part++ {
-			if _, found := n.found[slot]; found || !yield(slot) || !remote {
+		for slot := first; contiguous && slot.Part <= schema.MaxPart; slot.Part++ {
+			if _, found := n.cache[slot]; found || !yield(slot) || !remote {
 				return
 			}
 		}
@@ -45,15 +45,15 @@ func (n *node) lookup(first schema.Slot) error {
 		if err != nil && !errors.Is(err, bus.ErrNone) {
 			return readError(slot, err)
 		}
-		whole = whole && err == nil && n.Machine.Restore(slot, data)
+		contiguous = contiguous && err == nil && n.Machine.Restore(slot, data)
 		if remote && err == nil {
-			part := foundPart{digest: sha256.Sum256(data)}
+			part := cachedPart{digest: sha256.Sum256(data)}
 			// The machine also keeps a copy, so cache only the start of a long message and let
 			// readAhead fetch the rest.
-			if (slot.To == slot.From || slot.To == schema.All) && slot.Part < leastAhead {
+			if (slot.To == slot.From || slot.To == schema.All) && slot.Part < minReadAheadParts {
 				part.data = data
 			}
-			n.found[slot] = part
+			n.cache[slot] = part
 		}
 		return nil
 	})
@@ -77,7 +77,7 @@ func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byt
 		return nil
 	}
 	read := 0
-	err := n.getFound(slots, func(slot schema.Slot, data []byte, err error) error {
+	err := n.getCached(slots, func(slot schema.Slot, data []byte, err error) error {
 		if err != nil {
 			if failure := flush(); failure != nil {
 				return failure
@@ -99,7 +99,7 @@ func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byt
 
 // getCached is like [bus.GetEach], but takes parts from n.cache where possible and evicts them. It
 // preserves the order of slots, which determines who is blamed if several parts are invalid.
-func (n *node) getFound(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
+func (n *node) getCached(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
 	var failure error
 	var queue []schema.Event // parts awaiting delivery; Raw is nil for those still downloading
 	drain := func() {
@@ -111,8 +111,8 @@ func (n *node) getFound(slots iter.Seq[schema.Slot], each func(schema.Slot, []by
 	}
 	missing := func(yield func(schema.Slot) bool) {
 		for slot := range slots {
-			data := n.found[slot].data
-			delete(n.found, slot)
+			data := n.cache[slot].data
+			delete(n.cache, slot)
 			queue = append(queue, schema.Event{Slot: slot, Raw: data})
 			drain()
 			if failure != nil || (data == nil && !yield(slot)) {
@@ -134,7 +134,7 @@ func (n *node) getFound(slots iter.Seq[schema.Slot], each func(schema.Slot, []by
 func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 	return n.getEach(slices.Values(slots), func(slot schema.Slot, data []byte, err error) error {
 		if errors.Is(err, bus.ErrNone) && withheld[slot] {
-			n.withheld = true
+			n.withheldMissing = true
 			return nil
 		}
 		if errors.Is(err, bus.ErrNone) {
@@ -153,7 +153,7 @@ func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 			err = fmt.Errorf("%w: %s of %s has other bytes: %w", party.ErrMissing, slot.Subject(), slot.From, err)
 		}
 		n.reportApplied(bus.Record{Subject: slot.Subject(), Data: data}, event, err)
-		return n.settle(err)
+		return n.handleError(err)
 	})
 }
 
@@ -172,7 +172,7 @@ type failedPart struct {
 
 // recordFailure counts a failed attempt to read the part in slot. It warns once per round if a part
 // stays missing, since NATS reports damaged records as missing.
-func (n *node) noteFailure(slot schema.Slot, err error) {
+func (n *node) recordFailure(slot schema.Slot, err error) {
 	part := n.failures[slot]
 	part.attempts++
 	if part.attempts == 1 {
@@ -197,7 +197,7 @@ func (n *node) applyPart(slot schema.Slot, data []byte) (schema.Event, error) {
 
 // prefetchTimeLimit is how long one call to prefetch keeps issuing reads. Ticks are blocked during
 // the call.
-const prefetchFor = 3 * time.Second
+const prefetchTimeLimit = 3 * time.Second
 
 // prefetch fetches and applies parts before the round is complete. Missing and invalid parts are
 // retried only in rounds decided by votes, where this party's vote depends on them. Retries come
@@ -215,7 +215,7 @@ func (n *node) prefetch() error {
 			if slot.From == incomplete {
 				continue
 			}
-			if time.Since(begun) > prefetchFor {
+			if time.Since(begun) > prefetchTimeLimit {
 				unfinished, untried = true, attempts(slot) == 0
 				return
 			}
@@ -226,7 +226,7 @@ func (n *node) prefetch() error {
 	}
 	err := n.getEach(slots, func(slot schema.Slot, data []byte, err error) error {
 		if errors.Is(err, bus.ErrNone) {
-			n.noteFailure(slot, err)
+			n.recordFailure(slot, err)
 			incomplete = slot.From
 			return nil
 		}
@@ -235,7 +235,7 @@ func (n *node) prefetch() error {
 		}
 		event, err := n.applyPart(slot, data)
 		if err != nil {
-			n.noteFailure(slot, err)
+			n.recordFailure(slot, err)
 			n.Logger.Debug().Str("subject", slot.Subject()).Err(err).
 				Msg("to be fetched again when the round is complete")
 			return nil

@@ -17,16 +17,16 @@ func (windowed) Window() (reads, writes int) { return 2, 2 }
 func TestFoundPartsKeepTheirOrder(t *testing.T) {
 	for found := range 1 << 6 {
 		n := &node{Config: Config{Log: windowed{mem.NewStore().Open(nil)}}, ctx: t.Context()}
-		n.found = make(map[schema.Slot]foundPart)
+		n.cache = make(map[schema.Slot]cachedPart)
 		var want, got []schema.Slot
 		for part := range schema.Part(6) {
 			slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "bob", Part: part}
 			want = append(want, slot)
 			if found>>part&1 == 1 {
-				n.found[slot] = foundPart{data: []byte{1}}
+				n.cache[slot] = cachedPart{data: []byte{1}}
 			}
 		}
-		err := n.getFound(slices.Values(want), func(slot schema.Slot, _ []byte, _ error) error {
+		err := n.getCached(slices.Values(want), func(slot schema.Slot, _ []byte, _ error) error {
 			got = append(got, slot)
 			return nil
 		})

@@ -14,8 +14,8 @@ import (
 
 // Bounds on the delay between attempts to fetch withheld parts.
 const (
-	shortPause = 2 * time.Millisecond
-	longPause  = 5 * time.Second
+	minBackoff = 2 * time.Millisecond
+	maxBackoff = 5 * time.Second
 )
 
 // awaitWithheld sleeps, with exponential backoff, if the last fetch found withheld parts missing.
@@ -25,15 +25,15 @@ const (
 // The wait blocks both the log reader and the tick goroutine, so awaitWithheld reads n.Ticks itself
 // and fold polls for aborts.
 func (n *node) awaitWithheld() error {
-	if !n.withheld {
-		n.pause, n.asked = 0, time.Time{}
+	if !n.withheldMissing {
+		n.backoff, n.reportRequested = 0, time.Time{}
 		return nil
 	}
-	n.withheld = false
+	n.withheldMissing = false
 	n.observe(Event{Kind: CaughtUp})
-	n.pause = min(max(2*n.pause, shortPause), longPause)
+	n.backoff = min(max(2*n.backoff, minBackoff), maxBackoff)
 	if n.ReadOnly {
-		if err := n.lookForAborts(); err != nil || n.abort != nil {
+		if err := n.lookForAborts(); err != nil || n.pendingAbort != nil {
 			return err
 		}
 		return ErrIncomplete
@@ -41,7 +41,7 @@ func (n *node) awaitWithheld() error {
 	if err := n.reportWithheld(); err != nil {
 		return err
 	}
-	paused := time.After(n.pause)
+	paused := time.After(n.backoff)
 	for {
 		select {
 		case now := <-n.Ticks:
@@ -50,7 +50,7 @@ func (n *node) awaitWithheld() error {
 				w.since, w.reported = now, now
 			}
 			if n.deadlinePassed(now) || Due(w.since, w.reported, now) {
-				n.asked = now
+				n.reportRequested = now
 				return nil // fetch once more before reporting anyone as late
 			}
 		case <-paused:
@@ -65,13 +65,13 @@ func (n *node) awaitWithheld() error {
 // deadline has passed. It acts only on a request (n.reportRequested) made before the latest fetch,
 // so members are not blamed on stale information.
 func (n *node) reportWithheld() error {
-	now, w := n.asked, &n.clock.waiting
-	n.asked = time.Time{}
+	now, w := n.reportRequested, &n.clock.waiting
+	n.reportRequested = time.Time{}
 	if now.IsZero() {
 		return nil
 	}
 	if m := n.Machine; n.deadlinePassed(now) {
-		return n.settle(fmt.Errorf("%w: %w %s has passed in round %d (%s), "+
+		return n.handleError(fmt.Errorf("%w: %w %s has passed in round %d (%s), "+
 			"waiting for what %s signed and did not publish",
 			party.ErrMissing, party.ErrDeadline, n.Deadline.UTC().Format(time.RFC3339),
 			m.Number(), m.Name(), strings.Join(m.Waiting(), ", ")))
@@ -102,22 +102,22 @@ func (n *node) lookForAborts() error {
 		if err != nil {
 			continue
 		}
-		if name == n.Machine.Self() && n.pause == 0 {
+		if name == n.Machine.Self() && n.backoff == 0 {
 			if event.Head.Abort != nil && n.deadlinePassed(n.Start) { // an earlier run already waited for the parts
-				n.asked = n.Start
+				n.reportRequested = n.Start
 			}
 			return nil
 		}
-		abort = cmp.Or(abort, n.abortIn(event))
+		abort = cmp.Or(abort, n.abortError(event))
 	}
-	n.abort = abort
+	n.pendingAbort = abort
 	return nil
 }
 
 // abortError returns a [party.Aborted] if event is an abort in the session's protocol version, at
 // most two rounds ahead of the current one, and nil otherwise. Once an abort is pending, the first
 // such record in log order takes effect, so a later one cannot change who is blamed.
-func (n *node) abortIn(event schema.Event) error {
+func (n *node) abortError(event schema.Event) error {
 	if event.Head.Abort == nil || !n.Machine.Speaks(event.Head) {
 		return nil
 	}
@@ -137,5 +137,5 @@ func (n *node) awaitAbort(now time.Time) error {
 	if now.Sub(n.clock.abortSince) < replicaLag {
 		return nil
 	}
-	return n.abort
+	return n.pendingAbort
 }

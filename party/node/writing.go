@@ -15,7 +15,7 @@ import (
 // A crash can leave gaps in a message. That is safe: the head is written after all parts, and a
 // restarted party restores the parts before the first gap and recomputes identical bytes for the
 // rest.
-type writing struct {
+type writeWindow struct {
 	node    *node
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -30,10 +30,10 @@ type write struct {
 
 // begin waits for capacity in the window, then writes effect's part in the background. It skips a
 // part known to be on the log already.
-func (w *writing) begin(effect party.Effect) error {
+func (w *writeWindow) begin(effect party.Effect) error {
 	n, slot := w.node, effect.Slot
-	there, found := n.found[slot]
-	if found && there.digest == sha256.Sum256(effect.Data) {
+	cached, found := n.cache[slot]
+	if found && cached.digest == sha256.Sum256(effect.Data) {
 		return n.checkAppend(effect, nil)
 	}
 	// A part that is likely to conflict is written alone: fresh random data, which another instance
@@ -55,7 +55,7 @@ func (w *writing) begin(effect party.Effect) error {
 }
 
 // drainTo waits until at most limit writes are pending, or one has failed.
-func (w *writing) drainTo(limit int) error {
+func (w *writeWindow) drainTo(limit int) error {
 	for len(w.pending) > limit {
 		oldest := w.pending[0]
 		w.pending = slices.Delete(w.pending, 0, 1)
@@ -67,7 +67,7 @@ func (w *writing) drainTo(limit int) error {
 }
 
 // close cancels the pending writes and waits for them to return.
-func (w *writing) close() {
+func (w *writeWindow) close() {
 	w.cancel()
 	for _, abandoned := range w.pending {
 		<-abandoned.result

@@ -7,7 +7,7 @@ import (
 
 func TestGroup(t *testing.T) {
 	keys := func(i int) (a, b uint32) { return uint32(i % 13), uint32(i * i % 11) }
-	for _, n := range []int{0, 1, 5*sortedAlone + 1} {
+	for _, n := range []int{0, 1, 5*maxSerialSort + 1} {
 		g := Group(n, 10, keys)
 		for key := range uint32(10) {
 			var want []uint32

@@ -3,18 +3,18 @@ package parallel
 import "slices"
 
 // maxSerialSort is the maximum length of a list that is sorted without parallelism.
-const sortedAlone = 1 << 12
+const maxSerialSort = 1 << 12
 
 // Sort sorts list in place, like [slices.SortFunc]. It partitions list around pivots and sorts the
 // pieces in parallel, without allocating a copy of them.
 func Sort[T any](list []T, compare func(a, b T) int) {
-	if len(list) <= sortedAlone {
+	if len(list) <= maxSerialSort {
 		slices.SortFunc(list, compare)
 		return
 	}
 	// The depth is limited, so input that keeps producing bad pivots falls back to the standard
 	// sort.
-	pieces, small := [][]T{list}, max(sortedAlone, len(list)/512)
+	pieces, small := [][]T{list}, max(maxSerialSort, len(list)/512)
 	for depth := 0; len(pieces) > 0; depth++ {
 		next := make([][]T, 2*len(pieces))
 		For(len(pieces), func(i int) {

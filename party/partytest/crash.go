@@ -26,7 +26,7 @@ func (ref *Reference) CrashEverywhere(member int, others Others, stride int) (in
 			}
 			return failAt(at)
 		}
-		n, err := ref.crash(member, others, faults)
+		n, err := ref.runWithCrashes(member, others, faults)
 		if err != nil {
 			return at / stride, fmt.Errorf("crash at moment %d: %w", at, err)
 		}
@@ -39,7 +39,7 @@ func (ref *Reference) CrashEverywhere(member int, others Others, stride int) (in
 // CrashAgainAndAgain runs the session once and crashes member repeatedly: after its k-th start, at
 // the k-th crash point. It returns the number of starts.
 func (ref *Reference) CrashAgainAndAgain(member int, others Others) (int, error) {
-	return ref.crash(member, others, failAt)
+	return ref.runWithCrashes(member, others, failAt)
 }
 
 // FailAndRetry runs the session twice, failing each of member's operations once: before it takes
@@ -59,7 +59,7 @@ func (ref *Reference) FailAndRetry(member int) error {
 		r, err := ref.session.reader(log, member)
 		if err == nil {
 			r.Fault = fault
-			err = ref.survive(log, member, Live, func() (*Reader, error) { return r, nil })
+			err = ref.runAndCompare(log, member, Live, func() (*Reader, error) { return r, nil })
 		}
 		if err != nil {
 			return fmt.Errorf("every operation fails, after its effect: %t: %w", after, err)
@@ -102,9 +102,9 @@ func failAt(at int) func(Step) error {
 
 // runWithCrashes runs the session, restarting member after each crash, and returns the number of
 // starts. faults supplies the Fault hook for each start, counting from 0.
-func (ref *Reference) crash(member int, others Others, faults func(start int) func(Step) error) (int, error) {
+func (ref *Reference) runWithCrashes(member int, others Others, faults func(start int) func(Step) error) (int, error) {
 	log, starts := NewLog(ref.session.Roster), 0
-	err := ref.survive(log, member, others, func() (*Reader, error) {
+	err := ref.runAndCompare(log, member, others, func() (*Reader, error) {
 		r, err := ref.session.reader(log, member)
 		if err == nil {
 			r.Fault = faults(starts)
@@ -117,12 +117,12 @@ func (ref *Reference) crash(member int, others Others, faults func(start int) fu
 
 // runAndCompare runs the session with the parties taking turns and compares the outcome with the
 // reference. It calls start to get member's reader, initially and after each crash.
-func (ref *Reference) survive(log *Log, member int, others Others, start func() (*Reader, error)) error {
+func (ref *Reference) runAndCompare(log *Log, member int, others Others, start func() (*Reader, error)) error {
 	r, err := start()
 	if err != nil {
 		return err
 	}
-	err = ref.among(log, member, others, func() (bool, error) {
+	err = ref.runWithOthers(log, member, others, func() (bool, error) {
 		stepped, err := r.Step()
 		if errors.Is(err, errCrash) {
 			r.Close()
@@ -134,12 +134,12 @@ func (ref *Reference) survive(log *Log, member int, others Others, start func() 
 	if err != nil {
 		return err
 	}
-	return errors.Join(ref.same(log, true), ref.sameResult(member, r.Machine))
+	return errors.Join(ref.checkLog(log, true), ref.checkResult(member, r.Machine))
 }
 
 // runWithOthers runs all members in turn. It drives member by calling step, and simulates the rest
 // as selected by others.
-func (ref *Reference) among(log *Log, member int, others Others, step func() (bool, error)) error {
+func (ref *Reference) runWithOthers(log *Log, member int, others Others, step func() (bool, error)) error {
 	var readers []*Reader
 	defer func() { closeAll(readers) }()
 	steps := make([]func() (bool, error), ref.session.Roster.Len())
@@ -148,7 +148,7 @@ func (ref *Reference) among(log *Log, member int, others Others, step func() (bo
 		case i == member:
 			steps[i] = step
 		case others == Recorded:
-			steps[i] = newRecorded(ref.Log, log, i).step
+			steps[i] = newReplayer(ref.Log, log, i).step
 		default:
 			r, err := ref.session.reader(log, i)
 			if err != nil {
@@ -158,10 +158,10 @@ func (ref *Reference) among(log *Log, member int, others Others, step func() (bo
 			steps[i] = r.Step
 		}
 	}
-	if err := inTurn(steps); err != nil {
+	if err := roundRobin(steps); err != nil {
 		return err
 	}
-	return allDone(readers)
+	return checkAllDone(readers)
 }
 
 // TakeOver tests failover between two copies of member that both run from the start. For each
@@ -201,7 +201,7 @@ func (ref *Reference) takeOver(member int, end Step) error {
 		return nil
 	}
 	stopped := false
-	err = ref.among(log, member, Live, func() (bool, error) {
+	err = ref.runWithOthers(log, member, Live, func() (bool, error) {
 		if stopped {
 			return second.Step()
 		}
@@ -221,5 +221,5 @@ func (ref *Reference) takeOver(member int, end Step) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(ref.same(log, false), ref.sameResult(member, second.Machine))
+	return errors.Join(ref.checkLog(log, false), ref.checkResult(member, second.Machine))
 }

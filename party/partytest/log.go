@@ -14,11 +14,11 @@ import (
 
 // Log is an in-memory log with the semantics that package bus requires.
 type Log struct {
-	Heads   []string          // subjects of the heads and their pages, in order
-	Order   []string          // subjects of all records, in order
-	Records map[string][]byte // record contents, keyed by subject
-	roster  *schema.Roster
-	opened  *sync.Map // cache of verified heads, from subject to schema.Event
+	Heads    []string          // subjects of the heads and their pages, in order
+	Order    []string          // subjects of all records, in order
+	Records  map[string][]byte // record contents, keyed by subject
+	roster   *schema.Roster
+	verified *sync.Map // cache of verified heads, from subject to schema.Event
 
 	// Started, if not nil, is called with each new reader of the log, except readers that run a
 	// [Cheat].
@@ -27,7 +27,7 @@ type Log struct {
 
 // NewLog returns an empty log.
 func NewLog(roster *schema.Roster) *Log {
-	return &Log{Records: make(map[string][]byte), roster: roster, opened: new(sync.Map)}
+	return &Log{Records: make(map[string][]byte), roster: roster, verified: new(sync.Map)}
 }
 
 // ErrTaken is wrapped by Put and Append when the subject already holds different data.
@@ -55,7 +55,7 @@ func (l *Log) Append(effect party.Effect) error { return l.Put(effect.Slot.Subje
 // Event decodes the record stored under subject. Verified heads are cached for all readers.
 func (l *Log) Event(subject string) (schema.Event, error) {
 	raw := l.Records[subject]
-	stored, _ := l.opened.Load(subject)
+	stored, _ := l.verified.Load(subject)
 	event, known := stored.(schema.Event)
 	if !known || !bytes.Equal(event.Raw, raw) { // a test may change a record
 		var err error
@@ -64,7 +64,7 @@ func (l *Log) Event(subject string) (schema.Event, error) {
 			return event, err
 		}
 		event.Raw = slices.Clone(raw)
-		l.opened.Store(subject, event)
+		l.verified.Store(subject, event)
 	}
 	head := *event.Head
 	head.Parts = slices.Clone(head.Parts)

@@ -52,15 +52,15 @@ func RunReaders(readers ...*Reader) error {
 	for i, r := range readers {
 		turns[i] = r.Step
 	}
-	if err := inTurn(turns); err != nil {
+	if err := roundRobin(turns); err != nil {
 		return err
 	}
-	return allDone(readers)
+	return checkAllDone(readers)
 }
 
 // roundRobin cycles through steps, calling each function until it reports no progress. It returns
 // on an error, or when a whole cycle makes no progress.
-func inTurn(steps []func() (bool, error)) error {
+func roundRobin(steps []func() (bool, error)) error {
 	for moved := true; moved; {
 		moved = false
 		for i, step := range steps {
@@ -85,10 +85,10 @@ func closeAll(readers []*Reader) {
 	}
 }
 
-func allDone(readers []*Reader) error {
+func checkAllDone(readers []*Reader) error {
 	for _, r := range readers {
 		if !r.Machine.Done() {
-			return errStalled(r.Machine)
+			return stallError(r.Machine)
 		}
 	}
 	return nil

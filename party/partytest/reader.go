@@ -47,7 +47,7 @@ type Reader struct {
 	stop        func()
 	sending     bool                // the current effects write this party's messages and its head
 	prefetching bool                // the current effects fetch parts of an incomplete round, and may fail
-	refused     map[schema.Slot]int // length of the log when each part's prefetch last failed
+	failedAt    map[schema.Slot]int // length of the log when each part's prefetch last failed
 	sent        int                 // one more than the last round in which this reader has sent its head
 	voted       int                 // round number in the slot of this reader's last vote
 	ignored     int
@@ -56,7 +56,7 @@ type Reader struct {
 
 // NewReader returns a reader that drives m from the beginning of log.
 func NewReader(log *Log, m *party.Machine) *Reader {
-	r := &Reader{Machine: m, log: log, visible: -1, refused: make(map[schema.Slot]int)}
+	r := &Reader{Machine: m, log: log, visible: -1, failedAt: make(map[schema.Slot]int)}
 	if _, cheats := m.Round().(*cheat); log.Started != nil && !cheats {
 		log.Started(r)
 	}
@@ -157,7 +157,7 @@ func (r *Reader) beginFetch() bool {
 			effects = append(effects, effect)
 		}
 	}
-	return r.perhaps(effects)
+	return r.queue(effects)
 }
 
 // beginPrefetch queues fetches for the parts listed in the heads of an incomplete round. A failed
@@ -165,22 +165,22 @@ func (r *Reader) beginFetch() bool {
 func (r *Reader) beginPrefetch() bool {
 	var effects []party.Effect
 	for _, slot := range r.Machine.Prefetch() {
-		if r.refused[slot] < len(r.log.Order) && !r.NoPrefetch {
+		if r.failedAt[slot] < len(r.log.Order) && !r.NoPrefetch {
 			effects = append(effects, party.Effect{Op: party.Fetch, Slot: slot})
 		}
 	}
-	r.prefetching = r.perhaps(effects)
+	r.prefetching = r.queue(effects)
 	return r.prefetching
 }
 
 // beginVote queues the machine's vote, if it has a new one, and reports whether it did.
 func (r *Reader) beginVote(overdue bool) bool {
 	effect, due := r.Machine.Vote(overdue)
-	return due && effect.Slot.Round > r.voted && r.perhaps([]party.Effect{effect})
+	return due && effect.Slot.Round > r.voted && r.queue([]party.Effect{effect})
 }
 
 // queue makes effects the reader's pending work. It returns false if effects is empty.
-func (r *Reader) perhaps(effects []party.Effect) bool {
+func (r *Reader) queue(effects []party.Effect) bool {
 	if len(effects) == 0 {
 		return false
 	}
@@ -209,7 +209,7 @@ func (r *Reader) Settle() (bool, error) {
 }
 
 // withFault runs effect, calling r.Fault before and after it.
-func (r *Reader) around(op Op, subject string, effect func() error) error {
+func (r *Reader) withFault(op Op, subject string, effect func() error) error {
 	if r.Fault == nil {
 		return effect()
 	}
@@ -226,10 +226,10 @@ func (r *Reader) perform(effect party.Effect) error {
 	subject := effect.Slot.Subject()
 	switch effect.Op {
 	case party.Append:
-		return r.around(Append, subject, func() error {
+		return r.withFault(Append, subject, func() error {
 			err := r.log.Append(effect)
 			if errors.Is(err, ErrTaken) {
-				err = r.conflict(effect, err)
+				err = r.resolveConflict(effect, err)
 			}
 			if err == nil && effect.FirstWins {
 				r.voted = effect.Slot.Round
@@ -237,18 +237,18 @@ func (r *Reader) perform(effect party.Effect) error {
 			return err
 		})
 	case party.Lookup:
-		return r.around(Lookup, subject, func() error {
+		return r.withFault(Lookup, subject, func() error {
 			r.Machine.Restore(effect.Slot, r.log.Records[subject])
 			return nil
 		})
 	case party.Fetch:
-		return r.around(Fetch, subject, func() error {
+		return r.withFault(Fetch, subject, func() error {
 			event, err := r.log.Event(subject)
 			if err == nil {
 				err = r.Machine.Apply(event)
 			}
 			if err != nil && r.prefetching {
-				r.refused[effect.Slot] = len(r.log.Order)
+				r.failedAt[effect.Slot] = len(r.log.Order)
 				return nil
 			}
 			return err
@@ -260,15 +260,15 @@ func (r *Reader) perform(effect party.Effect) error {
 // resolveConflict handles an append whose slot already holds a different record. It returns nil if
 // that record is an acceptable substitute, a [party.Aborted] if it is this party's abort, and err
 // otherwise. If the machine adopts the record, the next step restarts the round.
-func (r *Reader) conflict(effect party.Effect, err error) error {
-	judged := r.Machine.ResolveConflict(effect, r.log.Records[effect.Slot.Subject()])
+func (r *Reader) resolveConflict(effect party.Effect, err error) error {
+	resolution := r.Machine.ResolveConflict(effect, r.log.Records[effect.Slot.Subject()])
 	var aborted *party.Aborted
-	if errors.Is(judged, party.ErrAdopted) {
+	if errors.Is(resolution, party.ErrAdopted) {
 		r.Close()
 		return nil
 	}
-	if judged == nil || errors.As(judged, &aborted) {
-		return judged
+	if resolution == nil || errors.As(resolution, &aborted) {
+		return resolution
 	}
 	return err
 }
@@ -277,7 +277,7 @@ func (r *Reader) conflict(effect party.Effect, err error) error {
 // error, the next call retries the same head.
 func (r *Reader) fold() error {
 	subject := r.log.Heads[r.read]
-	err := r.around(Fold, subject, func() error {
+	err := r.withFault(Fold, subject, func() error {
 		event, err := r.log.Event(subject)
 		if err == nil {
 			err = r.Machine.Apply(event)
@@ -298,6 +298,6 @@ func (r *Reader) fold() error {
 var errStall = errors.New("the session stands still")
 
 // stallError wraps errStall with m's current round and the members it is waiting for.
-func errStalled(m *party.Machine) error {
+func stallError(m *party.Machine) error {
 	return fmt.Errorf("%w in round %d (%s), waiting for %v", errStall, m.Number(), m.Name(), m.Waiting())
 }

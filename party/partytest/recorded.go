@@ -8,10 +8,10 @@ import (
 // replayer simulates a member by replaying its records from an earlier run. It writes each record
 // once the previous round is fully on the new log. Records that follow the member's head within a
 // round are withheld parts, so they also wait for all of that round's heads.
-type recorded struct {
+type replayer struct {
 	from, to *Log
 	subjects []string          // subjects still to replay, in order
-	before   map[int]int       // maps each round to its predecessor; round numbers can have gaps
+	previous map[int]int       // maps each round to its predecessor; round numbers can have gaps
 	total    map[int]int       // number of records in the earlier run, by round
 	written  map[int]int       // number of records on the new log, by round
 	heads    map[int]party.Set // members whose head is on the new log, by round
@@ -19,13 +19,13 @@ type recorded struct {
 	member   int
 }
 
-func newRecorded(from, to *Log, member int) *recorded {
-	r := &recorded{from: from, to: to, before: make(map[int]int), total: make(map[int]int),
+func newReplayer(from, to *Log, member int) *replayer {
+	r := &replayer{from: from, to: to, previous: make(map[int]int), total: make(map[int]int),
 		written: make(map[int]int), heads: make(map[int]party.Set), member: member}
 	last := -1
 	for _, subject := range from.Heads {
 		if number := round(subject); number > last {
-			r.before[number], last = last, number
+			r.previous[number], last = last, number
 		}
 	}
 	for _, subject := range from.Order {
@@ -37,7 +37,7 @@ func newRecorded(from, to *Log, member int) *recorded {
 	return r
 }
 
-func (r *recorded) step() (bool, error) {
+func (r *replayer) step() (bool, error) {
 	for ; r.read < len(r.to.Order); r.read++ {
 		slot := parse(r.to.Order[r.read])
 		r.written[slot.Round]++
@@ -50,7 +50,7 @@ func (r *recorded) step() (bool, error) {
 	}
 	next := r.subjects[0]
 	number := round(next)
-	before, heads := r.before[number], r.heads[number]
+	before, heads := r.previous[number], r.heads[number]
 	if r.written[before] < r.total[before] || (heads.Has(r.member) && heads.Len() < r.from.roster.Len()) {
 		return false, nil
 	}

@@ -42,9 +42,9 @@ func (ref *Reference) schedule(seed uint64, copies, crashes int) error {
 	if err != nil {
 		return err
 	}
-	errs := []error{ref.same(log, false)}
+	errs := []error{ref.checkLog(log, false)}
 	for i, r := range readers {
-		errs = append(errs, ref.sameResult(ref.session.member(i, copies), r.Machine))
+		errs = append(errs, ref.checkResult(ref.session.member(i, copies), r.Machine))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("seed %d: %w", seed, err)
@@ -111,7 +111,7 @@ func Cases(file []byte, rule string) ([]uint64, error) {
 // regressionSeeds holds this module's saved seeds, in the format read by [Cases].
 //
 //go:embed seeds.csv
-var kept []byte
+var regressionSeeds []byte
 
 // TryKept calls [Try] with the regression seeds in seeds.csv and count new seeds from draw, or
 // fewer under the race detector.
@@ -120,5 +120,5 @@ func TryKept(rule string, count int, draw func() uint64, run func(seed uint64) e
 	for i := range fresh {
 		fresh[i] = draw()
 	}
-	return Try(kept, rule, fresh, run)
+	return Try(regressionSeeds, rule, fresh, run)
 }

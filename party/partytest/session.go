@@ -84,7 +84,7 @@ func (s Session) reader(log *Log, member int) (*Reader, error) {
 
 // checkLog returns an error if log differs from the reference log. Votes and the order of records
 // are ignored unless ordered is set.
-func (ref *Reference) same(log *Log, ordered bool) error {
+func (ref *Reference) checkLog(log *Log, ordered bool) error {
 	if !ordered {
 		log, ref = log.withoutVotes(), &Reference{Log: ref.Log.withoutVotes()}
 	}
@@ -104,12 +104,12 @@ func (ref *Reference) same(log *Log, ordered bool) error {
 
 // checkResult returns an error unless m has finished with member's reference result. A member of -1
 // means the auditor.
-func (ref *Reference) sameResult(member int, m *party.Machine) error {
+func (ref *Reference) checkResult(member int, m *party.Machine) error {
 	if member < 0 {
 		member = len(ref.Results) - 1
 	}
 	if !m.Done() {
-		return errStalled(m)
+		return stallError(m)
 	}
 	if got := ref.session.Result(m.Round()); got != ref.Results[member] {
 		return fmt.Errorf("%w: member %d ends with %s, not with %s", ErrDiffers, member, got, ref.Results[member])

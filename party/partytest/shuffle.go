@@ -44,7 +44,7 @@ func shuffle(random *random, readers []*Reader, restart func(int) (*Reader, erro
 	for _, r := range readers {
 		r.visible, r.Fault = -1, nil
 	}
-	if err := allDone(readers); !errors.Is(err, errStall) {
+	if err := checkAllDone(readers); !errors.Is(err, errStall) {
 		return err
 	}
 	if err := RunReaders(readers...); err != nil { // finish any readers that the random schedule starved

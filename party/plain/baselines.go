@@ -19,11 +19,11 @@ type Baselines struct {
 // runs.
 func BaselinesOf(l *ledger.Ledger, o Options) (b Baselines) {
 	n, own := Alone(l, nil), int32(len(l.Accounts))
-	b.Alone = slices.Clone(n.last(o)[:own])
+	b.Alone = slices.Clone(n.finalValues(o)[:own])
 	// Scores are linear, so muting the other payers isolates an account's own contribution.
 	if !l.Rules.Neighbourhood {
 		n.mute(func(a arc) bool { return a.source != a.destination })
-		b.Self, b.Inside = n.last(o), b.Alone
+		b.Self, b.Inside = n.finalValues(o), b.Alone
 		return b
 	}
 	n.initial = n.initial[:own]

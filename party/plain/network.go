@@ -32,7 +32,7 @@ type arc struct {
 const outside = -1
 
 // batchSize is the number of edges that a parallel worker processes at a time.
-const stride = 1 << 12
+const batchSize = 1 << 12
 
 // newNetwork returns a network without arcs.
 func newNetwork(ledgers []*ledger.Ledger, matched []ledger.Matching) *Network {
@@ -62,7 +62,7 @@ func Join(ledgers []*ledger.Ledger) *Network {
 	for i, l := range ledgers {
 		m := n.matched[i]
 		n.dropped[i] = l.Income(m, ledger.Ignored)
-		n.add(l, m, func(a ledger.Arc) (from, to int, counts bool) {
+		n.add(l, m, func(a ledger.Arc) (from, to int, included bool) {
 			if a.Destination.Bank != l.Bank {
 				return 0, 0, false
 			}
@@ -96,7 +96,7 @@ func local(l *ledger.Ledger, muted func(ledger.Edge) bool, throughOthers bool) *
 	}
 	for period := range l.Periods() {
 		first, end := l.Period(period)
-		n.periods = append(n.periods, parallel.Collect(end-first, stride, func(from, to int, add func(arc)) {
+		n.periods = append(n.periods, parallel.Collect(end-first, batchSize, func(from, to int, add func(arc)) {
 			for i := first + from; i < first+to; i++ {
 				n.localArcs(l, i, muted, add)
 			}
@@ -109,19 +109,19 @@ func local(l *ledger.Ledger, muted func(ledger.Edge) bool, throughOthers bool) *
 // [ledger.Ledger.Arcs] with [ledger.Ledger.Unmatched], but uses account indexes instead of names.
 func (n *Network) localArcs(l *ledger.Ledger, edge int, muted func(ledger.Edge) bool, add func(arc)) {
 	from, to := l.Numbers(edge)
-	amount, counts := l.Amount(edge)
-	if !counts || (l.Rules.Neighbourhood && (from == to || from == len(l.Accounts))) {
+	amount, included := l.Amount(edge)
+	if !included || (l.Rules.Neighbourhood && (from == to || from == len(l.Accounts))) {
 		return
 	}
-	var mutedForth, mutedBack bool
+	var mutedForward, mutedBack bool
 	if muted != nil {
 		e := l.Entry(edge)
-		mutedForth = muted(e)
+		mutedForward = muted(e)
 		e.Source, e.Destination = e.Destination, e.Source
 		mutedBack = l.Rules.Neighbourhood && muted(e)
 	}
 	weight := n.weight(amount)
-	direct := func(from, to int, muted bool) {
+	addArc := func(from, to int, muted bool) {
 		if muted || from >= len(n.initial) {
 			from = outside
 		}
@@ -129,20 +129,20 @@ func (n *Network) localArcs(l *ledger.Ledger, edge int, muted func(ledger.Edge) 
 			add(arc{int32(from), int32(to), weight})
 		}
 	}
-	direct(from, to, mutedForth)
+	addArc(from, to, mutedForward)
 	if l.Rules.Neighbourhood {
-		direct(to, from, mutedBack)
+		addArc(to, from, mutedBack)
 	}
 }
 
 // add adds the arcs of l under matching m to the network. resolve returns each arc's account
 // indexes and whether to include it.
-func (n *Network) add(l *ledger.Ledger, m ledger.Matching, place func(ledger.Arc) (from, to int, counts bool)) {
+func (n *Network) add(l *ledger.Ledger, m ledger.Matching, resolve func(ledger.Arc) (from, to int, included bool)) {
 	for period := range l.Periods() {
 		first, end := l.Period(period)
-		arcs := slices.Concat(parallel.Map(end-first, stride, func(from, to int) (part []arc) {
+		arcs := slices.Concat(parallel.Map(end-first, batchSize, func(from, to int) (part []arc) {
 			for a := range l.ArcsOf(m, first+from, first+to) {
-				if from, to, counts := place(a); counts {
+				if from, to, included := resolve(a); included {
 					part = append(part, arc{int32(from), int32(to), n.weight(a.Amount.Float())})
 				}
 			}

@@ -77,7 +77,7 @@ func (n *Network) Propagate(delta []float64, periods int) []Result {
 
 // Run returns the scores of all banks, in the order of the ledgers.
 func (n *Network) Run(o Options) []Result {
-	values := n.last(o)
+	values := n.finalValues(o)
 	results := make([]Result, len(n.ledgers))
 	for i, l := range n.ledgers {
 		r := Result{Bank: l.Bank, Dropped: n.dropped[i], Matching: n.matched[i]}
@@ -111,7 +111,7 @@ func (n *Network) Run(o Options) []Result {
 }
 
 // finalValues returns the values after the last iteration, in a new slice.
-func (n *Network) last(o Options) (values []float64) {
+func (n *Network) finalValues(o Options) (values []float64) {
 	for step := range n.Values(o) {
 		values = step
 	}

@@ -12,5 +12,5 @@ func Private(l *ledger.Ledger, o Options) []float64 {
 	for i, a := range l.Accounts {
 		n.initial[i] = a.Private
 	}
-	return n.last(Options{Delta: o.Delta, Periods: o.Periods})[:len(l.Accounts)]
+	return n.finalValues(Options{Delta: o.Delta, Periods: o.Periods})[:len(l.Accounts)]
 }

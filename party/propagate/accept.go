@@ -26,7 +26,7 @@ func (r *accept) Plan() party.Plan {
 
 func (r *accept) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
-		if err := r.refusal(); err != nil {
+		if err := r.checkPolicies(); err != nil {
 			yield(party.Chunk{}, err)
 		}
 	}
@@ -53,7 +53,7 @@ func Unaccepted(m *party.Machine) (ledger.Matching, bool) {
 
 // checkPolicies returns a [party.Refusal] if the matching result violates the manifest's mismatch
 // or disclosure limits.
-func (a *agreed) refusal() error {
+func (a *agreed) checkPolicies() error {
 	m := a.Manifest
 	for i, p := range a.report.Matching.Peers {
 		if m.FailOnMismatch && p.OnlyHere+p.OnlyThere+p.AmountsDiffer > 0 {

@@ -25,10 +25,10 @@ const (
 )
 
 // opensOnlyAlerts reports whether m sets alert_share.
-func alerting(m schema.PropagateManifest) bool { return m.AlertShare > 0 }
+func opensOnlyAlerts(m schema.PropagateManifest) bool { return m.AlertShare > 0 }
 
 // alertValueBits returns the width of an alert value, including its fractional bits.
-func (s *setup) bits() int { return Rules(s.Manifest).AlertBits() + ladder.Fraction }
+func (s *setup) alertValueBits() int { return Rules(s.Manifest).AlertBits() + ladder.Fraction }
 
 // scale holds the coefficients that map an account's encrypted value y to its alert value, base +
 // factor·y. The zero scale prevents an account from becoming an alert.
@@ -60,7 +60,7 @@ func (a *agreed) addBases(v *modular.Vector, first int) *modular.Vector {
 	bases := make([]*big.Int, v.Len())
 	for i := range bases {
 		bases[i] = new(big.Int).SetUint64(a.scaleOf(a.selection.account(first + i)).base)
-		bases[i].Lsh(bases[i], uint(a.slotBits-a.bits()))
+		bases[i].Lsh(bases[i], uint(a.slotBits-a.alertValueBits()))
 	}
 	return v.Mul(a.Key.Embed(bases))
 }
@@ -94,7 +94,7 @@ func (a *agreed) shuffled(seed [32]byte) *agreed {
 // packed(0), packed(1), and so on. In an unmasked plaintext, the windows are the alert values.
 func (s *setup) windows(count int, packed func(i int) *big.Int) []uint64 {
 	numbers := make([]uint64, count)
-	bits := s.bits()
+	bits := s.alertValueBits()
 	var x *big.Int
 	for position := range numbers {
 		slot := position % s.perCiphertext
@@ -117,7 +117,7 @@ func (a *agreed) alertsOf(descent ladder.Descent, numbers []uint64) ([]ledger.Sc
 		at := a.selection.account(int(position))
 		s := a.scaleOf(at)
 		joint := numbers[i] - s.base // underflow fails the range check below
-		if s.slope == 0 || joint > uint64(a.highest())*s.factor>>(factorBits-ladder.Fraction)+uint64(a.Key.Threshold) {
+		if s.slope == 0 || joint > uint64(a.maxValue())*s.factor>>(factorBits-ladder.Fraction)+uint64(a.Key.Threshold) {
 			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range", at+1))
 		}
 		if !descent.Fits(i, numbers[i]) {

@@ -48,7 +48,7 @@ func (c *sourceCollector) Add(message party.Message, first int, data []byte) err
 // checkedSources returns the collected ciphertexts after checking that the peers' are units
 // (invertible modulo N²). This party's own are products of units and need no check. All parts must
 // have been added.
-func (c *sourceCollector) checked() (*modular.Vector, error) {
+func (c *sourceCollector) checkedSources() (*modular.Vector, error) {
 	sources := c.sources.Vector()
 	for member, first := range c.first {
 		if member == c.self {

@@ -11,7 +11,7 @@ import (
 
 // alertState is the state shared by the rounds that select alerts, from deal to release. Their
 // secret-shared vectors concatenate all owners' positions in roster order.
-type contest struct {
+type alertState struct {
 	*agreed
 	sharing ladder.Sharing
 	starts  []int    // owner i occupies bytes starts[i]:starts[i+1] of each bit plane
@@ -19,28 +19,28 @@ type contest struct {
 }
 
 // size returns the number of bytes that owner's positions occupy in a bit plane.
-func (c *contest) size(owner int) int { return c.starts[owner+1] - c.starts[owner] }
+func (c *alertState) size(owner int) int { return c.starts[owner+1] - c.starts[owner] }
 
 // ownerSlice returns the section of v that holds owner's positions.
-func (c *contest) of(owner int, v ladder.Vector) ladder.Vector {
+func (c *alertState) ownerSlice(owner int, v ladder.Vector) ladder.Vector {
 	return v.Slice(c.starts[owner], c.starts[owner+1])
 }
 
 // dealingPlan returns the plan of a round in which each member i < dealers secret-shares a vector
 // of size(i) bytes per bit plane.
-func (c *contest) dealing(name string, about party.About, dealers int, size func(dealer int) int) party.Plan {
+func (c *alertState) dealingPlan(name string, about party.About, dealers int, size func(dealer int) int) party.Plan {
 	plan := party.Plan{Name: name, About: about, Phase: Comparison, Rest: c.roundsAfter(name)}
 	for from := range dealers {
 		for to := range c.n {
 			count := c.sharing.Dealt(from, to, size(from)) / ladder.Word
-			plan.Messages = append(plan.Messages, exactly(from, to, ladder.Word, count))
+			plan.Messages = append(plan.Messages, fixedMessage(from, to, ladder.Word, count))
 		}
 	}
 	return plan
 }
 
 // share splits secret into shares and yields one message for each member.
-func (c *contest) share(s *party.Secrets, secret ladder.Vector, yield func(party.Chunk, error) bool) {
+func (c *alertState) share(s *party.Secrets, secret ladder.Vector, yield func(party.Chunk, error) bool) {
 	for to, message := range c.sharing.Deal(c.self, secret, s.Stream("seeds")) {
 		if !yield(party.Chunk{To: to, Data: message}, nil) {
 			return
@@ -49,19 +49,19 @@ func (c *contest) share(s *party.Secrets, secret ladder.Vector, yield func(party
 }
 
 // Verify accepts any data, because every byte string of the planned length is a valid share.
-func (c *contest) Verify(party.Message, []byte) error { return nil }
+func (c *alertState) Verify(party.Message, []byte) error { return nil }
 
 // deal is the round that secret-shares, bit by bit, the t+1 terms that sum to each alert value; see
 // PROTOCOL.md, section 4.5. The owner shares term 0, the masked value. Its j-th helper shares term
 // j, the negation of the corresponding bits of its mask.
 type deal struct {
-	*contest
+	*alertState
 	transcript [32]byte // transcript hash before the mask round, used to rederive the masks
 }
 
 // newDeal returns the deal round, given this party's decrypted but still masked plaintexts.
 func newDeal(masks *decryption, plaintexts []*big.Int) *deal {
-	c := &contest{agreed: masks.agreed, starts: make([]int, masks.n+1)}
+	c := &alertState{agreed: masks.agreed, starts: make([]int, masks.n+1)}
 	c.sharing = ladder.Sharing{Parties: c.n, Threshold: c.Key.Threshold}
 	for owner, accounts := range c.announced {
 		c.starts[owner+1] = c.starts[owner] + ladder.Size(accounts)
@@ -75,7 +75,7 @@ func newDeal(masks *decryption, plaintexts []*big.Int) *deal {
 // termsSize returns the combined size, in bytes per bit plane, of dealer's terms 0 to terms-1.
 func (r *deal) termsSize(dealer, terms int) (size int) {
 	for j := range terms {
-		size += r.bits() * r.size(r.helped(dealer, j))
+		size += r.alertValueBits() * r.size(r.helpedOwner(dealer, j))
 	}
 	return size
 }
@@ -89,19 +89,19 @@ func (r *deal) Plan() party.Plan {
 		Sealed:  "shares of bits",
 		Own:     "its own shares",
 	}
-	return r.dealing("deal", about, r.n, r.dealtSize)
+	return r.dealingPlan("deal", about, r.n, r.dealtSize)
 }
 
 func (r *deal) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
-		lists := ladder.Lists(r.masked, r.bits())
+		lists := ladder.Lists(r.masked, r.alertValueBits())
 		for j := 1; j <= r.Key.Threshold; j++ {
-			owner := r.helped(r.self, j)
+			owner := r.helpedOwner(r.self, j)
 			term := r.windows(r.announced[owner], func(i int) *big.Int { return r.maskOf(s, r.transcript, owner, i) })
 			for position := range term {
 				term[position] = -term[position]
 			}
-			lists = append(lists, ladder.Lists(term, r.bits())...)
+			lists = append(lists, ladder.Lists(term, r.alertValueBits())...)
 		}
 		r.share(s, r.sharing.Embed(lists), yield)
 	}
@@ -109,31 +109,31 @@ func (r *deal) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 
 func (r *deal) Next(in party.Inbox) (party.Round, error) {
 	if in.Self < 0 {
-		return &add{contest: r.contest}, nil
+		return &add{alertState: r.alertState}, nil
 	}
 	dealt := make([]ladder.Vector, r.n)
 	for dealer, message := range in.Private {
 		dealt[dealer] = r.sharing.Share(dealer, in.Self, r.dealtSize(dealer), message)
 	}
-	terms := make([][]ladder.Vector, r.bits())
+	terms := make([][]ladder.Vector, r.alertValueBits())
 	for bit := range terms {
 		for j := r.Key.Threshold; j >= 0; j-- { // the owner's term comes last
 			byOwner := make([]ladder.Vector, r.n)
 			for dealer, v := range dealt {
-				owner := r.helped(dealer, j)
+				owner := r.helpedOwner(dealer, j)
 				first := r.termsSize(dealer, j) + bit*r.size(owner)
 				byOwner[owner] = v.Slice(first, first+r.size(owner))
 			}
 			terms[bit] = append(terms[bit], ladder.Concat(byOwner...))
 		}
 	}
-	return &add{contest: r.contest, circuit: ladder.NewCircuit(terms)}, nil
+	return &add{alertState: r.alertState, circuit: ladder.NewCircuit(terms)}, nil
 }
 
 // add is the round that evaluates one bit of the adder circuit. The first 2t+1 members multiply
 // their shares and reshare the products; see PROTOCOL.md, section 4.5.
 type add struct {
-	*contest
+	*alertState
 	bit     int
 	circuit ladder.Circuit // zero for an auditor
 }
@@ -149,7 +149,7 @@ func (r *add) Plan() party.Plan {
 		Sealed:  "shares of products of bits",
 		Own:     "its own shares",
 	}
-	return r.dealing(addName(r.bit), about, r.sharing.Multipliers(), r.dealtSize)
+	return r.dealingPlan(addName(r.bit), about, r.sharing.Multipliers(), r.dealtSize)
 }
 
 func (r *add) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
@@ -161,7 +161,7 @@ func (r *add) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 }
 
 func (r *add) Next(in party.Inbox) (party.Round, error) {
-	next := &add{contest: r.contest, bit: r.bit + 1}
+	next := &add{alertState: r.alertState, bit: r.bit + 1}
 	if in.Self >= 0 {
 		shares := make([]ladder.Vector, r.sharing.Multipliers())
 		for dealer := range shares {
@@ -169,12 +169,12 @@ func (r *add) Next(in party.Inbox) (party.Round, error) {
 		}
 		next.circuit = r.circuit.Next(r.sharing.Reduce(shares))
 	}
-	if next.bit < r.bits() {
+	if next.bit < r.alertValueBits() {
 		return next, nil
 	}
-	first := &flags{contest: r.contest, circuit: next.circuit}
+	first := &flags{alertState: r.alertState, circuit: next.circuit}
 	for _, accounts := range r.announced {
-		first.descents = append(first.descents, ladder.NewDescent(accounts, r.Manifest.Budget(accounts), r.bits()))
+		first.descents = append(first.descents, ladder.NewDescent(accounts, r.Manifest.Budget(accounts), r.alertValueBits()))
 	}
 	return first, nil
 }

@@ -16,9 +16,9 @@ type comparison struct {
 	parts [][]tagPart // each member's tags, sorted by offset; nil after the comparison
 
 	// Results, set by compare.
-	status []ledger.Status    // match status of each ledger entry
-	rests  []ledger.PeerMatch // per-peer counts of the edges that only the peer lists
-	orders [][]uint32         // ledger entries shared with each member, in tag order
+	status   []ledger.Status    // match status of each ledger entry
+	peerOnly []ledger.PeerMatch // per-peer counts of the edges that only the peer lists
+	orders   [][]uint32         // ledger entries shared with each member, in tag order
 }
 
 // tagPart is a chunk of a member's tag message, starting at element index first.
@@ -77,7 +77,7 @@ func (c *comparison) compare(s *setup, own tags) error {
 		rest := s.intersect(own, c.parts[peer], group, c.status)
 		rest.Peer = s.Roster.Member(peer).Name
 		c.parts[peer] = nil
-		c.rests = append(c.rests, rest)
+		c.peerOnly = append(c.peerOnly, rest)
 		c.orders[peer] = make([]uint32, len(group))
 		for i, one := range group {
 			c.orders[peer][i] = one.entry
@@ -97,7 +97,7 @@ func (s *setup) checkTags(parts []tagPart) error {
 				return errors.New("its tags are not in ascending order")
 			}
 			last = both[:16]
-			if len(s.Manifest.LeaveOut) == 0 && s.Manifest.MinAmount == 0 && leftOut([16]byte(both[16:])) {
+			if len(s.Manifest.LeaveOut) == 0 && s.Manifest.MinAmount == 0 && isLeftOut([16]byte(both[16:])) {
 				return errors.New("it leaves out a transaction, and no rule of the session does")
 			}
 		}
@@ -107,7 +107,7 @@ func (s *setup) checkTags(parts []tagPart) error {
 
 // intersect compares this party's entries in group with a peer's tags and records the outcomes in
 // status. Both must be sorted by tag. It returns counts of the edges that only the peer lists.
-func (s *setup) intersect(own tags, theirs []tagPart, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
+func (s *setup) intersect(own tags, theirs []tagPart, group []taggedEntry, status []ledger.Status) (rest ledger.PeerMatch) {
 	for _, one := range group {
 		status[one.entry] = ledger.Unlisted
 	}
@@ -122,17 +122,17 @@ func (s *setup) intersect(own tags, theirs []tagPart, group []listed, status []l
 }
 
 // comparePair compares an entry's pair tag (its first 16 tag bytes) with pair.
-func (t tags) comparePair(one listed, pair []byte) int {
+func (t tags) comparePair(one taggedEntry, pair []byte) int {
 	return bytes.Compare(t.at(int(one.tag))[:16], pair)
 }
 
 // merge implements intersect for one chunk of the peer's tags. It updates status only for entries
 // found in that chunk.
-func (s *setup) merge(own, theirs tags, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
+func (s *setup) merge(own, theirs tags, group []taggedEntry, status []ledger.Status) (rest ledger.PeerMatch) {
 	for both := range slices.Chunk(theirs, tagWidth) {
 		pair, amount := both[:16], [16]byte(both[16:])
 		listing := ledger.AmountDiffers
-		if leftOut(amount) {
+		if isLeftOut(amount) {
 			listing = ledger.Excluded
 		} else if reconciles(s.Manifest) && amount == marginTag() {
 			listing = ledger.InMargin

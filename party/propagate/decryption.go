@@ -38,7 +38,7 @@ func (o *decryption) length(owner int) int { return len(o.packed[owner]) / o.res
 // block returns the range [from, to) of owner's ciphertexts in block b.
 func (o *decryption) block(owner, b int) (from, to int) {
 	length := o.length(owner)
-	if alerting(o.Manifest) { // use a single block, so that the helpers that masked it also decrypt it
+	if opensOnlyAlerts(o.Manifest) { // use a single block, so that the helpers that masked it also decrypt it
 		return min(b, 1) * length, length
 	}
 	return b * length / (o.n - 1), (b + 1) * length / (o.n - 1)
@@ -59,10 +59,10 @@ func (o *decryption) assigned(owner, b int) party.Set {
 }
 
 // nonEmptyBlocks returns owner's non-empty blocks for which include returns true.
-func (o *decryption) filled(owner int, meets func(b int) bool) []int {
+func (o *decryption) nonEmptyBlocks(owner int, include func(b int) bool) []int {
 	var list []int
 	for b := range o.n - 1 {
-		if from, to := o.block(owner, b); from < to && meets(b) {
+		if from, to := o.block(owner, b); from < to && include(b) {
 			list = append(list, b)
 		}
 	}
@@ -71,7 +71,7 @@ func (o *decryption) filled(owner int, meets func(b int) bool) []int {
 
 // blocks returns owner's non-empty blocks that member must still decrypt.
 func (o *decryption) blocks(owner, member int) []int {
-	return o.filled(owner, func(b int) bool { return o.assigned(owner, b).Has(member) })
+	return o.nonEmptyBlocks(owner, func(b int) bool { return o.assigned(owner, b).Has(member) })
 }
 
 // count returns the number of owner's ciphertexts in the given blocks.
@@ -101,7 +101,7 @@ func (o *decryption) after(absent party.Set) *decryption {
 // complete reports whether no partial decryptions are outstanding.
 func (o *decryption) complete() bool {
 	for owner := range o.n {
-		if o.filled(owner, func(b int) bool { return o.assigned(owner, b) != 0 }) != nil {
+		if o.nonEmptyBlocks(owner, func(b int) bool { return o.assigned(owner, b) != 0 }) != nil {
 			return false
 		}
 	}

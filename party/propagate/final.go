@@ -30,9 +30,9 @@ func (r *final) Plan() party.Plan {
 	}
 	plan := party.Plan{Name: "final", About: about, Phase: Packing, Rest: r.roundsAfter("final")}
 	for from, accounts := range r.announced {
-		count := r.packed(accounts)
+		count := r.packedCount(accounts)
 		plan.Messages = append(plan.Messages,
-			exactly(from, from, r.width(), count), exactly(from, party.Everybody, r.residueWidth(), count))
+			fixedMessage(from, from, r.width(), count), fixedMessage(from, party.Everybody, r.residueWidth(), count))
 	}
 	return plan
 }
@@ -40,20 +40,20 @@ func (r *final) Plan() party.Plan {
 func (r *final) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		a := r.agreed
-		if alerting(r.Manifest) {
+		if opensOnlyAlerts(r.Manifest) {
 			a = a.shuffled(readSeed(s.SessionStream(orderLabel)))
 		}
 		pack := func(p part) []byte { // p is a range of packed ciphertexts, not accounts
 			first := p.first * r.perCiphertext
-			updated := r.lift(a.update(r.previous, first, min(p.end*r.perCiphertext, r.opened())))
-			if alerting(r.Manifest) {
+			updated := r.addOffset(a.update(r.previous, first, min(p.end*r.perCiphertext, r.opened())))
+			if opensOnlyAlerts(r.Manifest) {
 				updated = a.addBases(updated, first)
 			}
 			name := func(i int) int { return p.first + i }
-			return r.rerandomizeHere(randomizerStreams(s, name), r.unmark(s, name, r.pack(updated))).Append(nil)
+			return r.rerandomizeLocally(randomizerStreams(s, name), r.unmark(s, name, r.pack(updated))).Append(nil)
 		}
-		parts := split(r.self, s.Restored(r.self), r.packed(r.accounts()), r.width())
-		for _, data := range computed(parts, parallel.Ahead(), pack) {
+		parts := split(r.self, s.Restored(r.self), r.packedCount(r.accounts()), r.width())
+		for _, data := range computeParts(parts, parallel.Ahead(), pack) {
 			residues := r.Key.Residues(r.ownCiphertexts(data)).Append(nil)
 			if !yield(party.Chunk{To: r.self, Data: data}, nil) ||
 				!yield(party.Chunk{To: party.Everybody, Data: residues}, nil) {
@@ -96,7 +96,7 @@ func (r *final) Next(in party.Inbox) (party.Round, error) {
 		}
 		next.ciphertexts = ciphertexts
 	}
-	if alerting(r.Manifest) {
+	if opensOnlyAlerts(r.Manifest) {
 		return &mask{next}, nil
 	}
 	return next, nil

@@ -35,7 +35,9 @@ type income struct {
 }
 
 // incomesOf returns the incomes of a local account.
-func (f *flows) of(account int) []income { return f.incomes[f.offsets[account]:f.offsets[account+1]] }
+func (f *flows) incomesOf(account int) []income {
+	return f.incomes[f.offsets[account]:f.offsets[account+1]]
+}
 
 // outside is the placeholder source for unconfirmed income and income from non-members. Its score
 // is 0.
@@ -43,7 +45,7 @@ const outside = math.MaxUint32
 
 // buildFlows returns the flows of each period. orders[i] lists the ledger entries shared with
 // member i, in tag order.
-func (s *setup) sortFlows(m ledger.Matching, orders [][]uint32) []flows {
+func (s *setup) buildFlows(m ledger.Matching, orders [][]uint32) []flows {
 	periods, lists := make([]flows, s.Manifest.Periods), make([][][]uint32, s.n)
 	for peer, entries := range orders {
 		lists[peer] = s.sourcesOf(entries, m)
@@ -99,12 +101,12 @@ func (s *setup) sourcesOf(entries []uint32, m ledger.Matching) [][]uint32 {
 			byPeriod[u.period] = append(byPeriod[u.period], u.source)
 		}
 	}
-	after := make([]uint16, s.Ledger.Endpoints()) // 1 + the last period in which each account was seen
+	lastSeen := make([]uint16, s.Ledger.Endpoints()) // 1 + the last period in which each account was seen
 	for z, sources := range byPeriod {
 		byPeriod[z] = nil
 		for _, source := range sources {
-			if after[source] != uint16(z+1) {
-				after[source] = uint16(z + 1)
+			if lastSeen[source] != uint16(z+1) {
+				lastSeen[source] = uint16(z + 1)
 				byPeriod[z] = append(byPeriod[z], source)
 			}
 		}

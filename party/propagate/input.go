@@ -12,7 +12,7 @@ import (
 func (c Config) checkSizes() error {
 	l, accounts := c.Ledger, len(c.Ledger.Accounts)
 	if l.Entries() > int(c.Manifest.MaxEdges) {
-		shared := c.shared()
+		shared := c.sharedCounts()
 		for member, bank := range c.Roster.Names() {
 			if shared[member] > int(c.Manifest.MaxEdges) {
 				return fmt.Errorf("%s has more than %d edges with %s, which exceeds max_edges",
@@ -27,7 +27,7 @@ func (c Config) checkSizes() error {
 }
 
 // sharedCounts returns the number of ledger entries to be matched with each member.
-func (c Config) shared() []int {
+func (c Config) sharedCounts() []int {
 	totals := make([]int, c.Roster.Len())
 	for _, counts := range parallel.Map(c.Ledger.Entries(), stride, func(from, to int) []int {
 		counts := make([]int, len(totals))

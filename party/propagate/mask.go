@@ -18,7 +18,7 @@ import (
 type mask struct{ *open }
 
 // helpedOwner returns the owner whose j-th helper is member, or member itself if j is 0.
-func (s *setup) helped(member, j int) int { return (member + s.n - j) % s.n }
+func (s *setup) helpedOwner(member, j int) int { return (member + s.n - j) % s.n }
 
 // maskOf derives this party's mask for owner's i-th packed ciphertext. The transcript binds the
 // mask to that ciphertext, so it is never reused for a different plaintext.
@@ -39,13 +39,13 @@ func (r *mask) Plan() party.Plan {
 	for from := range r.n {
 		all := party.Message{From: from, To: party.Everybody, Width: r.residueWidth(), Withheld: true}
 		for j := 1; j <= r.Key.Threshold; j++ {
-			owner := r.helped(from, j)
+			owner := r.helpedOwner(from, j)
 			count := r.length(owner)
-			plan.Messages = append(plan.Messages, exactly(from, owner, all.Width, count))
+			plan.Messages = append(plan.Messages, fixedMessage(from, owner, all.Width, count))
 			all.Min += count
 		}
 		all.Max = all.Min
-		plan.Messages = append(plan.Messages, all, exactly(from, from, 32, 1))
+		plan.Messages = append(plan.Messages, all, fixedMessage(from, from, 32, 1))
 	}
 	return plan
 }
@@ -54,12 +54,12 @@ func (r *mask) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		var parts []part
 		for j := 1; j <= r.Key.Threshold; j++ {
-			owner := r.helped(r.self, j)
+			owner := r.helpedOwner(r.self, j)
 			parts = append(parts, split(owner, nil, r.length(owner), r.residueWidth())...)
 		}
-		for p, data := range computed(parts, parallel.Ahead(), func(p part) []byte { return r.encrypt(s, p) }) {
-			residues, rests := data[:len(data)/2], data[len(data)/2:]
-			if !yield(party.Chunk{To: p.to, Data: rests}, nil) ||
+		for p, data := range computeParts(parts, parallel.Ahead(), func(p part) []byte { return r.encrypt(s, p) }) {
+			residues, quotients := data[:len(data)/2], data[len(data)/2:]
+			if !yield(party.Chunk{To: p.to, Data: quotients}, nil) ||
 				!yield(party.Chunk{To: party.Everybody, Data: residues}, nil) {
 				return
 			}
@@ -77,12 +77,12 @@ func (r *mask) encrypt(s *party.Secrets, p part) []byte {
 		masks[i] = r.maskOf(s, s.Transcript(), p.to, p.first+i)
 	}
 	name := func(i int) int { return (p.first+i)*r.n + p.to }
-	ciphertexts := r.rerandomizeHere(randomizerStreams(s, name), r.unmark(s, name, r.Key.Embed(masks)))
-	rests := ciphertexts.Ints()
-	for _, x := range rests {
+	ciphertexts := r.rerandomizeLocally(randomizerStreams(s, name), r.unmark(s, name, r.Key.Embed(masks)))
+	quotients := ciphertexts.Ints()
+	for _, x := range quotients {
 		x.Quo(x, r.Key.N)
 	}
-	return r.Key.ResidueRing().Vector(rests).Append(r.Key.Residues(ciphertexts).Append(nil))
+	return r.Key.ResidueRing().Vector(quotients).Append(r.Key.Residues(ciphertexts).Append(nil))
 }
 
 // Verify checks that residues are invertible and quotients are less than N.
@@ -102,7 +102,7 @@ func (r *mask) Next(in party.Inbox) (party.Round, error) {
 	copy(next.packed, r.packed)
 	for helper, data := range in.Broadcast {
 		for j := 1; j <= r.Key.Threshold; j++ {
-			owner := r.helped(helper, j)
+			owner := r.helpedOwner(helper, j)
 			residues := r.residues(data[:len(r.packed[owner])])
 			data = data[len(r.packed[owner]):]
 			next.packed[owner] = r.residues(next.packed[owner]).Mul(residues).Append(nil)
@@ -118,8 +118,8 @@ func (r *mask) Next(in party.Inbox) (party.Round, error) {
 }
 
 // join reconstructs each ciphertext as quotient·N + residue.
-func (r *mask) join(residues, rests *modular.Vector) *modular.Vector {
-	ciphertexts := rests.Ints()
+func (r *mask) join(residues, quotients *modular.Vector) *modular.Vector {
+	ciphertexts := quotients.Ints()
 	for i, residue := range residues.Ints() {
 		ciphertexts[i].Mul(ciphertexts[i], r.Key.N).Add(ciphertexts[i], residue)
 	}

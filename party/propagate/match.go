@@ -62,7 +62,7 @@ func (r *match) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 // send yields the tags for peer in sorted order. It returns false if yield does.
 func (t tags) send(peer int, all shared, yield func(party.Chunk, error) bool) bool {
 	for part := range slices.Chunk(t.sortedFor(peer, all), schema.PerPart(tagWidth)) {
-		if !yield(party.Chunk{To: peer, Data: t.of(part)}, nil) {
+		if !yield(party.Chunk{To: peer, Data: t.gather(part)}, nil) {
 			return false
 		}
 	}
@@ -87,7 +87,7 @@ func (r *match) Next(in party.Inbox) (party.Round, error) {
 	if reconciles(r.Manifest) {
 		return &accept{next}, nil
 	}
-	if err := next.refusal(); err != nil {
+	if err := next.checkPolicies(); err != nil {
 		return nil, err
 	}
 	return &scores{agreed: next}, nil
@@ -99,7 +99,7 @@ func (s *setup) match(next *agreed, c *comparison, own tags) error {
 	if err := c.compare(s, own); err != nil {
 		return err
 	}
-	m := s.Ledger.Summarize(c.status, slices.Clone(c.rests), int(s.Manifest.Periods))
+	m := s.Ledger.Summarize(c.status, slices.Clone(c.peerOnly), int(s.Manifest.Periods))
 	next.report.Matching = m
 	next.report.HubLimit = s.Ledger.Rules.HubLimit
 	next.report.Dropped = s.Ledger.Income(m, ledger.Ignored)
@@ -108,7 +108,7 @@ func (s *setup) match(next *agreed, c *comparison, own tags) error {
 		next.report.Peers = append(next.report.Peers,
 			PeerCounts{p.Peer, next.announced[peer], p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut})
 	}
-	next.flows = s.sortFlows(m, c.orders)
+	next.flows = s.buildFlows(m, c.orders)
 	next.selection = s.selectAccounts(next.report.Dropped)
 	next.countSources()
 	return nil

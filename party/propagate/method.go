@@ -37,7 +37,7 @@ func (s *setup) coefficients(step int, hasIncome bool) (keep, take uint64) {
 }
 
 // maxValue returns the upper bound on propagated values, ignoring noise.
-func (s *setup) highest() uint16 {
+func (s *setup) maxValue() uint16 {
 	if s.Manifest.Neighbourhood {
 		return 2
 	}
@@ -63,7 +63,7 @@ func (a *agreed) unscaled(account int, y *big.Int) *big.Int {
 
 func (a *agreed) root(account int) fixed.Root {
 	var degree fixed.Amount
-	for _, one := range a.flows[0].of(account) {
+	for _, one := range a.flows[0].incomesOf(account) {
 		degree = degree.Add(one.amount)
 	}
 	return fixed.RootOf(degree)
@@ -89,9 +89,9 @@ func (a *agreed) sums(step, from, to int) modular.Sums {
 // addSum appends the terms for account's old score and its sources to sums. With alert_share, the
 // last step also applies the account's scale.factor.
 func (a *agreed) addSum(sums *modular.Sums, step, account int) {
-	incomes := a.flows[step/a.Manifest.Iterations()].of(account)
+	incomes := a.flows[step/a.Manifest.Iterations()].incomesOf(account)
 	keep, take := a.coefficients(step, len(incomes) > 0)
-	if alerting(a.Manifest) && step+1 == a.packing.Steps {
+	if opensOnlyAlerts(a.Manifest) && step+1 == a.packing.Steps {
 		factor := a.scaleOf(account).factor
 		if factor == 0 {
 			return

@@ -14,14 +14,14 @@ import (
 // noiseTerms is the number of uniform variables of width σ that are summed for one noise sample;
 // see PROTOCOL.md, section 3.8. The centred sum of twelve is nearly normal, has standard deviation
 // σ, stays within ±6σ and needs only integer arithmetic.
-const terms = 12
+const noiseTerms = 12
 
 // addNoise adds noise to the outgoing ciphertexts v, where element i belongs to account(i).
 //
 // Each account's noise is the sum of two samples. One is fixed for the session, so it does not
 // average out over the steps. The other is fresh in each step, so an observer who isolates the
 // steps with a chain of accounts cannot cancel the noise.
-func (a *agreed) blur(s *party.Secrets, step int, v *modular.Vector, account func(i int) int) *modular.Vector {
+func (a *agreed) addNoise(s *party.Secrets, step int, v *modular.Vector, account func(i int) int) *modular.Vector {
 	if a.Manifest.Noise == 0 {
 		return v
 	}
@@ -34,17 +34,17 @@ func (a *agreed) blur(s *party.Secrets, step int, v *modular.Vector, account fun
 	noise := make([]*big.Int, v.Len())
 	for i := range noise {
 		label := fmt.Sprintf("noise %d", account(i))
-		x := draw(s.SessionStream(label), sigma)
-		x = a.scaled(account(i), x.Quo(x.Add(x, draw(s.Stream(label), sigma)), coarser))
+		x := sampleNoise(s.SessionStream(label), sigma)
+		x = a.scaled(account(i), x.Quo(x.Add(x, sampleNoise(s.Stream(label), sigma)), coarser))
 		noise[i] = x.Mod(x, a.Key.N)
 	}
 	return v.Mul(a.Key.Embed(noise))
 }
 
 // sampleNoise returns an approximately normal random integer in [-6σ, 6σ].
-func draw(r io.Reader, sigma *big.Int) *big.Int {
-	x, bound := new(big.Int).Mul(sigma, big.NewInt(-terms/2)), new(big.Int).Add(sigma, big.NewInt(1))
-	for range terms {
+func sampleNoise(r io.Reader, sigma *big.Int) *big.Int {
+	x, bound := new(big.Int).Mul(sigma, big.NewInt(-noiseTerms/2)), new(big.Int).Add(sigma, big.NewInt(1))
+	for range noiseTerms {
 		x.Add(x, sample.Below(r, bound))
 	}
 	return x
@@ -54,7 +54,7 @@ func draw(r io.Reader, sigma *big.Int) *big.Int {
 // step averages values with at most 12σ of added noise, so the total is at most 12σ·steps. Since σ
 // ≤ 1 and no key is large enough for 512 steps, a slot's value stays below 2^14.
 func (s *setup) offset() uint16 {
-	return uint16((terms*int64(s.Manifest.Noise)*int64(s.packing.Steps) + schema.ShareUnit - 1) / schema.ShareUnit)
+	return uint16((noiseTerms*int64(s.Manifest.Noise)*int64(s.packing.Steps) + schema.ShareUnit - 1) / schema.ShareUnit)
 }
 
 // scaledOffset returns the noise offset in the fixed-point format of the final values.
@@ -63,7 +63,7 @@ func (s *setup) scaledOffset() *big.Int {
 }
 
 // addOffset homomorphically adds the noise offset to the final values in v.
-func (s *setup) lift(v *modular.Vector) *modular.Vector {
+func (s *setup) addOffset(v *modular.Vector) *modular.Vector {
 	if s.offset() == 0 {
 		return v
 	}

@@ -41,7 +41,7 @@ func (r *open) Plan() party.Plan {
 		Own:     "its own decryption shares",
 	}
 	plan := party.Plan{Name: "open", About: about, Phase: Opening, Rest: r.roundsAfter("open"), Majority: true}
-	if alerting(r.Manifest) { // opens only masked values, not results, so all members are required
+	if opensOnlyAlerts(r.Manifest) { // opens only masked values, not results, so all members are required
 		plan.Phase, plan.Majority = Comparison, false
 	}
 	if r.attempt > 0 {
@@ -52,10 +52,10 @@ func (r *open) Plan() party.Plan {
 	for from := range r.n {
 		if count := r.assignedCount(from, r.n); count > 0 {
 			count += r.proofElements()
-			plan.Messages = append(plan.Messages, exactly(from, party.Everybody, r.residueWidth(), count))
+			plan.Messages = append(plan.Messages, fixedMessage(from, party.Everybody, r.residueWidth(), count))
 		}
 		if r.attempt == 0 {
-			plan.Messages = append(plan.Messages, exactly(from, from, r.residueWidth(), r.length(from)))
+			plan.Messages = append(plan.Messages, fixedMessage(from, from, r.residueWidth(), r.length(from)))
 		}
 	}
 	return plan
@@ -116,7 +116,7 @@ func (r *open) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		})
 		decrypt := func(p part) []byte { return r.partials(residues[p.to][p.first*width : p.end*width]).Append(nil) }
 		partials := make([]byte, 0, len(assigned))
-		for p, data := range computed(parts, parallel.Ahead(), decrypt) {
+		for p, data := range computeParts(parts, parallel.Ahead(), decrypt) {
 			if p.to == party.Everybody {
 				partials = append(partials, data...)
 			}
@@ -172,7 +172,7 @@ func (r *open) Next(in party.Inbox) (party.Round, error) {
 				return nil, err
 			}
 		}
-		if next.received, err = r.sortReceived(in); err != nil {
+		if next.received, err = r.mergeReceived(in); err != nil {
 			return nil, err
 		}
 	}
@@ -184,7 +184,7 @@ func (r *open) Next(in party.Inbox) (party.Round, error) {
 
 // mergeReceived returns a copy of r.received extended with this round's partial decryptions of the
 // party's scores.
-func (r *open) sortReceived(in party.Inbox) ([][]*modular.Vector, error) {
+func (r *open) mergeReceived(in party.Inbox) ([][]*modular.Vector, error) {
 	received := make([][]*modular.Vector, r.n-1)
 	for b := range received {
 		received[b] = make([]*modular.Vector, r.n)
@@ -221,7 +221,7 @@ func (r *open) done(in party.Inbox) (party.Round, error) {
 	switch {
 	case err != nil:
 		return nil, r.refuse(err)
-	case alerting(r.Manifest):
+	case opensOnlyAlerts(r.Manifest):
 		return newDeal(r.decryption, plaintexts), nil
 	}
 	done := r.newDone(in)
@@ -245,7 +245,7 @@ func (r *open) decrypt() ([]*big.Int, error) {
 		own = r.partials(r.packed[r.self])
 	}
 	var plaintexts []*big.Int
-	for _, b := range r.filled(r.self, func(int) bool { return true }) {
+	for _, b := range r.nonEmptyBlocks(r.self, func(int) bool { return true }) {
 		from, to := r.block(r.self, b)
 		points, partials := []int{r.self + 1}, []*modular.Vector{own.Slice(from, to)}
 		for member, v := range r.received[b] {

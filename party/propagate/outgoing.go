@@ -35,7 +35,7 @@ func newOutgoing(a *agreed, step int, send [][]int) *outgoing {
 	count := 0
 	for member, accounts := range send {
 		for i, account := range accounts {
-			if turn := o.turn(member, i); o.slots[account].first < 0 {
+			if turn := o.sendOrder(member, i); o.slots[account].first < 0 {
 				o.slots[account] = slot{int32(count), turn}
 				count++
 			} else {
@@ -50,7 +50,9 @@ func newOutgoing(a *agreed, step int, send [][]int) *outgoing {
 // sendOrder returns the sort key of the part containing element i of the message to member.
 // Recipients are served round-robin, so that all can download continuously and uploading keeps pace
 // with re-randomization.
-func (o *outgoing) turn(member, i int) int32 { return int32(i/schema.PerPart(o.width())*o.n + member) }
+func (o *outgoing) sendOrder(member, i int) int32 {
+	return int32(i/schema.PerPart(o.width())*o.n + member)
+}
 
 // score returns the slice of o.scores for account, which must appear in o.send.
 func (o *outgoing) score(account int) []byte {
@@ -83,7 +85,7 @@ func (o *outgoing) kept(accounts []int) *modular.Vector {
 
 // unsent returns the accounts in p that appear in no earlier part.
 func (o *outgoing) unsent(p part) (accounts []int) {
-	turn := o.turn(p.to, p.first)
+	turn := o.sendOrder(p.to, p.first)
 	for _, account := range o.send[p.to][p.first:p.end] {
 		if o.slots[account].first == turn {
 			accounts = append(accounts, account)
@@ -100,14 +102,14 @@ func (o *outgoing) sendAll(s *party.Secrets, current func(accounts []int) *modul
 	for to, accounts := range o.send {
 		parts = append(parts, split(to, s.Restored(to), len(accounts), o.width())...)
 	}
-	slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(o.turn(a.to, a.first), o.turn(b.to, b.first)) })
+	slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(o.sendOrder(a.to, a.first), o.sendOrder(b.to, b.first)) })
 	rerandomized := func(p part) []byte {
 		accounts := o.unsent(p)
 		account := func(i int) int { return accounts[i] }
-		v := o.unmark(s, account, o.blur(s, o.step, current(accounts), account))
+		v := o.unmark(s, account, o.addNoise(s, o.step, current(accounts), account))
 		return o.rerandomize(randomizerStreams(s, account), v).Append(nil)
 	}
-	for p, data := range computed(parts, o.ahead(), rerandomized) {
+	for p, data := range computeParts(parts, o.ahead(), rerandomized) {
 		all := o.send[p.to][p.first:p.end]
 		accounts := all
 		if p.restored == nil {

@@ -28,7 +28,7 @@ func split(to int, restored []byte, count, width int) (parts []part) {
 
 // computeParts yields each part with its data, in order. Parts that were not restored are computed
 // concurrently while the caller seals and sends earlier ones; ahead limits the lookahead.
-func computed(parts []part, ahead int, compute func(part) []byte) iter.Seq2[part, []byte] {
+func computeParts(parts []part, ahead int, compute func(part) []byte) iter.Seq2[part, []byte] {
 	return func(yield func(part, []byte) bool) {
 		for i, data := range parallel.Ordered(len(parts), ahead, func(i int) []byte {
 			if parts[i].restored != nil {

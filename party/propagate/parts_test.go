@@ -21,7 +21,7 @@ func TestParts(t *testing.T) {
 		for restored, want := range map[int]int{0: 3, step - 1: 3, step: 2, step + 1: 2, 2 * step: 1, count: 0} {
 			var got []byte
 			var calls atomic.Int64
-			for _, data := range computed(split(0, message[:restored*width], count, width), 2, func(p part) []byte {
+			for _, data := range computeParts(split(0, message[:restored*width], count, width), 2, func(p part) []byte {
 				calls.Add(1)
 				return message[p.first*width : p.end*width]
 			}) {

@@ -36,7 +36,7 @@ func PhasePurpose(phase string) string {
 // Phases returns the session's phases in order.
 func Phases(m schema.PropagateManifest) []string {
 	switch {
-	case alerting(m):
+	case opensOnlyAlerts(m):
 		return []string{Setup, schema.Keygen, Encryption, Scores, Packing, Comparison, Opening}
 	case m.OwnKey():
 		return []string{Setup, schema.Keygen, Encryption, Scores, Packing, Opening}
@@ -72,18 +72,18 @@ func (s *setup) setupPlan(name string, about party.About) party.Plan {
 }
 
 // fixedMessage returns the plan of a message with exactly count elements.
-func exactly(from, to, width, count int) party.Message {
+func fixedMessage(from, to, width, count int) party.Message {
 	return party.Message{From: from, To: to, Width: width, Min: count, Max: count}
 }
 
 // lastRounds returns the names of the rounds after the last scores round, assuming no member is
 // missing. "flags.1" represents a variable number of flags rounds.
 func (s *setup) lastRounds() []string {
-	if !alerting(s.Manifest) {
+	if !opensOnlyAlerts(s.Manifest) {
 		return []string{"final", "open"}
 	}
 	names := []string{"final", "mask", "open", "deal"}
-	for bit := range s.bits() {
+	for bit := range s.alertValueBits() {
 		names = append(names, addName(bit))
 	}
 	return append(names, "flags.1", "release")

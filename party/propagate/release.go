@@ -26,7 +26,7 @@ type AlertCount struct {
 // The round requires all members, because detecting a forged share takes t+1 honest shares. With
 // forged shares, a member could keep every position a candidate until all its bits were revealed.
 type flags struct {
-	*contest
+	*alertState
 	circuit  ladder.Circuit   // zero for an auditor
 	descents []ladder.Descent // state of each owner's alert search
 	step     int              // current descent step, starting at 0
@@ -34,7 +34,7 @@ type flags struct {
 
 // openingPlan returns the plan of a round in which every member broadcasts its share of a vector
 // with size bytes per bit plane.
-func (r *flags) opening(name string, about party.About, size int) party.Plan {
+func (r *flags) openingPlan(name string, about party.About, size int) party.Plan {
 	messages := party.EachToAll(r.n, ladder.Word, r.sharing.Planes()*size/ladder.Word)
 	return party.Plan{Name: name, About: about, Phase: Opening, Messages: messages}
 }
@@ -56,7 +56,7 @@ func (r *flags) Plan() party.Plan {
 	for _, d := range r.descents {
 		size += ladder.Size(len(d.Candidates))
 	}
-	plan := r.opening(fmt.Sprintf("flags.%d", r.step+1), about, size)
+	plan := r.openingPlan(fmt.Sprintf("flags.%d", r.step+1), about, size)
 	plan.Search, plan.Rest = true, []string{"release"}
 	return plan
 }
@@ -64,7 +64,7 @@ func (r *flags) Plan() party.Plan {
 func (r *flags) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	var shares []ladder.Vector
 	for owner, d := range r.descents {
-		shares = append(shares, r.of(owner, r.circuit.Flags(d.Rung())).Gather(d.Candidates))
+		shares = append(shares, r.ownerSlice(owner, r.circuit.Flags(d.Rung())).Gather(d.Candidates))
 	}
 	return broadcast(shares)
 }
@@ -74,7 +74,7 @@ func (r *flags) Next(in party.Inbox) (party.Round, error) {
 	if err != nil {
 		return nil, err
 	}
-	next := &flags{r.contest, r.circuit, slices.Clone(r.descents), r.step + 1}
+	next := &flags{r.alertState, r.circuit, slices.Clone(r.descents), r.step + 1}
 	for owner, d := range r.descents {
 		if !d.Done() {
 			next.descents[owner] = d.Next(func(i int) bool { return ladder.Bit(opened, i) == 1 })
@@ -95,7 +95,7 @@ type release struct{ *flags }
 // owners-1.
 func (r *release) masksSize(owners int) (size int) {
 	for _, d := range r.descents[:owners] {
-		size += r.bits() * ladder.Size(len(d.Chosen))
+		size += r.alertValueBits() * ladder.Size(len(d.Chosen))
 	}
 	return size
 }
@@ -106,7 +106,7 @@ func (r *release) Plan() party.Plan {
 		Purpose: "The banks reveal the masks of the alerts, with which only their owner can read those scores.",
 		Public:  "shares of masks",
 	}
-	plan := r.opening("release", about, r.masksSize(r.n))
+	plan := r.openingPlan("release", about, r.masksSize(r.n))
 	plan.Majority = true
 	return plan
 }
@@ -114,8 +114,8 @@ func (r *release) Plan() party.Plan {
 func (r *release) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	var shares []ladder.Vector
 	for owner, d := range r.descents {
-		for bit := range r.bits() {
-			shares = append(shares, r.of(owner, r.circuit.Mask(bit)).Gather(d.Chosen))
+		for bit := range r.alertValueBits() {
+			shares = append(shares, r.ownerSlice(owner, r.circuit.Mask(bit)).Gather(d.Chosen))
 		}
 	}
 	return broadcast(shares)
@@ -147,7 +147,7 @@ func (r *release) Next(in party.Inbox) (party.Round, error) {
 	chosen := r.descents[in.Self].Chosen
 	numbers := make([]uint64, len(chosen))
 	for i, position := range chosen {
-		numbers[i] = (r.masked[position] + ladder.Number(masks, i, r.bits())) % (1 << r.bits())
+		numbers[i] = (r.masked[position] + ladder.Number(masks, i, r.alertValueBits())) % (1 << r.alertValueBits())
 	}
 	done.Scores, done.Err = r.alertsOf(r.descents[in.Self], numbers)
 	return done, nil

@@ -62,7 +62,7 @@ func (a *agreed) scoresOf(plaintexts []*big.Int) ([]ledger.Score, error) {
 	for j, plaintext := range plaintexts {
 		first := j * a.perCiphertext
 		count := min(a.perCiphertext, a.opened()-first)
-		slots, err := a.packing.UnpackUpTo(plaintext, count, a.highest()+2*a.offset())
+		slots, err := a.packing.UnpackUpTo(plaintext, count, a.maxValue()+2*a.offset())
 		if err != nil {
 			return nil, a.refuse(fmt.Errorf("the encrypted scores are invalid for the accounts in rows %d to %d: %w",
 				a.selection.account(first)+1, a.selection.account(first+count-1)+1, err))

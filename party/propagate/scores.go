@@ -115,7 +115,7 @@ func (r *scores) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 				return r.embed(len(accounts), func(i int) uint64 { return initial[accounts[i]] })
 			}
 		}
-		for p, data := range computed(split(r.self, s.Restored(r.self), r.accounts(), r.ownWidth()), r.ahead(), own) {
+		for p, data := range computeParts(split(r.self, s.Restored(r.self), r.accounts(), r.ownWidth()), r.ahead(), own) {
 			if r.step > 0 {
 				out.keep(p.first, data)
 			}
@@ -136,7 +136,7 @@ func (r *scores) Verify(party.Message, []byte) error { panic("propagate: the mes
 func (r *scores) Next(in party.Inbox) (party.Round, error) {
 	var kept *encrypted
 	if in.Self >= 0 {
-		sources, err := in.Collected.(*sourceCollector).checked()
+		sources, err := in.Collected.(*sourceCollector).checkedSources()
 		if err != nil {
 			return nil, err
 		}

@@ -28,7 +28,7 @@ func (s *setup) selectAccounts(dropped []int) (chosen selection) {
 	switch {
 	case s.Manifest.OpenShare > 0:
 		chosen.opened, chosen.closed = plain.Select(l, s.opened())
-	case alerting(s.Manifest):
+	case opensOnlyAlerts(s.Manifest):
 		chosen.closed = plain.Closed(l, options)
 	}
 	return chosen

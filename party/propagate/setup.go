@@ -110,7 +110,7 @@ func ScorePacking(m schema.PropagateManifest) fixed.Packing {
 func slotBits(m schema.PropagateManifest) int {
 	packing := ScorePacking(m)
 	switch {
-	case !alerting(m):
+	case !opensOnlyAlerts(m):
 		return packing.SlotBits()
 	case m.Neighbourhood: // alert factors replace the last step's weights
 		return packing.ScaleBits() - packing.WeightBits + factorBits + Rules(m).AlertBits()
@@ -121,15 +121,15 @@ func slotBits(m schema.PropagateManifest) int {
 // PerCiphertext returns how many final values of a session fit into one ciphertext of a key of the
 // given size. If none does, the error says what to change.
 func PerCiphertext(m schema.PropagateManifest, keyBits int) (int, error) {
-	if !alerting(m) {
+	if !opensOnlyAlerts(m) {
 		return ScorePacking(m).PerCiphertext(keyBits)
 	}
-	room := keyBits - 1 - maskBits
-	if slotBits(m) > room {
+	capacity := keyBits - 1 - maskBits
+	if slotBits(m) > capacity {
 		return 0, fmt.Errorf("an alert value needs %d bits, but a %d-bit key holds only %d: use fewer iterations, "+
-			"periods or weight bits, or a longer key", slotBits(m), keyBits, room)
+			"periods or weight bits, or a longer key", slotBits(m), keyBits, capacity)
 	}
-	return room / slotBits(m), nil
+	return capacity / slotBits(m), nil
 }
 
 // keyBits returns the size of the session's key.
@@ -189,7 +189,7 @@ func (s *setup) accounts() int { return len(s.Ledger.Accounts) }
 
 // packedCount returns the number of packed ciphertexts for a bank with the given number of
 // accounts.
-func (s *setup) packed(accounts int) int {
+func (s *setup) packedCount(accounts int) int {
 	return (s.Manifest.Opened(accounts) + s.perCiphertext - 1) / s.perCiphertext
 }
 
@@ -225,12 +225,12 @@ func (c Config) rerandomize(stream func(i int) io.Reader, v *modular.Vector) *mo
 	if c.Workers != nil {
 		return v.Mul(job.Randomizers(c.Workers, c.Key, c.Manifest.FullRandomizer, stream, v.Len()))
 	}
-	return c.rerandomizeHere(stream, v)
+	return c.rerandomizeLocally(stream, v)
 }
 
 // rerandomizeLocally multiplies every ciphertext by a fresh encryption of zero, computed in this
 // process. The manifest selects the kind of randomizer.
-func (c Config) rerandomizeHere(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
+func (c Config) rerandomizeLocally(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	if c.Manifest.FullRandomizer {
 		return c.Key.RerandomizeFullEach(stream, v)
 	}

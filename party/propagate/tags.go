@@ -19,7 +19,7 @@ import (
 const tagWidth = 32
 
 // isLeftOut reports whether an amount tag marks its edge as excluded by the rules.
-func leftOut(tag [16]byte) bool { return tag == [16]byte{} }
+func isLeftOut(tag [16]byte) bool { return tag == [16]byte{} }
 
 // marginTag returns the amount tag of a margin entry (payments booked just outside the period),
 // from protocol 5 on.
@@ -91,18 +91,18 @@ func (t *tagger) part(text string) []byte {
 }
 
 // put writes both tags of edge to dst, which must be zeroed.
-func (t *tagger) put(to []byte, edge ledger.Edge, margin bool) {
+func (t *tagger) put(dst []byte, edge ledger.Edge, margin bool) {
 	amount := edge.Amount.Bytes()
 	t.text = binary.BigEndian.AppendUint64(append(t.text[:0], amount[:]...), uint64(edge.Period))
 	money, period := t.text[:len(amount)], t.text[len(amount):]
-	*(*[16]byte)(to) = t.Tag(t.part("edge"), period, t.part(edge.Source.Bank), t.part(edge.Source.ID),
+	*(*[16]byte)(dst) = t.Tag(t.part("edge"), period, t.part(edge.Source.Bank), t.part(edge.Source.ID),
 		t.part(edge.Destination.Bank), t.part(edge.Destination.ID))
 	switch {
 	case edge.LeftOut:
 	case margin:
-		*(*[16]byte)(to[16:]) = marginTag()
+		*(*[16]byte)(dst[16:]) = marginTag()
 	default:
-		*(*[16]byte)(to[16:]) = t.Tag(t.part("amount"), to[:16], money)
+		*(*[16]byte)(dst[16:]) = t.Tag(t.part("amount"), dst[:16], money)
 	}
 }
 
@@ -112,22 +112,22 @@ type tags []byte
 func (t tags) at(i int) []byte { return t[i*tagWidth : (i+1)*tagWidth] }
 
 // taggedEntry pairs a ledger entry's index with its index in the party's own tags.
-type listed struct {
+type taggedEntry struct {
 	prefix     uint64 // first 8 tag bytes, which nearly always decide the sort order
 	entry, tag uint32
 }
 
 // sortedFor returns the entries shared with peer, sorted by tag. This order reveals nothing about
 // the ledger, and is the same at both banks for the entries that both list.
-func (t tags) sortedFor(peer int, all shared) []listed {
-	group := parallel.Collect(len(all.entries), stride, func(from, to int, add func(listed)) {
+func (t tags) sortedFor(peer int, all shared) []taggedEntry {
+	group := parallel.Collect(len(all.entries), stride, func(from, to int, add func(taggedEntry)) {
 		for i := from; i < to; i++ {
 			if int(all.peers[i]) == peer {
-				add(listed{binary.BigEndian.Uint64(t.at(i)), all.entries[i], uint32(i)})
+				add(taggedEntry{binary.BigEndian.Uint64(t.at(i)), all.entries[i], uint32(i)})
 			}
 		}
 	})
-	parallel.Sort(group, func(a, b listed) int {
+	parallel.Sort(group, func(a, b taggedEntry) int {
 		if a.prefix != b.prefix {
 			return cmp.Compare(a.prefix, b.prefix)
 		}
@@ -137,7 +137,7 @@ func (t tags) sortedFor(peer int, all shared) []listed {
 }
 
 // gather concatenates the tags of the entries in group.
-func (t tags) of(group []listed) []byte {
+func (t tags) gather(group []taggedEntry) []byte {
 	picked := make(tags, len(group)*tagWidth)
 	parallel.Ranges(len(group), stride, func(from, to int) {
 		for i := from; i < to; i++ {

@@ -81,14 +81,14 @@ func (r Records) Read(rules ledger.Rules, bank string, banks []string) (*ledger.
 		return []string{p.FromBank, p.From, p.ToBank, p.To, decimal(p.Amount), strconv.Itoa(p.Period), p.Kind}
 	}
 	files := ledger.Files{
-		Accounts: table(bank+".Accounts", "id,risk_score,own_funds,private_score", r.Accounts,
+		Accounts: csvFile(bank+".Accounts", "id,risk_score,own_funds,private_score", r.Accounts,
 			func(a Account) []string {
 				return []string{a.ID, decimal(a.Score), decimal(a.OwnFunds), decimal(cmp.Or(a.PrivateScore, a.Score))}
 			}),
-		Transactions: table(bank+".Payments", paymentColumns, r.Payments, payment),
+		Transactions: csvFile(bank+".Payments", paymentColumns, r.Payments, payment),
 	}
 	if len(r.Margin) > 0 {
-		files.Margin = table(bank+".Margin", paymentColumns, r.Margin, payment)
+		files.Margin = csvFile(bank+".Margin", paymentColumns, r.Margin, payment)
 	}
 	return files.Read(rules, bank, banks)
 }
@@ -123,7 +123,7 @@ func (r Records) checkNumbers() error {
 	return nil
 }
 
-func table[T any](name, header string, rows []T, cells func(T) []string) ledger.File {
+func csvFile[T any](name, header string, rows []T, cells func(T) []string) ledger.File {
 	text := bytes.NewBufferString(header + "\n")
 	w := csv.NewWriter(text)
 	for _, row := range rows {

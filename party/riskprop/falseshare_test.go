@@ -40,7 +40,7 @@ func TestFalseShareOnEveryCall(t *testing.T) {
 		}
 		return chunk
 	})
-	machine, err := party.NewMachine(alice.named(), alice.identity, setup.Input(), first)
+	machine, err := party.NewMachine(alice.logSession(), alice.identity, setup.Input(), first)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func TestFalseShareOnEveryCall(t *testing.T) {
 	}
 
 	file, reader := b.path("bob.rplog"), evidence.Reader{Log: log, Name: "bob"}
-	err = evidence.Write(t.Context(), file, alice.Consortium, reader, []party.Session{alice.named()}, func(int64) {})
+	err = evidence.Write(t.Context(), file, alice.Consortium, reader, []party.Session{alice.logSession()}, func(int64) {})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -133,13 +133,13 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 		month := store.Month(name)
 		record, _ := store.ReadRecord(m.files().DataDir(month)) // "riskprop monthly" reports this error
 		terms, _ := m.Config.Invitation.Terms(name)             // name is known to be a valid month
-		goes := func(month store.Month) bool {
+		losesData := func(month store.Month) bool {
 			return months.Has(string(month)) && store.Exists(m.files().DataDir(month))
 		}
 		switch bound := terms.Version == 1 && record.Session != "" && !record.Finished(); {
 		case months.Has(name):
 			refused = append(refused, name)
-		case bound && slices.ContainsFunc(month.History(), goes):
+		case bound && slices.ContainsFunc(month.History(), losesData):
 			return fmt.Errorf("nothing was deleted: %s has started and needs the %d months before it: "+
 				"let riskprop monthly finish it first", record.Session, store.HistoryMonths)
 		}
@@ -189,7 +189,7 @@ func (m *Month) describeErasure(months config.Forgotten, items []store.Item) *Er
 		leave("foreign", item.Foreign...)
 	}
 	slices.SortStableFunc(e.Deleted, func(a, b ErasedPath) int { return cmp.Compare(a.Month, b.Month) })
-	leave("margin", m.margins(months)...)
+	leave("margin", m.marginFiles(months)...)
 	if m.Config.Monthly != nil {
 		exports, _ := os.ReadDir(m.Config.Monthly.Exports) // "riskprop monthly" reports this error
 		for _, export := range exports {
@@ -203,7 +203,7 @@ func (m *Month) describeErasure(months config.Forgotten, items []store.Item) *Er
 
 // marginFiles returns the files of kept months that may contain payments from an adjacent forgotten
 // month.
-func (m *Month) margins(forgotten config.Forgotten) (paths []string) {
+func (m *Month) marginFiles(forgotten config.Forgotten) (paths []string) {
 	months, _ := m.files().Months() // Inventory would already have reported this error
 	for _, month := range months {
 		borders := forgotten.Has(string(month.Add(-1))) || slices.Contains(forgotten.Except, string(month))

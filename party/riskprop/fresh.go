@@ -25,7 +25,7 @@ func (r *run) hasBegun(ctx context.Context) bool {
 		return false
 	}
 	defer done()
-	_, err = session.SignedBy(ctx, log, r.named(), r.Config.Name)
+	_, err = session.SignedBy(ctx, log, r.logSession(), r.Config.Name)
 	return err == nil
 }
 

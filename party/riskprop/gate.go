@@ -18,63 +18,63 @@ import (
 // scoreGate authorizes a party's writes up to its first score. It calls the run's guard in each
 // round, and allows no score until the run has been recorded on disk and counted against max_runs.
 type scoreGate struct {
-	member  *run
+	run     *run
 	log     bus.Log
 	machine *party.Machine
 
-	passed int      // earlier rounds have already been approved
-	first  int      // first round that sends scores; 0 until it begins
-	own    sent.Run // this run's history entry; set when scoreRound begins
-	open   bool     // the run has been recorded, so scores may be sent
+	nextRound  int      // earlier rounds have already been approved
+	scoreRound int      // first round that sends scores; 0 until it begins
+	own        sent.Run // this run's history entry; set when scoreRound begins
+	open       bool     // the run has been recorded, so scores may be sent
 }
 
 // observe records the round in which scores are first sent, and forwards e to the run.
 func (g *scoreGate) observe(e node.Event) {
 	if e.Kind == node.Began && e.Plan.Phase == propagate.Encryption {
 		_, transcript := g.machine.Position()
-		g.first = e.Round
-		g.own = g.member.limit().OwnRun()
+		g.scoreRound = e.Round
+		g.own = g.run.limit().OwnRun()
 		g.own.Transcript = hex.EncodeToString(transcript[:])
 	}
-	g.member.show(e)
+	g.run.show(e)
 }
 
 // admit returns an error if a record must not be written. It advances the watermark after calling
 // the guard, so that a refusal leaves no trace, and before counting the run, so that a detected
 // rollback does not use up a run.
-func (g *scoreGate) pass(ctx context.Context, subject string, data []byte, w *sent.Watermark) error {
+func (g *scoreGate) admit(ctx context.Context, subject string, data []byte, w *sent.Watermark) error {
 	round := g.machine.Number()
-	if g.open || round < g.passed || g.isAbort(subject, data) {
+	if g.open || round < g.nextRound || g.isAbort(subject, data) {
 		return w.Advance(g.machine)
 	}
-	if g.first > 0 {
-		err := g.passScores(ctx, w)
+	if g.scoreRound > 0 {
+		err := g.admitScores(ctx, w)
 		g.open = err == nil
 		return err
 	}
-	if err := g.ask(false); err != nil {
+	if err := g.callGuard(false); err != nil {
 		return err
 	}
-	g.passed = round + 1
+	g.nextRound = round + 1
 	return w.Advance(g.machine)
 }
 
 func (g *scoreGate) isAbort(subject string, data []byte) bool {
-	event, err := schema.Open(subject, data, g.member.roster())
+	event, err := schema.Open(subject, data, g.run.roster())
 	return err == nil && event.Head != nil && event.Head.Abort != nil
 }
 
-func (g *scoreGate) ask(scores bool) error {
-	if g.member.guard == nil {
+func (g *scoreGate) callGuard(scores bool) error {
+	if g.run.guard == nil {
 		return nil
 	}
-	return g.member.guard(scores)
+	return g.run.guard(scores)
 }
 
 // admitScores checks and records the run before this process's first write in or after scoreRound.
-func (g *scoreGate) passScores(ctx context.Context, w *sent.Watermark) error {
-	r := g.member
-	if g.machine.Number() > g.first { // the scores are already signed, perhaps by an earlier release
+func (g *scoreGate) admitScores(ctx context.Context, w *sent.Watermark) error {
+	r := g.run
+	if g.machine.Number() > g.scoreRound { // the scores are already signed, perhaps by an earlier release
 		if err := w.Advance(g.machine); err != nil {
 			return err
 		}
@@ -84,9 +84,9 @@ func (g *scoreGate) passScores(ctx context.Context, w *sent.Watermark) error {
 	if err != nil {
 		return err
 	}
-	resumes, err := g.resumes(ctx, w)
+	resumes, err := g.isResuming(ctx, w)
 	if err == nil && !resumes {
-		err = g.ask(true)
+		err = g.callGuard(true)
 	}
 	if err != nil {
 		return err
@@ -94,21 +94,21 @@ func (g *scoreGate) passScores(ctx context.Context, w *sent.Watermark) error {
 	if err := w.Advance(g.machine); err != nil {
 		return err
 	}
-	if err := r.claimRun(g.own, logged); err != nil || resumes || r.sending == nil {
+	if err := r.claimRun(g.own, logged); err != nil || resumes || r.beforeScores == nil {
 		return err
 	}
-	return r.sending()
+	return r.beforeScores()
 }
 
 // isResuming reports whether this run already has a score on the log. Parts are unsigned, so the
 // party's local state must also show that it reached scoreRound.
-func (g *scoreGate) resumes(ctx context.Context, w *sent.Watermark) (bool, error) {
-	r := g.member
+func (g *scoreGate) isResuming(ctx context.Context, w *sent.Watermark) (bool, error) {
+	r := g.run
 	h, err := sent.ReadHistory(r.Config, g.own.Covers, nil)
-	if err != nil || (w.StartRound() < g.first && !slices.ContainsFunc(h.Runs, g.own.Is)) {
+	if err != nil || (w.StartRound() < g.scoreRound && !slices.ContainsFunc(h.Runs, g.own.Is)) {
 		return false, err
 	}
-	return r.limit().HasParts(ctx, g.log, r.named(), g.first)
+	return r.limit().HasParts(ctx, g.log, r.logSession(), g.scoreRound)
 }
 
 // claimRun records own in the bank's run history, or fails if that would exceed max_runs. Any

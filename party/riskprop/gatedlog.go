@@ -23,11 +23,11 @@ type gatedLog struct {
 }
 
 func (r *run) newGatedLog(log bus.Log, machine *party.Machine) (*gatedLog, error) {
-	watermark, err := sent.OpenWatermark(r.Client, r.session, log, r.patience)
+	watermark, err := sent.OpenWatermark(r.Client, r.session, log, r.rollbackTimeout)
 	if err != nil {
 		return nil, err
 	}
-	return &gatedLog{Log: log, watermark: watermark, gate: scoreGate{member: r, log: log, machine: machine}}, nil
+	return &gatedLog{Log: log, watermark: watermark, gate: scoreGate{run: r, log: log, machine: machine}}, nil
 }
 
 // Tail reads the log, first giving it time to catch up if it appears to have been rolled back.
@@ -56,7 +56,7 @@ func (l *gatedLog) admit(ctx context.Context, subject string, data []byte) error
 	if err := cmp.Or(l.refused, ctx.Err()); err != nil {
 		return err
 	}
-	err := l.gate.pass(ctx, subject, data, l.watermark)
+	err := l.gate.admit(ctx, subject, data, l.watermark)
 	if !errors.Is(err, ctx.Err()) { // cancellation is not a refusal
 		l.refused = err
 	}

@@ -89,7 +89,7 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 			Delta: l.Parameters.Deltas(), Periods: int(r.propagate.Periods), Noise: l.Parameters.Noise,
 			Seed: rand.Uint64(), OpenShare: l.Parameters.OpenShare, AlertShare: l.Parameters.AlertShare,
 		})
-	} else if results, err = r.encrypted(ctx); err != nil {
+	} else if results, err = r.runEncrypted(ctx); err != nil {
 		return nil, withCause(ctx, err)
 	}
 	r.outcome.Results = make(map[string]*analysis.Result)
@@ -197,7 +197,7 @@ func (r *localRun) read(bank string) (*ledger.Ledger, error) {
 }
 
 // runEncrypted runs a key generation and a propagation.
-func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err error) {
+func (r *localRun) runEncrypted(ctx context.Context) (results []plain.Result, err error) {
 	warnOfShortKey(r.Hooks, r.keygen)
 	since := time.Now()
 	measure := func(took *time.Duration) { *took, since = time.Since(since), time.Now() }

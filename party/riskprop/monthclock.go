@@ -20,8 +20,8 @@ func (c *clockCheck) refresh(ctx context.Context, logTime func(context.Context) 
 		return
 	}
 	*c = clockCheck{at: time.Now().Round(0)}
-	if told, err := logTime(ctx); err == nil {
-		c.skew, c.text = client.CompareClocks(c.at, told, time.Now())
+	if logNow, err := logTime(ctx); err == nil {
+		c.skew, c.text = client.CompareClocks(c.at, logNow, time.Now())
 	}
 }
 

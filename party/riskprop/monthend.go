@@ -61,7 +61,7 @@ func (w *monthWork) reportFile() string {
 
 // explain returns the error for a step that ends the invocation without a result.
 func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
-	repeat := w.askForRepeat()
+	repeat := w.repeatAdvice()
 	switch {
 	case last.Kind == step.Late:
 		return w.explainLate(s)
@@ -82,26 +82,26 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 	case last.Kind == step.Spent:
 		return fmt.Errorf("%w; %w: %s", w.whySpent(s, last.Session), ErrSpent, repeat)
 	case last.Session == "":
-		return cmp.Or(w.failure, w.unreadable)
+		return cmp.Or(w.dataErr, w.inputErr)
 	case last.Session == s.Refused:
-		return w.ending
+		return w.sessionErr
 	case last.Session == s.Unusable:
 		return fmt.Errorf("%w. Restore %s and the configuration as they were when %s began, or %s",
-			w.ending, w.dir, last.Session, repeat)
+			w.sessionErr, w.dir, last.Session, repeat)
 	case last.Kind == step.Hold:
 		return fmt.Errorf("%w: %s has started and cannot be replaced by another attempt, so no scores will be sent: "+
 			"undo the change, or %s", w.whyHeld(s), last.Session, repeat)
 	}
 	return fmt.Errorf("%w. No score was sent: fix the cause, and the next run of riskprop monthly will start a "+
-		"new session", w.ending)
+		"new session", w.sessionErr)
 }
 
 // whyHeld returns an error naming an input that has changed or become unreadable since the attempt
 // began.
 func (w *monthWork) whyHeld(s step.Snapshot) error {
 	switch {
-	case w.unreadable != nil:
-		return w.unreadable
+	case w.inputErr != nil:
+		return w.inputErr
 	case s.Record.Visible && !s.Inputs.Visible:
 		return fmt.Errorf("%s no longer has learn: true with reports: visible", w.configFile)
 	case s.Record.Attempt.Terms != hex.EncodeToString(s.Terms.Digest[:]):
@@ -115,26 +115,26 @@ func (w *monthWork) whyHeld(s step.Snapshot) error {
 
 func (w *monthWork) explainLate(s step.Snapshot) error {
 	deadline := w.Session.Deadline.Format(human.Time)
-	switch aborted, _ := errors.AsType[*party.Aborted](w.ending); {
+	switch aborted, _ := errors.AsType[*party.Aborted](w.sessionErr); {
 	case aborted != nil && aborted.Code == schema.AbortDeadline:
-		return fmt.Errorf("%w: %s", w.ending, w.askForRepeat())
+		return fmt.Errorf("%w: %s", w.sessionErr, w.repeatAdvice())
 	case s.Fold == nil:
 		return fmt.Errorf("%w: %s has no complete export, and %s ended at %s",
 			ErrLate, inputs.ExportDir(w.Config, w.month), w.session, deadline)
 	case w.DryRun:
-		return fmt.Errorf("the deadline of %s passed at %s: %s", w.session, deadline, w.askForRepeat())
+		return fmt.Errorf("the deadline of %s passed at %s: %s", w.session, deadline, w.repeatAdvice())
 	}
 	view := s.Fold.View(s.Terms.Deadline)
 	if awaited, _ := awaitedBy(w.Config.Name, view); awaited != nil && !view.HasLaterEdition() {
 		deadline += ", while waiting for " + human.List(awaited)
 	}
-	return fmt.Errorf("%w (deadline %s): %s", ErrLate, deadline, w.askForRepeat())
+	return fmt.Errorf("%w (deadline %s): %s", ErrLate, deadline, w.repeatAdvice())
 }
 
 func (w *monthWork) whySpent(s step.Snapshot, session string) error {
 	switch attempt := s.Fold.Attempt(session); {
 	case session == s.Ended, session == s.Unusable && !attempt.Closed():
-		return w.ending
+		return w.sessionErr
 	case attempt.Closed():
 		return fmt.Errorf("%s aborted %s: %q", attempt.EndedBy, session, attempt.Reason)
 	}
@@ -146,7 +146,7 @@ func (w *monthWork) whySpent(s step.Snapshot, session string) error {
 // invitation may be outdated.
 func (w *monthWork) endDryRun(view month.View) (string, error) {
 	differ := view.Names(month.Ahead, month.Differs)
-	w.attempt.sayCanTakePart(differ == nil)
+	w.attempt.reportReadiness(differ == nil)
 	for _, bank := range view.Banks {
 		if bank.Name != w.Config.Name {
 			w.Hooks.Notify(Info, "  %-12s %s", bank.Name, cmp.Or(bank.Action, string(bank.Standing)))

@@ -81,15 +81,15 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	if w.reader != nil {
 		s.Fold = w.reader.Fold
 	}
-	unloaded := w.reload()
-	if errors.Is(unloaded, errReloaded) {
-		return s, unloaded
+	reloadErr := w.reload()
+	if errors.Is(reloadErr, errReloaded) {
+		return s, reloadErr
 	}
 	s.Inputs, err = w.inputs.Read(w.record)
 	s.Uploading = w.inputs.Upload() != nil
-	s.Inputs.Visible = s.Inputs.Visible && unloaded == nil // fail closed, in case "hidden" was misspelled
-	w.unreadable = cmp.Or(unloaded, err)
-	s.Broken = w.unreadable != nil || (w.failure != nil && !s.Uploading) // an upload may begin during Prepare
+	s.Inputs.Visible = s.Inputs.Visible && reloadErr == nil // fail closed, in case "hidden" was misspelled
+	w.inputErr = cmp.Or(reloadErr, err)
+	s.Broken = w.inputErr != nil || (w.dataErr != nil && !s.Uploading) // an upload may begin during Prepare
 	var inherited int
 	s.Sent, inherited, err = sent.Sessions(w.Config, w.Name())
 	manifest, _ := w.Session.Propagation() // an invitation's sessions are always propagations

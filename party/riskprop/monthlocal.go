@@ -11,7 +11,7 @@ import (
 )
 
 // updateLocalReport updates the local report before a step that may block indefinitely.
-func (w *monthWork) keepLocal(next step.Step) {
+func (w *monthWork) updateLocalReport(next step.Step) {
 	switch {
 	case w.DryRun:
 	case w.hasJointResult():
@@ -56,7 +56,7 @@ func (w *monthWork) observe(e node.Event) {
 
 // finishLocalReport records in the local report why the invocation ended, or removes the report if
 // there is a joint result.
-func (w *monthWork) concludeLocal(ctx context.Context, state string, err error) {
+func (w *monthWork) finishLocalReport(ctx context.Context, state string, err error) {
 	if w.DryRun || errors.Is(err, errReloaded) || (w.Accept && err != nil) {
 		return
 	}
@@ -78,7 +78,7 @@ func (w *monthWork) concludeLocal(ctx context.Context, state string, err error) 
 		reason = "the bank is not a member in this month"
 	case err == nil:
 		return
-	case w.failure != nil && ctx.Err() == nil, w.unreadable != nil:
+	case w.dataErr != nil && ctx.Err() == nil, w.inputErr != nil:
 		reason = human.OneLine(err) + ". This report is from the data as they were last prepared"
 	default:
 		reason = human.OneLine(withCause(ctx, err))

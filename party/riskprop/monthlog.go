@@ -17,7 +17,7 @@ import (
 
 // shortWait bounds waits that normally end immediately: for the servers to accept a status update,
 // and for banks that have confirmed the start to begin.
-const briefly = 3 * time.Second
+const shortWait = 3 * time.Second
 
 // open unlocks the identity, unless it is already unlocked.
 func (w *monthWork) open(ctx context.Context) (err error) {
@@ -61,7 +61,7 @@ func (w *monthWork) dial(ctx context.Context, retryFor time.Duration) error {
 func (w *monthWork) tryConnect(ctx context.Context) {
 	err := w.open(ctx)
 	if err == nil {
-		err = w.dial(ctx, briefly)
+		err = w.dial(ctx, shortWait)
 	}
 	if err != nil {
 		w.Hooks.Notify(Warning, "cannot send the status of %s to the other banks (the next run will retry): %v",
@@ -108,7 +108,7 @@ func (w *monthWork) publish(ctx context.Context, event schema.MonthEvent) error 
 	return w.member.log.Append(ctx, slot.Subject(), record)
 }
 
-func (w *monthWork) note(ctx context.Context) error {
+func (w *monthWork) publishReadyNote(ctx context.Context) error {
 	roster := w.terms.Consortium.Roster()
 	slot, record, err := client.TypedNote(w.member.client.Identity, roster, client.NoteSession(), w.reader.ReadyNote())
 	if err != nil {
@@ -156,20 +156,20 @@ func (w *monthWork) wait(ctx context.Context) error {
 // pauseIfCancelled returns a [Paused] error if ctx was cancelled while the bank was waiting for an
 // attempt, and nil otherwise. When pausing, it briefly tries to announce that the bank is no longer
 // ready.
-func (w *monthWork) stopped(ctx context.Context) error {
+func (w *monthWork) pauseIfCancelled(ctx context.Context) error {
 	if ctx.Err() == nil || w.reader == nil || !w.call.Loaded {
 		return nil
 	}
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), briefly)
+	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shortWait)
 	defer cancel()
 	w.call.Stopping = true
-	_, _ = w.keepLogInformed(last) // best effort: the bank's ready status expires anyway
+	_, _ = w.publishStatus(stopCtx) // best effort: the bank's ready status expires anyway
 	return &Paused{w.Config.Name, waitPrefix + w.session, context.Cause(ctx)}
 }
 
 // publishStatus performs pending steps that only announce or save the bank's state, and returns the
 // step that follows. Because it does not read the log, it publishes at most one event.
-func (w *monthWork) keepLogInformed(ctx context.Context) (step.Step, error) {
+func (w *monthWork) publishStatus(ctx context.Context) (step.Step, error) {
 	for announced := false; ; {
 		s, err := w.snapshot()
 		if err != nil {

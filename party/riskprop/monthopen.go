@@ -14,7 +14,7 @@ import (
 )
 
 // maxOpenAge is the maximum age, in months, of an open month.
-const oldestMonth = 120
+const maxOpenAge = 120
 
 // recoveryTime is how long after its deadline a started session is still resumed. The other banks
 // may have finished it, leaving this bank's results on the log.
@@ -27,21 +27,21 @@ func (m *Month) OpenBefore() (open []string) { return m.openBefore(store.Month(m
 
 // openBefore is like OpenBefore, but relative to month. If includeAwaited is set, it adds months
 // since the bank's first that have no export yet, and omits months completed with "riskprop party".
-func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
+func (m *Month) openBefore(month store.Month, includeAwaited bool) (open []string) {
 	forgotten, _ := m.Config.Forgotten() // Run reports the error
 	started := false
 	// An invitation without a first month assigns deadlines even to months before the consortium
 	// existed, so check that membership has a start.
-	bounded := awaited && !m.isMemberIn(month.Add(-oldestMonth))
-	for age, name := range slices.Backward(month.Earlier(oldestMonth)) {
+	bounded := includeAwaited && !m.isMemberIn(month.Add(-maxOpenAge))
+	for age, name := range slices.Backward(month.Earlier(maxOpenAge)) {
 		if forgotten.Has(string(name)) {
 			started = started || store.Exists(m.files().SentFile(string(name), 1))
 			continue
 		}
-		started = started || (awaited && age == 0)
+		started = started || (includeAwaited && age == 0)
 		touched := store.Exists(filepath.Dir(m.files().DataDir(name))) ||
 			(m.Config.Monthly != nil && store.Exists(inputs.ExportDir(m.Config, name)))
-		if !touched && !bounded && !(awaited && started) {
+		if !touched && !bounded && !(includeAwaited && started) {
 			continue
 		}
 		all, err := m.Config.Invitation.Terms(string(name))
@@ -68,7 +68,7 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 		case !begun && !record.Finished() && record.Training == "" && slices.ContainsFunc(sessions, terms.Owns):
 			// The bank has removed the data of a month that has run.
 		case terms.Deadline == 0 && started, time.Now().Before(end):
-			if !awaited || begun || !m.hasResults(terms) {
+			if !includeAwaited || begun || !m.hasResults(terms) {
 				open = append(open, terms.Month)
 			}
 		}

@@ -60,7 +60,7 @@ func (w *monthWork) unload() {
 
 // preflight loads the data, connects, and runs the checks that precede the party's first write in
 // the current attempt.
-func (w *monthWork) check(ctx context.Context) error {
+func (w *monthWork) preflight(ctx context.Context) error {
 	if err := w.load(ctx, w.terms, w.Session.ID); err != nil {
 		return err
 	}
@@ -103,15 +103,15 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 	case errors.Is(err, errOtherStep):
 	case party.VerdictOf(err).Ended():
 		w.call.Ended = next.Session
-		w.ending = err
+		w.sessionErr = err
 		w.Hooks.Notify(Info, "%s has ended without a result: %v", next.Session, err)
 	case errors.Is(err, propagate.ErrOtherData):
 		w.call.Refused = next.Session
 		w.call.Unusable = next.Session
-		w.ending = w.explainRefusal(ctx, next.Session)
+		w.sessionErr = w.explainRefusal(ctx, next.Session)
 	case errors.Is(err, party.ErrInput), errors.Is(err, bus.ErrTaken), errors.Is(err, sent.ErrOtherLog):
 		w.call.Unusable = next.Session
-		w.ending = err
+		w.sessionErr = err
 	default:
 		return err
 	}
@@ -123,7 +123,7 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 // to identify the cause.
 func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
 	var begun time.Time
-	first := w.attempt.named().HeadSlot(0, w.Config.Name).Subject()
+	first := w.attempt.logSession().HeadSlot(0, w.Config.Name).Subject()
 	err := bus.ReadAll(ctx, w.member.log, 0, first, func(r bus.Record) error {
 		begun = r.Time
 		return nil
@@ -143,7 +143,7 @@ func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
 	return fmt.Errorf("%.0w%s started %s at %s with different data. "+
 		"%s Restore all inputs as they were then and run riskprop monthly again, or %s",
 		party.ErrInput, w.Config.Name, session, begun.UTC().Format(human.Time),
-		strings.Join(suspects, " "), w.askForRepeat())
+		strings.Join(suspects, " "), w.repeatAdvice())
 }
 
 func (w *monthWork) recordResults(session string) error {
@@ -172,7 +172,7 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 			reread()
 		}
 		w.call.Sending = sending
-		next, err := w.keepLogInformed(ctx)
+		next, err := w.publishStatus(ctx)
 		if err == nil && (next.Kind != step.TakePart || next.Session != session) {
 			err = errOtherStep
 		}
@@ -186,7 +186,7 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 	defer cancel(nil)
 	polling.Go(func() {
 		for begun := time.Now(); sleep(ctx, w.pollInterval()) == nil; {
-			if time.Since(begun) > briefly {
+			if time.Since(begun) > shortWait {
 				mu.Lock()
 				w.followMonth(ctx)
 				mu.Unlock()
@@ -202,9 +202,9 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 // consumer with the session.
 func (w *monthWork) followMonth(ctx context.Context) {
 	view := w.view()
-	near := time.Now().Unix() > view.StartBy-month.Lease // the other banks' clocks may be ahead
-	listens := view.Spare > 0 && (near || w.call.WrongClock) && w.record.Announced.State != schema.MonthSent
-	if view.Phase != month.PhaseWaiting && !listens {
+	nearStartBy := time.Now().Unix() > view.StartBy-month.Lease // the other banks' clocks may be ahead
+	mayExclude := view.Spare > 0 && (nearStartBy || w.call.WrongClock) && w.record.Announced.State != schema.MonthSent
+	if view.Phase != month.PhaseWaiting && !mayExclude {
 		return
 	}
 	err := w.readLog(ctx) // the session itself reports log errors

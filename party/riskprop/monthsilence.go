@@ -43,7 +43,7 @@ func (p *pacemaker) due(now int64) (session string, due bool) {
 }
 
 // markSent records the time of the latest heartbeat.
-func (p *pacemaker) rest(now int64) {
+func (p *pacemaker) markSent(now int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.pulse.Last = now
@@ -64,7 +64,7 @@ func (w *monthWork) startPacemaker(ctx context.Context) {
 			now := time.Now().Unix()
 			if session, due := w.pacemaker.due(now); due {
 				_ = w.publish(ctx, terms.Event(schema.MonthAlive, session, now)) // the main loop reports log failures
-				w.pacemaker.rest(time.Now().Unix())
+				w.pacemaker.markSent(time.Now().Unix())
 			}
 		}
 	})
@@ -73,7 +73,7 @@ func (w *monthWork) startPacemaker(ctx context.Context) {
 // shouldDelayExclusion reports whether next would exclude a bank that may only appear silent,
 // because its heads are missing from the common stream or have just arrived. A malicious member can
 // cause such a gap.
-func (w *monthWork) doubtsSilence(ctx context.Context, next step.Step) (bool, error) {
+func (w *monthWork) shouldDelayExclusion(ctx context.Context, next step.Step) (bool, error) {
 	silent := next.Event.Absent
 	if next.Kind == step.Withdraw {
 		silent = next.Absent

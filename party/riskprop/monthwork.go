@@ -41,17 +41,17 @@ type monthWork struct {
 	local   *monthreport.Local
 
 	// State from the latest snapshot.
-	record     step.Record
-	reloaded   *Month
-	late       bool
-	unreadable error // error from reading the configuration or an input
+	record   step.Record
+	reloaded *Month
+	late     bool
+	inputErr error // error from reading the configuration or an input
 
 	// State accumulated by the steps performed so far.
-	call    step.Call
-	session string  // most recent session id named by a step
-	failure error   // error from preparing or loading the data
-	ending  error   // error that ended the last session
-	result  Outcome // outcome of the last session
+	call       step.Call
+	session    string  // most recent session id named by a step
+	dataErr    error   // error from preparing or loading the data
+	sessionErr error   // error that ended the last session
+	result     Outcome // outcome of the last session
 
 	member       *member // nil until the identity is needed
 	attempt      *run    // most recently loaded or run attempt; nil while member is nil
@@ -107,7 +107,7 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 		} else {
 			state, err = w.advance(ctx)
 		}
-		w.concludeLocal(ctx, state, err)
+		w.finishLocalReport(ctx, state, err)
 		return err
 	})
 	if errors.Is(err, store.ErrLocked) && !w.Accept {
@@ -132,7 +132,7 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 	w.exports.HashAtStart(w.month)
 	for refreshed := w.DryRun; ; refreshed = true {
 		if err := w.readLog(ctx); err != nil {
-			return "", cmp.Or(w.stopped(ctx), err)
+			return "", cmp.Or(w.pauseIfCancelled(ctx), err)
 		}
 		s, err := w.snapshot()
 		if err != nil {
@@ -144,19 +144,19 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 		}
 		w.session = cmp.Or(next.Session, w.session)
 		w.warnIfFrozen(ctx, s, next)
-		w.keepLocal(next)
+		w.updateLocalReport(next)
 		if next.Kind.Ends() {
 			return w.end(s, next)
 		}
 		if err := w.perform(ctx, next); err != nil {
-			return "", cmp.Or(w.stopped(ctx), err)
+			return "", cmp.Or(w.pauseIfCancelled(ctx), err)
 		}
 	}
 }
 
 // perform executes a step that does not end the invocation.
 func (w *monthWork) perform(ctx context.Context, next step.Step) error {
-	doubted, err := w.doubtsSilence(ctx, next)
+	doubted, err := w.shouldDelayExclusion(ctx, next)
 	if err != nil {
 		return err
 	}
@@ -170,21 +170,21 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 			w.call.Refused = ""
 			w.call.Unusable = ""
 		}
-		w.failure = w.builder.Build(ctx, next, w.inputs.Training(), w.late)
+		w.dataErr = w.builder.Build(ctx, next, w.inputs.Training(), w.late)
 	case step.Restore:
 		w.unload()
 		return w.folders.Replace(w.month, w.files().KeptDir(w.month, next.Session))
 	case step.Save:
 		return store.WriteRecord(w.dir, next.Record)
 	case step.Load:
-		w.failure = w.check(ctx)
-		w.call.Loaded = w.failure == nil
+		w.dataErr = w.preflight(ctx)
+		w.call.Loaded = w.dataErr == nil
 	case step.Connect:
 		return w.connect(ctx)
 	case step.TryConnect:
 		w.tryConnect(ctx)
 	case step.Note:
-		return w.note(ctx)
+		return w.publishReadyNote(ctx)
 	case step.Announce:
 		return w.announce(ctx, next.Event)
 	case step.Wait:
@@ -205,7 +205,7 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 		return
 	}
 	w.notifier.WarnOnce("the export or its mapping has changed since %s began, but the results use the original: "+
-		"if that was wrong, %s", next.Session, w.askForRepeat())
+		"if that was wrong, %s", next.Session, w.repeatAdvice())
 	if !w.DryRun {
 		return
 	}
@@ -220,7 +220,7 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 	}
 }
 
-func (w *monthWork) askForRepeat() string {
+func (w *monthWork) repeatAdvice() string {
 	ask := "ask the operator to run riskprop invite --repeat " + w.Name()
 	if w.reader != nil && w.view().HasLaterEdition() {
 		return "join the latest invitation, since a bank claims a later edition, or else " + ask

@@ -89,7 +89,7 @@ func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
 		whole := b.store
 		b.rollBack(t, round-1)
 		before := len(b.store.Records())
-		a := b.one(t.Context(), "alice", "run.yaml", func(r *run) { r.patience = 1 })
+		a := b.one(t.Context(), "alice", "run.yaml", func(r *run) { r.rollbackTimeout = 1 })
 		if !errors.Is(a.err, party.ErrSplit) || len(b.store.Records()) != before {
 			t.Errorf("%s: %d records were written after a rollback: %v", name, len(b.store.Records())-before, a.err)
 		}

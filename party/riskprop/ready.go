@@ -50,7 +50,7 @@ func (r *run) dryRun(ctx context.Context, log bus.Log) error {
 	if err != nil {
 		return err
 	}
-	others, err := r.listen(ctx, log)
+	others, err := r.readReadiness(ctx, log)
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (r *run) dryRun(ctx context.Context, log bus.Log) error {
 }
 
 // reportReadiness tells the user that the bank's own checks passed, and whether the terms agree.
-func (r *run) sayCanTakePart(agreed bool) {
+func (r *run) reportReadiness(agreed bool) {
 	if !agreed {
 		r.Notify(Info, "%s passed its own checks for the session %s, but not the comparison with the other banks.",
 			r.Config.Name, r.session.ID)
@@ -105,41 +105,41 @@ func (r *run) manifest(ctx context.Context, log bus.Log) ([]schema.Field, error)
 }
 
 // readReadiness reads the other members' readiness from the log, keyed by name.
-func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, error) {
+func (r *run) readReadiness(ctx context.Context, log bus.Log) (map[string]readiness, error) {
 	others := make(map[string]readiness)
 	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(record bus.Record) error {
 		event, err := schema.Open(record.Subject, record.Data, r.roster())
 		if err != nil || event.Slot.From == r.Config.Name {
 			return nil
 		}
-		said := readiness{at: record.Time, software: event.Head.Software}
+		peer := readiness{at: record.Time, software: event.Head.Software}
 		if event.Slot.Session == r.session.ID && event.Slot.Proto == r.session.Kind {
-			said.began = true
+			peer.began = true
 		} else if note := event.Head.Note; note != nil && note.Topic == schema.NoteReady && note.Name == r.session.ID {
-			said.outline = note.Digest
+			peer.outline = note.Digest
 		} else {
 			return nil
 		}
 		if !others[event.Slot.From].began {
-			others[event.Slot.From] = said
+			others[event.Slot.From] = peer
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	for name, said := range others {
-		if !said.began {
+	for name, peer := range others {
+		if !peer.began {
 			continue
 		}
-		signed, err := session.SignedBy(ctx, log, r.named(), name)
+		signed, err := session.SignedBy(ctx, log, r.logSession(), name)
 		if err != nil {
 			return nil, fmt.Errorf("%s has written to %s, but its terms cannot be read (%v): "+
 				"if riskprop status shows that the session has ended, agree on a new session id",
 				name, r.session.ID, err)
 		}
-		said.outline = client.Outline(signed.Fields())
-		others[name] = said
+		peer.outline = client.Outline(signed.Fields())
+		others[name] = peer
 	}
 	return others, nil
 }
@@ -149,8 +149,8 @@ func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, er
 func (r *run) compare(manifest []schema.Field, others map[string]readiness) error {
 	var differ, lines []string
 	for _, name := range r.others() {
-		said, known := others[name]
-		names, comparable := differences(manifest, said.outline)
+		peer, known := others[name]
+		names, comparable := differences(manifest, peer.outline)
 		text := "is ready, with the same file"
 		switch {
 		case !known:
@@ -162,16 +162,16 @@ func (r *run) compare(manifest []schema.Field, others map[string]readiness) erro
 			text = "has different members or keys: compare the consortium fingerprints that riskprop doctor prints"
 		case len(names) > 0:
 			text = "has a session file that differs in " + strings.Join(names, ", ")
-		case said.began:
+		case peer.began:
 			text = "has begun the session"
 		}
 		if !comparable || len(names) > 0 {
 			differ = append(differ, name)
 		}
-		lines = append(lines, fmt.Sprintf("  %-12s %s (riskprop %s, %s ago)", name, text, said.software,
-			human.Duration(max(0, time.Since(said.at).Seconds()))))
+		lines = append(lines, fmt.Sprintf("  %-12s %s (riskprop %s, %s ago)", name, text, peer.software,
+			human.Duration(max(0, time.Since(peer.at).Seconds()))))
 	}
-	r.sayCanTakePart(len(differ) == 0)
+	r.reportReadiness(len(differ) == 0)
 	for _, line := range lines {
 		r.Notify(Info, "%s", line)
 	}

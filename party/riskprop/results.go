@@ -54,13 +54,13 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	} else if r.Config.Session != "" {
 		result.Config = r.Config.File
 	}
-	unfollowed := monthreport.FollowPrevious(result, r.Config.Scores, r.Hooks)
+	previousErr := monthreport.FollowPrevious(result, r.Config.Scores, r.Hooks)
 	if r.Config.Scores != "" {
 		result.ReadHistory(r.output.Path(r.session.ID))
 	}
 	result.Labels, err = r.readLabels(l)
 	if err == nil {
-		err = unfollowed
+		err = previousErr
 		result.Freeze()
 	}
 	files := result.Files(r.session.ID)

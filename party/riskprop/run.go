@@ -36,18 +36,18 @@ type run struct {
 	source
 	loaded
 
-	patience time.Duration // wait for an apparently rolled-back log; 0 means one minute
-	start    time.Time
-	phases   *phaseLog // shows the running node's phases
-	outcome  Outcome
-	outcomes *outcomes.Snapshot // snapshot of the labels used in the report
+	rollbackTimeout time.Duration // wait for an apparently rolled-back log; 0 means one minute
+	start           time.Time
+	phases          *phaseLog // shows the running node's phases
+	outcome         Outcome
+	outcomes        *outcomes.Snapshot // snapshot of the labels used in the report
 
 	// guard, if non-nil, is called before this process's first write in each round, up to the first
 	// round that sends scores. Aborts bypass it. An error ends the run without further writes.
 	guard func(scores bool) error
 	// beforeScores, if non-nil, is called after the run is recorded on disk and before its first
 	// score is sent.
-	sending func() error
+	beforeScores func() error
 }
 
 // source specifies where a run reads the bank's data and labels.
@@ -246,7 +246,7 @@ func (r *run) runSession(ctx context.Context, log bus.Log) error {
 func (r *run) runWithGuard(ctx context.Context, guard func(scores bool) error) error {
 	r.start = time.Now()
 	r.guard = guard
-	r.sending = func() error { return guard(true) }
+	r.beforeScores = func() error { return guard(true) }
 	return r.runSession(ctx, r.log)
 }
 
@@ -386,6 +386,6 @@ func (r *run) show(e node.Event) {
 func (r *run) roster() *schema.Roster { return r.Consortium.Roster() }
 
 // logSession returns the protocol, ID and roster that identify the session in the log.
-func (r *run) named() party.Session {
+func (r *run) logSession() party.Session {
 	return party.Session{Proto: r.session.Kind, ID: r.session.ID, Roster: r.roster()}
 }

@@ -137,7 +137,7 @@ func TestGuardPrecedesRecordAndScores(t *testing.T) {
 		before := len(b.store.Records())
 		a := b.one(t.Context(), "alice", first, func(r *run) {
 			r.guard = func(scores bool) error { return call(fmt.Sprint("guard ", scores)) }
-			r.sending = func() error { return call("sending") }
+			r.beforeScores = func() error { return call("sending") }
 		})
 		if !slices.Equal(calls, want) || (step != "" && (a.err != stop || len(b.store.Records()) != before)) {
 			t.Fatalf("at %q: %q, %v", step, calls, a.err)

@@ -56,7 +56,7 @@ func TestLogThatWasSetBack(t *testing.T) {
 		b.store = whole
 		b.rollBack(t, rounds)
 		before := len(b.store.Records())
-		for name, a := range b.take(t, t.Context(), all, func(r *run) { r.patience = 1 }) {
+		for name, a := range b.take(t, t.Context(), all, func(r *run) { r.rollbackTimeout = 1 }) {
 			if !errors.Is(a.err, party.ErrSplit) || !strings.Contains(a.err.Error(), "reveal the key; use a new session id") ||
 				strings.Contains(a.err.Error(), "to resume") {
 				t.Errorf("%d rounds: %s: %v", rounds, name, a.err)

@@ -166,8 +166,8 @@ func (s *Description) read(name string, data []byte) (err error) {
 
 // check returns an error if a manifest names another session or failed validation. No honest party
 // would start with such a manifest.
-func (s *Description) check(id string, invalid error) error {
-	if id != s.ID || invalid != nil {
+func (s *Description) check(id string, validationErr error) error {
+	if id != s.ID || validationErr != nil {
 		return fmt.Errorf("%w: no valid terms for this session", schema.ErrUntrusted)
 	}
 	return nil

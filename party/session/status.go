@@ -158,7 +158,7 @@ func (t *Tracker) roundReports() []Round {
 		if len(tracked.heads) == 0 {
 			continue
 		}
-		r := t.sumUp(tracked)
+		r := t.summarize(tracked)
 		r.Took = r.Spread
 		if len(list) > 0 {
 			r.Took = max(0, r.Last.Sub(list[len(list)-1].Last).Seconds())
@@ -168,7 +168,7 @@ func (t *Tracker) roundReports() []Round {
 	return list
 }
 
-func (t *Tracker) sumUp(tracked *trackedRound) Round {
+func (t *Tracker) summarize(tracked *trackedRound) Round {
 	r := Round{Round: tracked.number, Name: tracked.name, Heads: []Head{}, plan: tracked.plan}
 	over := tracked.number < t.number || (tracked.number == t.number && t.failure != nil) || t.plan.Final
 	for _, member := range t.session.Roster.Names() {

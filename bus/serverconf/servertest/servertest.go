@@ -51,9 +51,9 @@ func New(t testing.TB, servers int, tls bool, members ...string) *Site {
 		keys:    make(map[string]jet.Credentials),
 		Servers: make([]*natsserver.Server, servers),
 	}
-	auditor := s.member(Auditor)
+	auditor := s.newUser(Auditor)
 	s.Config = serverconf.Config{
-		Operator:    s.member(Operator),
+		Operator:    s.newUser(Operator),
 		Auditor:     &auditor,
 		RouteSecret: "0123456789abcdef0123456789abcdef",
 	}
@@ -126,7 +126,7 @@ func (s *Site) Write(t testing.TB, server int) string {
 // Join adds a member to the configuration.
 func (s *Site) Join(t testing.TB, name string) {
 	t.Helper()
-	s.Config.Members = append(s.Config.Members, s.member(name))
+	s.Config.Members = append(s.Config.Members, s.newUser(name))
 }
 
 // StartAll starts all servers and creates the log.
@@ -205,7 +205,7 @@ func (s *Site) dial(t testing.TB, name string) *jet.Conn {
 }
 
 // newUser generates and stores a key for name, and returns the corresponding user.
-func (s *Site) member(name string) serverconf.User {
+func (s *Site) newUser(name string) serverconf.User {
 	s.keys[name] = newKey(name)
 	return serverconf.User{Name: name, NKey: s.keys[name].NKey}
 }

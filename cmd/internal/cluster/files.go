@@ -104,13 +104,13 @@ func (c *Cluster) divertRoutes(firstPort int) error {
 }
 
 // configure writes a party's configuration to folder/name.yaml, with extraYAML appended.
-func (c *Cluster) configure(folder, name, more string) error {
+func (c *Cluster) configure(folder, name, extraYAML string) error {
 	servers, diverted := c.via[name]
 	if !diverted {
 		servers = c.Addresses
 	}
 	text := fmt.Sprintf("version: 1\nname: %[1]s\nidentity: ../identities/%[1]s/identity.yaml\n"+
 		"consortium: ../consortium.yaml\nca: ../nats/ca.pem\nservers: [%[2]s]\n%[3]s",
-		name, strings.Join(servers, ", "), more)
+		name, strings.Join(servers, ", "), extraYAML)
 	return os.WriteFile(c.Path(folder, name+".yaml"), []byte(text), 0o600)
 }

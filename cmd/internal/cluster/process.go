@@ -26,9 +26,9 @@ type Process struct {
 	Line  func(string) // called with every line of output; may be nil
 	Ended func(error)  // called when the program fails to start, or exits other than through Kill or Stop
 
-	mu   sync.Mutex // held while starting, killing or freezing the program
-	run  *run       // most recent run; nil before the first start
-	over bool       // set by Stop to prevent further runs
+	mu      sync.Mutex // held while starting, killing or freezing the program
+	run     *run       // most recent run; nil before the first start
+	stopped bool       // set by Stop to prevent further runs
 }
 
 // run holds the state of one execution of the program.
@@ -37,7 +37,7 @@ type run struct {
 	start, end time.Time
 	claimed    atomic.Bool   // set by Kill or on exit; the first to set it decides whether the run was killed
 	done       chan struct{} // closed once the program has exited and all output is handled
-	well       bool          // exited with status 0 and was not killed
+	succeeded  bool          // exited with status 0 and was not killed
 }
 
 // Start starts the program, unless it is running, has already succeeded, or Stop has been called.
@@ -50,7 +50,7 @@ func (p *Process) Start() {
 func (p *Process) start() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.over || (p.run != nil && (p.running() || p.run.well)) {
+	if p.stopped || (p.run != nil && (p.running() || p.run.succeeded)) {
 		return nil
 	}
 	if err := os.MkdirAll(p.Dir, 0o700); err != nil {
@@ -70,7 +70,7 @@ func (p *Process) start() error {
 		return errors.Join(err, reader.Close(), log.Close())
 	}
 	p.run = &run{cmd: cmd, start: time.Now(), done: make(chan struct{})}
-	go p.attend(p.run, reader, log)
+	go p.monitor(p.run, reader, log)
 	return nil
 }
 
@@ -86,7 +86,7 @@ func (p *Process) running() bool {
 
 // errorMessage extracts the error message from a text or JSON output line. It returns "" for other
 // lines.
-func failure(line string) string {
+func errorMessage(line string) string {
 	if text, found := strings.CutPrefix(line, "riskprop: error: "); found {
 		return text
 	}
@@ -99,12 +99,12 @@ func failure(line string) string {
 
 // monitor forwards r's output to log and p.Line, and waits for r to exit. It then calls p.Ended,
 // unless Kill ended the run.
-func (p *Process) attend(r *run, output io.ReadCloser, log *os.File) {
+func (p *Process) monitor(r *run, output io.ReadCloser, log *os.File) {
 	var reason string
 	lines := bufio.NewScanner(output)
 	for lines.Scan() {
 		_, _ = fmt.Fprintln(log, lines.Text()) // logging is best effort
-		reason = cmp.Or(failure(lines.Text()), reason)
+		reason = cmp.Or(errorMessage(lines.Text()), reason)
 		if p.Line != nil {
 			p.Line(lines.Text())
 		}
@@ -115,7 +115,7 @@ func (p *Process) attend(r *run, output io.ReadCloser, log *os.File) {
 	r.end = time.Now()
 	_ = os.RemoveAll(p.Dir) // best effort; the next start recreates the folder or reports an error
 	killed := !r.claimed.CompareAndSwap(false, true)
-	r.well = err == nil && !killed
+	r.succeeded = err == nil && !killed
 	close(r.done)
 	if killed {
 		return
@@ -154,7 +154,7 @@ func (p *Process) Freeze(wait func()) bool {
 // Stop kills the program and prevents it from being restarted.
 func (p *Process) Stop() {
 	p.mu.Lock()
-	p.over = true
+	p.stopped = true
 	p.mu.Unlock()
 	p.Kill()
 }

@@ -16,7 +16,7 @@ import (
 // Deal returns a key whose modulus has the given bit length, and the key shares of all parties. It
 // panics if the parameters are invalid.
 func Deal(r io.Reader, bits, parties, threshold int) (*paillier.Key, []*big.Int) {
-	p, q := blum(r, bits/2), blum(r, bits-bits/2)
+	p, q := blumPrime(r, bits/2), blumPrime(r, bits-bits/2)
 	return DealFrom(r, p, q, parties, threshold)
 }
 
@@ -51,7 +51,7 @@ func DealFrom(r io.Reader, p, q *big.Int, parties, threshold int) (*paillier.Key
 
 // blumPrime returns a random prime of the given bit length that is 3 modulo 4 and has its two
 // highest bits set.
-func blum(r io.Reader, bits int) *big.Int {
+func blumPrime(r io.Reader, bits int) *big.Int {
 	for {
 		p := sample.Bits(r, bits)
 		p.SetBit(p, 0, 1).SetBit(p, 1, 1).SetBit(p, bits-1, 1).SetBit(p, bits-2, 1)

@@ -110,12 +110,12 @@ func checkKind(path string) error {
 		return err
 	}
 	defer file.Close() // read-only, so a close error loses no data
-	begin := make([]byte, 2)
-	_, err = io.ReadFull(file, begin)
+	magic := make([]byte, 2)
+	_, err = io.ReadFull(file, magic)
 	if errors.Is(err, io.EOF) {
 		return fmt.Errorf("%w: %s is empty: use another copy, or export it again", ErrOther, path)
 	}
-	if err != nil || begin[0] != 0x1f || begin[1] != 0x8b {
+	if err != nil || magic[0] != 0x1f || magic[1] != 0x8b {
 		return fmt.Errorf("%w: %s is not a file from riskprop audit export or demo --evidence", ErrOther, path)
 	}
 	return nil

@@ -49,8 +49,8 @@ func (r *Reader) Read(ctx context.Context, sessions []party.Session, out Store) 
 		filter = schema.HeadFilter(sessions[0].ID, sessions[0].Proto)
 	}
 	return bus.ReadAll(ctx, r.Log, 0, filter, func(head bus.Record) error {
-		of := func(s party.Session) bool { return strings.HasPrefix(head.Subject, schema.Prefix(s.ID, s.Proto)) }
-		if !slices.ContainsFunc(sessions, of) {
+		ownsHead := func(s party.Session) bool { return strings.HasPrefix(head.Subject, schema.Prefix(s.ID, s.Proto)) }
+		if !slices.ContainsFunc(sessions, ownsHead) {
 			return nil
 		}
 		if event, err := schema.Open(head.Subject, head.Data, sessions[0].Roster); err == nil {
@@ -65,7 +65,7 @@ func (r *Reader) Read(ctx context.Context, sessions []party.Session, out Store) 
 // maxMissing is the number of consecutive missing parts after which readParts gives up on a
 // recipient. Honest members write parts in order, but any member can sign a head that lists
 // thousands of nonexistent parts.
-const mostMissing = 10
+const maxMissing = 10
 
 // readParts adds the readable parts listed by head to out.
 func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) error {
@@ -73,7 +73,7 @@ func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) er
 	slots := func(yield func(schema.Slot) bool) {
 		for slot := range head.Listed() {
 			switch {
-			case !MayRead(slot, r.Name) || missing[slot.To] >= mostMissing:
+			case !MayRead(slot, r.Name) || missing[slot.To] >= maxMissing:
 			case out.Has(slot.Subject()):
 				missing[slot.To] = 0
 			case !yield(slot):
@@ -83,7 +83,7 @@ func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) er
 	}
 	return bus.GetEach(ctx, r.Log, slots, func(slot schema.Slot, data []byte, err error) error {
 		subject := slot.Subject()
-		if missing[slot.To] >= mostMissing {
+		if missing[slot.To] >= maxMissing {
 			return nil // the result must not depend on how many parts were prefetched
 		}
 		if errors.Is(err, bus.ErrNone) {

@@ -41,20 +41,20 @@ func Write(ctx context.Context, path string, c *config.Consortium, reader Reader
 	if err != nil {
 		return err
 	}
-	if err := reader.Read(ctx, sessions, &counted{Writer: w, progress: progress}); err != nil {
+	if err := reader.Read(ctx, sessions, &countingWriter{Writer: w, progress: progress}); err != nil {
 		return errors.Join(err, w.Close())
 	}
 	return errors.Join(w.Finish(), w.Close())
 }
 
 // countingWriter is an archive writer that reports the total size of the records added so far.
-type counted struct {
+type countingWriter struct {
 	*archive.Writer
 	bytes    int64
 	progress func(int64)
 }
 
-func (c *counted) Add(r bus.Record) error {
+func (c *countingWriter) Add(r bus.Record) error {
 	c.bytes += int64(len(r.Data))
 	c.progress(c.bytes)
 	return c.Writer.Add(r)

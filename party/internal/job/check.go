@@ -31,7 +31,7 @@ func (c *Computer) Check(data, answer []byte, pick func(n int) int) (*modular.Ve
 	if err != nil {
 		return nil, err
 	}
-	if j.randomizers() {
+	if j.isRandomizerJob() {
 		err = j.checkRandomizers(v, pick(v.Len()))
 	} else {
 		err = j.checkCombined(v, pick)
@@ -73,7 +73,7 @@ func (j parsed) checkCombined(v *modular.Vector, pick func(n int) int) error {
 	for from := 0; from < v.Len(); from += itemsPerSample {
 		sample = append(sample, from+pick(min(itemsPerSample, v.Len()-from)))
 	}
-	want, err := j.only(sample).combine()
+	want, err := j.subset(sample).combine()
 	switch {
 	case err != nil:
 		panic("job: " + err.Error())
@@ -87,7 +87,7 @@ func (j parsed) checkCombined(v *modular.Vector, pick func(n int) int) error {
 
 // subset returns a job with only the given items and the operands they need. The indexes must be in
 // ascending order.
-func (j parsed) only(items []int) parsed {
+func (j parsed) subset(items []int) parsed {
 	part, width := parsed{key: j.key, kind: j.kind, group: j.group, shift: j.shift}, j.codec.Width()
 	for _, i := range items {
 		item := slices.Clone(j.items[i])

@@ -104,7 +104,7 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 		return parsed{}, fmt.Errorf("%w: invalid public key", ErrMalformed)
 	}
 	j.key = c.key(n, data[:end], size)
-	data, ok := j.parameters(data[end:])
+	data, ok := j.parseParameters(data[end:])
 	if !ok {
 		return parsed{}, fmt.Errorf("%w: its header is incomplete, or a pack does not fit into a plaintext",
 			ErrMalformed)
@@ -133,9 +133,9 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 
 // parseParameters parses the kind-specific part of the header and returns the remaining bytes,
 // which hold the items.
-func (j *parsed) parameters(data []byte) (items []byte, ok bool) {
+func (j *parsed) parseParameters(data []byte) (items []byte, ok bool) {
 	switch {
-	case j.randomizers():
+	case j.isRandomizerJob():
 		return data, true
 	case len(data) < 3:
 		return nil, false
@@ -197,7 +197,7 @@ func (c *Computer) Answer(data []byte) ([]byte, error) {
 }
 
 func (j parsed) compute() (*modular.Vector, error) {
-	if !j.randomizers() {
+	if !j.isRandomizerJob() {
 		return j.combine()
 	}
 	numbers := j.numbers()
@@ -212,7 +212,7 @@ func (j parsed) compute() (*modular.Vector, error) {
 	return j.table().Exp(numbers), nil
 }
 
-func (j parsed) randomizers() bool { return j.kind == powers || j.kind == units }
+func (j parsed) isRandomizerJob() bool { return j.kind == powers || j.kind == units }
 
 func (j parsed) numbers() []*big.Int {
 	numbers := make([]*big.Int, len(j.items))

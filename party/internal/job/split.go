@@ -41,15 +41,15 @@ const (
 // only the public key and the numbers drawn from the streams.
 func Randomizers(r Runner, key *paillier.Key, full bool, stream func(i int) io.Reader, n int) *modular.Vector {
 	if full {
-		return raise(r, key, units, n, func(i int) *big.Int { return sample.Unit(stream(i), key.N) })
+		return exponentiate(r, key, units, n, func(i int) *big.Int { return sample.Unit(stream(i), key.N) })
 	}
-	return raise(r, key, powers, n, func(i int) *big.Int {
+	return exponentiate(r, key, powers, n, func(i int) *big.Int {
 		return sample.Bits(stream(i), paillier.RandomizerBits(key.N))
 	})
 }
 
 // exponentiate computes n randomizers using jobs of kind k, which is powers or units.
-func raise(r Runner, key *paillier.Key, k kind, n int, number func(i int) *big.Int) *modular.Vector {
+func exponentiate(r Runner, key *paillier.Key, k kind, n int, number func(i int) *big.Int) *modular.Vector {
 	perJob, size := powersPerJob, (paillier.RandomizerBits(key.N)+7)/8
 	if k == units {
 		perJob, size = unitsPerJob, len(key.N.Bytes())
@@ -70,7 +70,7 @@ func raise(r Runner, key *paillier.Key, k kind, n int, number func(i int) *big.I
 func Sums(r Runner, key *paillier.Key, sources *modular.Vector, s modular.Sums) *modular.Vector {
 	begin, codec := header(sums, key)
 	width := codec.Width()
-	jobs, join := cut(s, width, r.Limit()-len(begin)-2)
+	jobs, join := splitSums(s, width, r.Limit()-len(begin)-2)
 	pieces := concat(key, r.Run(len(jobs), func(i int, data []byte) []byte {
 		j := jobs[i]
 		data = slices.Grow(data, len(begin)+2+len(j.sources)*width+len(j.items))
@@ -98,15 +98,15 @@ type sumsJob struct {
 // splitSums divides s into jobs, so that neither a job's operands and items nor its answer exceed
 // capacity bytes. width is the size of a residue. The join sums combine the items' results into one
 // per row.
-func cut(s modular.Sums, width, room int) (jobs []*sumsJob, join modular.Sums) {
+func splitSums(s modular.Sums, width, capacity int) (jobs []*sumsJob, join modular.Sums) {
 	var j *sumsJob
 	operands := make(map[uint32]uint16) // maps a source index to its operand index in j
 	join.Offsets = []int{0}
 	for row := range s.Rows() {
 		for from := s.Offsets[row]; from < s.Offsets[row+1]; from += termsPerItem {
 			terms := min(termsPerItem, s.Offsets[row+1]-from)
-			if j == nil || j.count == min(maxItems, room/width) || len(j.sources)+terms > math.MaxUint16 ||
-				(len(j.sources)+terms)*width+len(j.items)+1+terms*termSize > room {
+			if j == nil || j.count == min(maxItems, capacity/width) || len(j.sources)+terms > math.MaxUint16 ||
+				(len(j.sources)+terms)*width+len(j.items)+1+terms*termSize > capacity {
 				j = new(sumsJob)
 				jobs = append(jobs, j)
 				clear(operands)

@@ -48,11 +48,11 @@ func Integer(n int) string { return english.Sprint(n) }
 
 // Listed returns how many items to show in a list capped at limit. It allows one extra item to
 // avoid ending in "and 1 more".
-func Listed(items, most int) int {
-	if items == most+1 {
+func Listed(items, limit int) int {
+	if items == limit+1 {
 		return items
 	}
-	return min(items, most)
+	return min(items, limit)
 }
 
 // Shorten joins the first 20 names and summarizes any others as "and N more".

@@ -63,6 +63,6 @@ func (o outcome) confirms(own outcome) bool {
 	}
 	// An abort takes effect without waiting for withheld parts, so the auditor may see the
 	// accusation but not the evidence.
-	told := o.verdict == party.VerdictAborted && o.withheld
-	return (o.verdict == own.verdict || told) && o.culprit == own.culprit && o.history == own.history
+	unverifiedAbort := o.verdict == party.VerdictAborted && o.withheld
+	return (o.verdict == own.verdict || unverifiedAbort) && o.culprit == own.culprit && o.history == own.history
 }

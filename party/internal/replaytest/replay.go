@@ -19,13 +19,13 @@ import (
 )
 
 // finiteLog is a log whose Tail returns errWaiting instead of blocking.
-type finite struct {
+type finiteLog struct {
 	bus.Log
 	appended bool // a head was appended since the reader last caught up
 }
 
 // copyLogs copies the records of logs into one new log.
-func copyLogs(logs ...*partytest.Log) *finite {
+func copyLogs(logs ...*partytest.Log) *finiteLog {
 	copied := mem.NewStore().Open(nil)
 	for _, log := range logs {
 		for _, subject := range log.Order {
@@ -34,17 +34,17 @@ func copyLogs(logs ...*partytest.Log) *finite {
 			}
 		}
 	}
-	return &finite{Log: copied}
+	return &finiteLog{Log: copied}
 }
 
-func (l *finite) Append(ctx context.Context, subject string, data []byte) error {
+func (l *finiteLog) Append(ctx context.Context, subject string, data []byte) error {
 	if _, err := l.Get(ctx, subject); err != nil && bus.Match(bus.Heads, subject) {
 		l.appended = true
 	}
 	return l.Log.Append(ctx, subject, data)
 }
 
-func (l *finite) Tail(ctx context.Context, after uint64, filter string,
+func (l *finiteLog) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error) error {
 	return l.Log.Tail(ctx, after, filter, record, func() error {
 		l.appended = false

@@ -9,7 +9,7 @@ import (
 // running without them. It returns none if this bank sent scores in an earlier run, because
 // comparing the runs would reveal the absent banks' contribution, or if its clock is wrong, because
 // it cannot tell whether start_by has passed.
-func (s Snapshot) spared() schema.Members {
+func (s Snapshot) omittable() schema.Members {
 	if unheard := s.Fold.Unheard(s.Self); s.Terms.Allows(unheard, s.Now) && len(s.Sent) == 0 && !s.WrongClock {
 		return unheard
 	}
@@ -18,26 +18,26 @@ func (s Snapshot) spared() schema.Members {
 
 // dropouts returns the members of the current attempt that have gone silent, provided that a new
 // attempt could run without them. Otherwise it is better to wait for them to restart and resume.
-func (s Snapshot) deserted(view month.View) schema.Members {
+func (s Snapshot) dropouts(view month.View) schema.Members {
 	over := view.Phase == month.PhaseSpent || s.Fold.Attempt(view.Session).Closed()
 	if over || view.Names(month.Sent, month.Done) != nil || s.Sending || s.Late {
 		return 0
 	}
 	absent, _ := s.Fold.Absent(view.Session)
-	return s.spared() &^ absent
+	return s.omittable() &^ absent
 }
 
 // readyEvent returns the "ready" or "starting" event to publish while waiting for the current
 // attempt.
-func (s Snapshot) offer(view month.View) schema.MonthEvent {
+func (s Snapshot) readyEvent(view month.View) schema.MonthEvent {
 	event := s.Terms.Event(schema.MonthReady, view.Session, s.Now)
 	absent, fixed := s.Fold.Absent(view.Session)
 	if !fixed {
-		absent = s.spared()
+		absent = s.omittable()
 	}
 	last := s.Fold.Last(s.Self)
-	stands := s.is(view, month.Starting) && s.fresh(last) && last.Absent == absent
-	if stands || view.OthersReady(append(absent.Names(s.Terms.Members), s.Self)...) {
+	alreadyStarting := s.hasStanding(view, month.Starting) && s.fresh(last) && last.Absent == absent
+	if alreadyStarting || view.OthersReady(append(absent.Names(s.Terms.Members), s.Self)...) {
 		event.State = schema.MonthStarting
 		event.Absent = absent
 	}

@@ -27,23 +27,23 @@ func (s Snapshot) agree() Step {
 	left := s.Ended == session || s.Unusable == session
 	seat := s.Fold.Seat(session, s.Self)
 	closed := s.Fold.Attempt(session).Closed()
-	active := s.is(view, month.Ready, month.Starting, month.Paused, month.Running, month.Sent, month.Done)
-	absent := s.is(view, month.Absent)
+	active := s.hasStanding(view, month.Ready, month.Starting, month.Paused, month.Running, month.Sent, month.Done)
+	absent := s.hasStanding(view, month.Absent)
 	_, fixed := s.Fold.Absent(session)
 	switch {
 	case s.Stopping:
 		return s.stop()
 	case absent && s.Fold.Scored(view) && view.Phase != month.PhaseSpent:
 		return s.conclude(schema.MonthAbsent, Step{Kind: LeftOut, Session: session})
-	case seat.Heads > 0 && !left && !(closed && seat.Differs) && s.Mode == Run && !s.is(view, month.Ahead) && !absent:
+	case seat.Heads > 0 && !left && !(closed && seat.Differs) && s.Mode == Run && !s.hasStanding(view, month.Ahead) && !absent:
 		return s.bind(session) // already begun by a concurrent invocation or "riskprop party"
 	case s.Late:
 		return Step{Kind: Late}
-	case s.spent(view) && s.Terms.Spare > 0 && !s.Fold.Scored(view):
+	case s.outOfAttempts(view) && s.Terms.Spare > 0 && !s.Fold.Scored(view):
 		// Announce "paused": a malicious party could retract its claim after this invocation exits,
 		// letting the month continue without this bank.
 		return s.conclude(schema.MonthPaused, Step{Kind: Spent, Session: session})
-	case s.spent(view):
+	case s.outOfAttempts(view):
 		return s.conclude(schema.MonthStopped, Step{Kind: Spent, Session: session})
 	case s.WrongClock:
 		return s.conclude(schema.MonthFailed, Step{Kind: Clock})
@@ -58,26 +58,26 @@ func (s Snapshot) agree() Step {
 		return s.announce(schema.MonthReady, session, wait)
 	case s.awaitsRemedy(view) && s.Ended == s.Record.Attempt.Session:
 		return s.announce(schema.MonthPaused, session, Step{Kind: Fail, Session: s.Ended})
-	case s.awaitsRemedy(view), s.pauses(attemptPause, s.begun(view)-month.FreeAttempts):
+	case s.awaitsRemedy(view), s.inBackoff(attemptPause, s.attemptsBegun(view)-month.FreeAttempts):
 		return s.announce(schema.MonthPaused, session, wait)
 	case !s.Terms.Retries && !s.Fold.Noted(s.Self) && s.Announced.State == "":
 		return Step{Kind: Note}
-	case fixed && s.deserted(view) != 0:
-		return Step{Kind: Withdraw, Session: session, Absent: s.deserted(view)}
+	case fixed && s.dropouts(view) != 0:
+		return Step{Kind: Withdraw, Session: session, Absent: s.dropouts(view)}
 	case view.MayBegin():
 		return s.bind(session)
 	}
-	return s.publish(s.offer(view), wait)
+	return s.publish(s.readyEvent(view), wait)
 }
 
 // hasStanding reports whether this bank's standing is in standings.
-func (s Snapshot) is(view month.View, standings ...month.Standing) bool {
+func (s Snapshot) hasStanding(view month.View, standings ...month.Standing) bool {
 	return slices.Contains(standings, view.StandingOf(s.Self))
 }
 
 // outOfAttempts reports whether no attempt is left. It ignores the bank's own announced state,
 // because its local files are authoritative and its next event replaces that state.
-func (s Snapshot) spent(view month.View) bool {
+func (s Snapshot) outOfAttempts(view month.View) bool {
 	claims := func(standings ...month.Standing) int {
 		return len(slices.DeleteFunc(view.Names(standings...), func(name string) bool { return name == s.Self }))
 	}
@@ -102,11 +102,11 @@ func (s Snapshot) awaitsRemedy(view month.View) bool {
 			failures++
 		}
 	}
-	return s.Ended == last.Session || s.pauses(failurePause, failures)
+	return s.Ended == last.Session || s.inBackoff(failurePause, failures)
 }
 
 // attemptsBegun counts the aborted attempts in which the bank wrote a head.
-func (s Snapshot) begun(view month.View) (n int) {
+func (s Snapshot) attemptsBegun(view month.View) (n int) {
 	for _, attempt := range view.Closed {
 		n += min(1, s.Fold.Seat(attempt.Session, s.Self).Heads)
 	}
@@ -115,7 +115,7 @@ func (s Snapshot) begun(view month.View) (n int) {
 
 // inBackoff reports whether the nth pause, measured from the start of the last attempt, is still
 // running. Pauses double from first up to maxPause.
-func (s Snapshot) pauses(first int64, n int) bool {
+func (s Snapshot) inBackoff(first int64, n int) bool {
 	if n < 1 {
 		return false
 	}

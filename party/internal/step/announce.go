@@ -19,7 +19,7 @@ func (s Snapshot) announce(state schema.MonthState, session string, nextStep Ste
 
 // publish is like announce, for an event that the caller has built.
 func (s Snapshot) publish(event schema.MonthEvent, nextStep Step) Step {
-	if s.due(event, nextStep.Kind.Ends()) {
+	if s.shouldPublish(event, nextStep.Kind.Ends()) {
 		return Step{Kind: Announce, Event: event}
 	}
 	announced := Announcement{event.State, event.Session}
@@ -34,9 +34,9 @@ func (s Snapshot) publish(event schema.MonthEvent, nextStep Step) Step {
 // shouldPublish reports whether event tells the other banks something new or renews an expiring
 // event. A waiting bank's events are throttled, unless final marks this one as the invocation's
 // last.
-func (s Snapshot) due(event schema.MonthEvent, final bool) bool {
+func (s Snapshot) shouldPublish(event schema.MonthEvent, final bool) bool {
 	repeats := func(other schema.MonthEvent) bool {
-		valid := !s.renews(other.State) || s.fresh(other)
+		valid := !s.needsRenewal(other.State) || s.fresh(other)
 		other.Time = event.Time
 		return valid && other == event
 	}
@@ -56,7 +56,7 @@ func (s Snapshot) due(event schema.MonthEvent, final bool) bool {
 
 // needsRenewal reports whether an event with state must be republished before its lease expires. A
 // paused bank renews only if the month could otherwise continue without it.
-func (s Snapshot) renews(state schema.MonthState) bool {
+func (s Snapshot) needsRenewal(state schema.MonthState) bool {
 	return month.Waits(state) && (state != schema.MonthPaused || s.Terms.Spare > 0)
 }
 

@@ -23,7 +23,7 @@ func Next(s Snapshot) Step {
 	if s.Terms.Owns(bound) && s.committed(bound) {
 		return s.finish(bound)
 	}
-	if bound == "" && s.Refused != "" && (slices.Contains(s.Sent, s.Refused) || !s.over(s.Refused)) {
+	if bound == "" && s.Refused != "" && (slices.Contains(s.Sent, s.Refused) || !s.isOver(s.Refused)) {
 		return s.afterRefusal()
 	}
 	if s.Kept != "" && s.Mode == Run {
@@ -36,7 +36,7 @@ func Next(s Snapshot) Step {
 	case sent < 0 && s.MaxRuns > 0 && len(s.Sent) >= s.MaxRuns:
 		return s.conclude(schema.MonthSpent, Step{Kind: OverLimit})
 	}
-	if next, due := s.makeData(); due {
+	if next, needed := s.dataStep(); needed {
 		return next
 	}
 	return s.agree()
@@ -92,7 +92,7 @@ func (s Snapshot) history() Step {
 
 // dataStep returns the next step in preparing the data for a new attempt. needed is false once they
 // are ready.
-func (s Snapshot) makeData() (next Step, due bool) {
+func (s Snapshot) dataStep() (next Step, needed bool) {
 	in := s.inputs()
 	awaited := in.Export == "" || s.Uploading
 	outdated := s.stale() || s.Record.Session != ""
@@ -115,7 +115,7 @@ func (s Snapshot) makeData() (next Step, due bool) {
 		return Step{Kind: Prepare, Inputs: in}, true
 	case s.Record.AwaitsPerson() && s.mayResume() && s.Fold == nil && !s.Unreachable:
 		return Step{Kind: TryConnect}, true
-	case s.Record.AwaitsPerson() && !s.resumes():
+	case s.Record.AwaitsPerson() && !s.isResuming():
 		return s.conclude(schema.MonthAlarm, Step{Kind: Alarm}), true
 	case s.Fold == nil && s.Mode == Run && s.Terms.Spare > 0 && month.Waits(s.Record.Announced.State):
 		return Step{Kind: Connect}, true // start heartbeats first: loading can outlast the grace period
@@ -164,19 +164,19 @@ func (s Snapshot) attempt(session string) Step {
 	current := view.Session == session
 	// The bank may have sent scores and lost its record of that. Only resuming the session can
 	// tell.
-	mayBeOut := s.is(view, month.Sent, month.Done) && !s.Sending
+	mayHaveSent := s.hasStanding(view, month.Sent, month.Done) && !s.Sending
 	// A returning bank must not resume an attempt that the others have abandoned.
 	givenUp := s.Terms.Spare > 0 && !current && !s.Fold.Attempt(session).Failed()
-	inputsChanged := s.outdatedInputs() && !mayBeOut
+	inputsChanged := s.outdatedInputs() && !mayHaveSent
 	outdated := otherTerms || inputsChanged || s.Unusable == session || givenUp
-	goesOn := !outdated && s.Ended != session
+	canContinue := !outdated && s.Ended != session
 	closed := s.Fold.Attempt(session).Closed()
 	scoresSent := current && s.Fold.Scored(view)
 	irreplaceable := scoresSent || (!s.Terms.Retries && !otherTerms)
 	switch {
-	case goesOn && current && s.deserted(view) != 0:
-		return Step{Kind: Withdraw, Session: session, Absent: s.deserted(view)}
-	case goesOn:
+	case canContinue && current && s.dropouts(view) != 0:
+		return Step{Kind: Withdraw, Session: session, Absent: s.dropouts(view)}
+	case canContinue:
 		return Step{Kind: TakePart, Session: session, Absent: absent}
 	case closed && !(otherTerms && s.owesAbort(session)), s.Fold.LeavesOut(session, s.Self):
 		released := s.Record

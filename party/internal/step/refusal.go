@@ -16,14 +16,14 @@ func (s Snapshot) unbind() Step {
 }
 
 // isOver reports whether session was aborted or continues without this bank.
-func (s Snapshot) over(session string) bool {
+func (s Snapshot) isOver(session string) bool {
 	return s.Fold.Attempt(session).Closed() || s.Fold.LeavesOut(session, s.Self)
 }
 
 // afterRefusal rebuilds the data for the session that rejected them, if the inputs have changed.
 // Otherwise the invocation fails, without retracting a "sent" or "done" announcement.
 func (s Snapshot) afterRefusal() Step {
-	next, _ := s.makeData()
+	next, _ := s.dataStep()
 	fail := Step{Kind: Fail}
 	if !s.Broken {
 		fail.Session = s.Refused
@@ -32,7 +32,7 @@ func (s Snapshot) afterRefusal() Step {
 	case next.Kind == Prepare, next.Kind == Reuse:
 		next.Session = s.Refused
 		return next
-	case s.is(s.Fold.View(s.Now), month.Sent, month.Done):
+	case s.hasStanding(s.Fold.View(s.Now), month.Sent, month.Done):
 		return fail
 	}
 	return s.conclude(schema.MonthFailed, fail)
@@ -47,8 +47,8 @@ func (s Snapshot) mayResume() bool {
 
 // isResuming reports whether the bank has already written to the current attempt and can continue
 // it. The attempt accepts only its original data, so alarms need no second review.
-func (s Snapshot) resumes() bool {
+func (s Snapshot) isResuming() bool {
 	begun := s.Record.Attempt.Session
 	return s.Fold != nil && s.Fold.View(s.Now).Session == begun && s.Fold.Seat(begun, s.Self).Heads > 0 &&
-		!s.over(begun)
+		!s.isOver(begun)
 }

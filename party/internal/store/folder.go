@@ -147,7 +147,7 @@ func (b Bank) ClaimRunDir(session string, moved Moved) error {
 // moveForeign moves users' files between data folders, appending keptSuffix to names that are taken
 // or reserved by riskprop.
 func moveForeign(from, to string) error {
-	content, err := dataLayout.split(from)
+	content, err := dataLayout.classify(from)
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (b Bank) KeptSessions(m Month) (sessions []string) {
 
 // RemoveCache deletes the cache in the data folder dir.
 func RemoveCache(dir string) error {
-	content, err := cacheLayout.split(CacheDir(dir))
+	content, err := cacheLayout.classify(CacheDir(dir))
 	if err != nil || content.Own == nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
 	if run := ReadRun(dir); run.Err == nil && (run.Local == nil || run.Bank != b.Name) {
 		return fmt.Errorf("%s contains other results: move them to another folder", dir)
 	}
-	old, err := localLayout.split(dir)
+	old, err := localLayout.classify(dir)
 	if err != nil || (files == nil && old.Own == nil) {
 		return err
 	}

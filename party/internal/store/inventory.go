@@ -19,18 +19,18 @@ import (
 // Items are in deletion order: each folder precedes the watermark that identifies it. Records of
 // sent scores are omitted, because they name no account and can reveal that the log has lost a
 // session.
-func (b Bank) Inventory(concerns func(Month) bool) ([]Item, error) {
-	v := inventory{Bank: b, concerns: concerns, months: make(map[string]Month)}
+func (b Bank) Inventory(include func(Month) bool) ([]Item, error) {
+	v := inventory{Bank: b, include: include, months: make(map[string]Month)}
 	months, err := b.Months()
 	for _, m := range months {
-		if concerns(m) {
+		if include(m) {
 			v.addData(m)
 		}
 	}
 	if b.Scores != "" {
 		v.addRuns()
 	}
-	v.spareRenamed()
+	v.protectRenamed()
 	v.addState()
 	v.dropOverlaps()
 	return v.items, errors.Join(append(v.errs, err)...)
@@ -38,14 +38,14 @@ func (b Bank) Inventory(concerns func(Month) bool) ([]Item, error) {
 
 type inventory struct {
 	Bank
-	concerns func(Month) bool
-	months   map[string]Month // month of each stored run, by session
-	items    []Item
-	errs     []error
+	include func(Month) bool
+	months  map[string]Month // month of each stored run, by session
+	items   []Item
+	errs    []error
 }
 
 func (v *inventory) addFolder(m Month, dir string, l layout) {
-	item, err := l.split(dir)
+	item, err := l.classify(dir)
 	item.Month = m
 	item.Bytes = size(item.Own)
 	v.items = append(v.items, item)
@@ -62,7 +62,7 @@ func (v *inventory) addForeign(m Month, path string) {
 
 // protectRenamed marks an item as foreign if it resolves, through a symlink, into a foreign folder.
 // A user renamed that folder, and anything listed as foreign must not be deleted.
-func (v *inventory) spareRenamed() {
+func (v *inventory) protectRenamed() {
 	foreign := make(map[string]string) // the resolved path of each foreign folder
 	for _, item := range v.items {
 		if info, err := os.Lstat(item.Path); err == nil && info.IsDir() && item.isForeign() {
@@ -108,7 +108,7 @@ func (v *inventory) hasBegun(session string) bool {
 
 // isEmpty reports whether dir is empty apart from staging folders, which a crash can leave behind.
 func isEmpty(dir string) bool {
-	item, err := layout{}.split(dir)
+	item, err := layout{}.classify(dir)
 	return err == nil && item.Foreign == nil
 }
 
@@ -165,9 +165,9 @@ func (v *inventory) addRuns() {
 		switch {
 		case m == "" && (own || unidentified):
 			v.addForeign(m, r.Dir)
-		case !v.concerns(m) && v.concerns(named) && !joint:
+		case !v.include(m) && v.include(named) && !joint:
 			v.addForeign(named, r.Dir)
-		case !v.concerns(m):
+		case !v.include(m):
 		case joint:
 			v.addFolder(m, r.Dir, runLayout)
 		case r.Dir == v.LocalDir(m) && ((own && r.Local != nil) || isEmpty(r.Dir)):
@@ -183,7 +183,7 @@ func (v *inventory) addState() {
 	v.errs = append(v.errs, err)
 	for _, w := range watermarks {
 		m := cmp.Or(v.months[w.Session], MonthOf(w.Session, ""))
-		if w.Kind == schema.Propagate && v.concerns(m) && v.hasBegun(w.Session) {
+		if w.Kind == schema.Propagate && v.include(m) && v.hasBegun(w.Session) {
 			v.addWhole(m, w.Path)
 		}
 	}
@@ -191,7 +191,7 @@ func (v *inventory) addState() {
 	for _, path := range paths {
 		m := MonthOf(strings.TrimPrefix(strings.TrimPrefix(filepath.Base(path), "."), v.Name), "")
 		info, err := os.Lstat(path)
-		if err != nil || !info.Mode().IsRegular() || !v.concerns(m) {
+		if err != nil || !info.Mode().IsRegular() || !v.include(m) {
 			continue
 		}
 		if (path == v.lockFile(string(m)) && info.Size() == 0) || (path == v.exportFile(m) && v.ReadExport(m) != nil) {
@@ -227,9 +227,9 @@ func (b Bank) Sweep() error {
 
 // Erase deletes riskprop's files for the months selected by include and returns their inventory. If
 // a deletion fails, the rest of that month is kept so that a later invocation can resume.
-func (b Bank) Erase(concerns func(Month) bool) ([]Item, error) {
+func (b Bank) Erase(include func(Month) bool) ([]Item, error) {
 	errs := []error{b.Sweep()}
-	items, err := b.Inventory(concerns)
+	items, err := b.Inventory(include)
 	if err != nil {
 		return nil, err
 	}
@@ -244,7 +244,7 @@ func (b Bank) Erase(concerns func(Month) bool) ([]Item, error) {
 	}
 	months, err := b.Months()
 	for _, m := range months {
-		if parent := filepath.Dir(b.DataDir(m)); concerns(m) && parent != b.dataRoot() {
+		if parent := filepath.Dir(b.DataDir(m)); include(m) && parent != b.dataRoot() {
 			removeIfEmpty(parent)
 		}
 	}

@@ -61,7 +61,7 @@ func (i Item) isForeign() bool { return slices.Contains(i.Foreign, i.Path) }
 
 // classify separates dir's entries into riskprop's own and foreign ones. It omits staging folders,
 // because only [disk.Sweep] can tell whether they are in use.
-func (l layout) split(dir string) (Item, error) {
+func (l layout) classify(dir string) (Item, error) {
 	item := Item{Path: dir}
 	entries, err := readDir(dir)
 	for _, entry := range entries {
@@ -70,7 +70,7 @@ func (l layout) split(dir string) (Item, error) {
 		switch {
 		case staging.MatchString(entry.Name()):
 		case path == CacheDir(dir) && kind.IsDir() && slices.Contains(l, cacheFolder):
-			cache, err := cacheLayout.split(path)
+			cache, err := cacheLayout.classify(path)
 			if err != nil {
 				return item, err
 			}
@@ -86,13 +86,13 @@ func (l layout) split(dir string) (Item, error) {
 			item.Foreign = append(item.Foreign, path)
 		}
 	}
-	slices.SortStableFunc(item.Own, func(a, b string) int { return l.place(b) - l.place(a) })
+	slices.SortStableFunc(item.Own, func(a, b string) int { return l.index(b) - l.index(a) })
 	return item, err
 }
 
 // index returns the position of path's base name in l, or len(l) for unlisted names such as
 // temporary files.
-func (l layout) place(path string) int {
+func (l layout) index(path string) int {
 	if at := slices.Index(l, filepath.Base(path)); at >= 0 {
 		return at
 	}

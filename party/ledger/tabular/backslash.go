@@ -22,12 +22,12 @@ const (
 // escapes holds a scanner's dialect detection state. Each row eliminates the dialects that parse it
 // worse than another does.
 type escapes struct {
-	dialect   dialect   // current dialect, normally possible[0]
-	possible  []dialect // remaining candidates; the slice is shared with forks
-	rowWidth  int       // expected number of fields per row
-	shownLine int       // first line that ruled out the literal dialect, or 0
-	byRow     bool      // detect the dialect separately for each row; see Options.Reopen
-	sawEscape bool      // the current record may contain an escape
+	dialect    dialect   // current dialect, normally possible[0]
+	possible   []dialect // remaining candidates; the slice is shared with forks
+	rowWidth   int       // expected number of fields per row
+	escapeLine int       // first line that ruled out the literal dialect, or 0
+	byRow      bool      // detect the dialect separately for each row; see Options.Reopen
+	sawEscape  bool      // the current record may contain an escape
 
 	masks   [allEscapes + 1]*strings.Replacer
 	unmask  *strings.Replacer
@@ -111,8 +111,8 @@ func (s *scanner) narrow(at int) {
 	}
 	best := slices.Max(fits[:])
 	s.allow(slices.DeleteFunc(slices.Clone(s.possible), func(d dialect) bool { return fits[d] < best })...)
-	if s.dialect != literal && s.shownLine == 0 {
-		s.shownLine = s.consumed + at + 1
+	if s.dialect != literal && s.escapeLine == 0 {
+		s.escapeLine = s.consumed + at + 1
 	}
 	if r, _ := s.parse(at); r.sawEscape && s.undecided() && s.options.Reopen != nil {
 		s.searchDialect()
@@ -128,13 +128,13 @@ func (s *scanner) fit(at int) int {
 	r, n := s.parse(at)
 	first, _ := s.peek(at)
 	last, _ := s.peek(at + n - 1)
-	unlikely := s.dialect == allEscapes && s.shownLine == 0 && windowsPath.MatchString(first)
+	unlikely := s.dialect == allEscapes && s.escapeLine == 0 && windowsPath.MatchString(first)
 	switch {
 	case r.err != nil, len(r.Cells) != s.rowWidth && len(r.Cells) != s.width, unlikely && n > 1:
 		return 0
 	case unlikely: // probably a Windows path, so this dialect is a last resort
 		return 1
-	case n > 1 && (trim(last) == "" || last[0] == '#' || footer.MatchString(last) || client.MatchString(last)):
+	case n > 1 && (trim(last) == "" || last[0] == '#' || footer.MatchString(last) || clientOutput.MatchString(last)):
 		n--
 	}
 	if r.stray != nil {

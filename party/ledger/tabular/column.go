@@ -7,11 +7,11 @@ import (
 
 // numberColumn holds the number format inferred so far for a column.
 type numberColumn struct {
-	shown
-	aside shown // separate state used by NumberAside
+	numberFormat
+	aside numberFormat // separate state used by NumberAside
 }
 
-type shown struct {
+type numberFormat struct {
 	mark     rune
 	line     int  // line from which mark was inferred
 	assumed  bool // mark was guessed from the delimiter, and no number confirms it
@@ -43,7 +43,7 @@ func (r *Reader) Number(field int) (Number, error) {
 				c.mark = '.'
 				c.line = r.Line
 				c.assumed = true
-				r.learned = true
+				r.formatChanged = true
 			}
 		}
 		n, err = ParseNumber(text, c.mark)
@@ -55,14 +55,14 @@ func (r *Reader) Number(field int) (Number, error) {
 		c.mark = n.Mark
 		c.line = r.Line
 		c.assumed = false
-		r.learned = true
+		r.formatChanged = true
 	}
 	if err != nil || n.Currency == "" || r.options.MixedCurrencies {
 		return n, err
 	}
 	if c.currency == "" {
 		c.currency = n.Currency
-		r.learned = true
+		r.formatChanged = true
 	}
 	if !SameCurrency(n.Currency, c.currency) {
 		return n, fmt.Errorf("amounts in %s and %s cannot be added up: put the currency in a column of its own",
@@ -75,9 +75,9 @@ func (r *Reader) Number(field int) (Number, error) {
 // to parse additional rows without affecting the results of Number.
 func (r *Reader) NumberAside(field int) (Number, error) {
 	c := &r.columns[field]
-	c.shown, c.aside = c.aside, c.shown
+	c.numberFormat, c.aside = c.aside, c.numberFormat
 	n, err := r.Number(field)
-	c.shown, c.aside = c.aside, c.shown
+	c.numberFormat, c.aside = c.aside, c.numberFormat
 	return n, err
 }
 
@@ -88,11 +88,11 @@ func (r *Reader) searchMark(field int) {
 		return
 	}
 	c.searched = true
-	r.learned = true
+	r.formatChanged = true
 	r.readAhead(10_000)
 	for _, record := range r.ahead {
 		typed := field < len(record.Kinds) && record.Kinds[field] != Text
-		if record.err != nil || field >= len(record.Cells) || typed || r.skip(record.Cells) != "" {
+		if record.err != nil || field >= len(record.Cells) || typed || r.skipReason(record.Cells) != "" {
 			continue
 		}
 		if n, err := ParseNumber(record.Cells[field], 0); err == nil && n.Mark != 0 {

@@ -18,11 +18,11 @@ import (
 // CheckEncoding returns an error unless name is empty or the WHATWG or IANA name of an encoding,
 // such as utf-16le, windows-1250, cp1251, cp850, latin1 or shift_jis.
 func CheckEncoding(name string) error {
-	_, err := lookUp(name)
+	_, err := lookupEncoding(name)
 	return err
 }
 
-func lookUp(name string) (encoding.Encoding, error) {
+func lookupEncoding(name string) (encoding.Encoding, error) {
 	if name == "" {
 		return unicode.UTF8, nil
 	}
@@ -38,7 +38,7 @@ func lookUp(name string) (encoding.Encoding, error) {
 // decode converts text to UTF-8. A byte order mark, or zero bytes typical of UTF-16, overrides the
 // named encoding. UTF-8 input is passed through without validation.
 func decode(text io.Reader, name string) (io.Reader, error) {
-	e, err := lookUp(name)
+	e, err := lookupEncoding(name)
 	if err != nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ func (r *Reader) Fork() *Fork {
 	f.ahead = nil
 	f.notes = nil
 	f.ended = true
-	f.learned = false
+	f.formatChanged = false
 	f.columns = slices.Clone(r.columns)
 	f.text = &scanner{delimiter: r.text.delimiter, width: r.text.width, sawUTF8: r.text.sawUTF8, notes: &f.notes}
 	f.text.escapes = r.text.escapes
@@ -50,9 +50,9 @@ func (r *Reader) Fork() *Fork {
 // Parse makes line the current row. It returns false unless line is a complete data row that causes
 // no error or warning.
 func (f *Fork) Parse(line string) bool {
-	if f.learned {
+	if f.formatChanged {
 		copy(f.columns, f.parent.columns)
-		f.learned = false
+		f.formatChanged = false
 	}
 	f.notes = nil
 	f.text.sawUTF8 = f.parent.text.sawUTF8
@@ -65,7 +65,7 @@ func (f *Fork) Parse(line string) bool {
 		return false
 	}
 	record, _ := f.text.record(0)
-	return record.err == nil && f.text.wasted == 0 && !isEmpty(record.Cells) && f.skip(record.Cells) == "" &&
+	return record.err == nil && f.text.wasted == 0 && !isEmpty(record.Cells) && f.skipReason(record.Cells) == "" &&
 		f.accept(record) == nil && f.notes == nil
 }
 
@@ -73,5 +73,5 @@ func (f *Fork) Parse(line string) bool {
 // the parent's inferred encoding and number formats unchanged. If not, the parent must read the
 // line itself.
 func (f *Fork) Neutral() bool {
-	return f.text.sawUTF8 == f.parent.text.sawUTF8 && !f.learned
+	return f.text.sawUTF8 == f.parent.text.sawUTF8 && !f.formatChanged
 }

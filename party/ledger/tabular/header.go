@@ -115,7 +115,7 @@ func (r *Reader) readHeader(sample []Record) error {
 			}
 		}
 	}
-	r.named = lastFilled(r.Header) + 1
+	r.namedWidth = lastFilled(r.Header) + 1
 	r.unused = make([]bool, len(r.Header))
 	r.columns = make([]numberColumn, len(r.Header))
 	r.keys = []int{0}
@@ -141,7 +141,7 @@ func dataAbove(sample []Record, header int) int {
 					isNumber(a) == isNumber(b)
 			})
 		}
-		full := 2*filled(above.Cells) > len(sample[header].Cells)
+		full := 2*countFilled(above.Cells) > len(sample[header].Cells)
 		if full && LooksLikeData(above.Cells) &&
 			(len(below) == 0 || slices.ContainsFunc(below[:min(5, len(below))], alike)) {
 			return above.Line
@@ -155,7 +155,7 @@ func dataAbove(sample []Record, header int) int {
 func guessHeader(sample []Record, noHeader, ragged bool) int {
 	width, _ := commonWidth(sample)
 	for i, r := range sample {
-		n := filled(r.Cells)
+		n := countFilled(r.Cells)
 		wide := ragged || len(r.Cells) >= width-1
 		mostlyFilled := 2*n > width
 		candidate := wide && n >= min(2, width)
@@ -180,7 +180,7 @@ func commonWidth(sample []Record) (width, records int) {
 	return width, records
 }
 
-func filled(cells []string) (n int) {
+func countFilled(cells []string) (n int) {
 	for _, cell := range cells {
 		if cell != "" {
 			n++

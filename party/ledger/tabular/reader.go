@@ -96,7 +96,7 @@ type Record struct {
 
 	sawEscape bool  // the record may contain a backslash escape
 	stray     []int // indexes of cells with a quote that violates CSV syntax
-	foreign   []int // indexes of cells that were not valid UTF-8
+	nonUTF8   []int // indexes of cells that were not valid UTF-8
 	err       error // why the row is malformed
 }
 
@@ -155,11 +155,11 @@ type Reader struct {
 
 	unused           []bool
 	keys             []int
-	named            int // width of the header without trailing empty names
+	namedWidth       int // width of the header without trailing empty names
 	width, widthLine int // field count and line number of the first data row
 	malformed        int
 	columns          []numberColumn
-	learned          bool // Number has updated a column's inferred format
+	formatChanged    bool // Number has updated a column's inferred format
 	notes            notes
 }
 
@@ -179,7 +179,7 @@ func NewReader(name string, text io.Reader, o Options) (*Reader, error) {
 	if err := r.readHeader(r.text.sample()); err != nil {
 		return nil, err
 	}
-	r.text.width = r.named
+	r.text.width = r.namedWidth
 	return r, nil
 }
 
@@ -254,7 +254,7 @@ func (r *Reader) Next() error {
 		}
 		r.Line = record.Line
 		if record.err == nil {
-			if why := r.skip(record.Cells); why != "" {
+			if why := r.skipReason(record.Cells); why != "" {
 				r.notes.add(why, record.Line)
 				continue
 			}
@@ -332,7 +332,7 @@ func (r *Reader) accept(record Record) error {
 			return fmt.Errorf("column %.40q: %w", r.Header[fault.Field], fault.Err)
 		}
 	}
-	for _, field := range record.foreign {
+	for _, field := range record.nonUTF8 {
 		if r.Uses(field) {
 			if r.options.Encoding != "" || r.text.sawUTF8 || !isWestern(cells[field]) {
 				return ErrEncoding
@@ -365,7 +365,7 @@ var errOpenQuote = errors.New(
 func (r *Reader) checkWidth(record Record) error {
 	const remedy = "quote any field that contains the delimiter"
 	n, header := len(record.Cells), len(r.Header)
-	fits := n >= r.named && isEmpty(record.Cells[min(n, header):])
+	fits := n >= r.namedWidth && isEmpty(record.Cells[min(n, header):])
 	if fits && r.width == 0 {
 		r.width = n
 		r.widthLine = record.Line

@@ -37,7 +37,7 @@ func (s *scanner) detect(o Options) rune {
 	first, ok := s.peek(0)
 	for size := 0; ok && size < maxBlank; first, ok = s.peek(0) {
 		// Skip database client output, since an echoed query could be mistaken for the header.
-		if strings.Trim(first, " ,;\t|") != "" && !client.MatchString(first) {
+		if strings.Trim(first, " ,;\t|") != "" && !clientOutput.MatchString(first) {
 			break
 		}
 		size += len(first) + 1
@@ -181,7 +181,7 @@ func (s *scanner) clean(r *Record, ascii bool) {
 		}
 		if !utf8.ValidString(cell) {
 			cell, _ = charmap.Windows1252.NewDecoder().String(cell) // every byte decodes
-			r.foreign = append(r.foreign, i)
+			r.nonUTF8 = append(r.nonUTF8, i)
 		} else if !isASCII(cell) {
 			s.sawUTF8 = true
 		}
@@ -193,7 +193,7 @@ func (s *scanner) clean(r *Record, ascii bool) {
 // lines, contain undoubled quotes or have a stray quote. It returns the number of lines in the
 // record.
 func (s *scanner) repair(r *Record, at int) int {
-	if lines := s.continued(at); len(lines) > 1 {
+	if lines := s.continuedLines(at); len(lines) > 1 {
 		text := strings.Join(lines, "\n")
 		cells, stray := split(nil, text, s.delimiter, false)
 		broken := slices.ContainsFunc(stray, func(i int) bool {
@@ -223,7 +223,7 @@ func (s *scanner) repair(r *Record, at int) int {
 
 // continuedLines returns the lines of a record with quoted or escaped line breaks, or nil if the
 // record does not end properly within MaxRow bytes.
-func (s *scanner) continued(at int) (lines []string) {
+func (s *scanner) continuedLines(at int) (lines []string) {
 	const maxEscapedBreaks = 1000
 	open, size := false, 0
 	for n := 0; size <= MaxRow; n++ {

@@ -49,8 +49,8 @@ func (ns *notes) add(text string, line int) {
 // the file name and line numbers, but no cell contents.
 func (r *Reader) Notes() []string {
 	all := slices.Clone(r.notes)
-	if r.text != nil && r.text.shownLine > 0 {
-		all.add(noteEscapes, r.text.shownLine)
+	if r.text != nil && r.text.escapeLine > 0 {
+		all.add(noteEscapes, r.text.escapeLine)
 	}
 	for _, c := range r.columns {
 		if c.assumed && !r.options.Canonical {
@@ -94,7 +94,7 @@ var footer = regexp.MustCompile("(?i)^(# |// |-- |```" + `|\(?\d+ (rows?|records
 // clientOutput matches a whole line that a database client prints around a result: a prompt, timing
 // or success message. Error messages deliberately do not match, since they may indicate missing
 // rows.
-var client = regexp.MustCompile(`^((SQL|mysql|MariaDB \S+|sqlite|hive|db2 =|\w+=\*?|\d\d?)[>#]( .*)?|\+[-+]+|` +
+var clientOutput = regexp.MustCompile(`^((SQL|mysql|MariaDB \S+|sqlite|hive|db2 =|\w+=\*?|\d\d?)[>#]( .*)?|\+[-+]+|` +
 	`(Completion time|Total execution time|Elapsed|Time|Time taken):? [\d:.,T+ -]+(ms|seconds)?( \([\d:.,]+\))?|` +
 	`Time taken: .* row\(s\)|SQL Server Execution Times:|CPU time = .* ms\.|` +
 	`[\d,.]+ rows? (in set|selected)\b.*|Query OK,.*|Empty set \(.*|no rows selected|Bye|` +
@@ -104,15 +104,15 @@ var client = regexp.MustCompile(`^((SQL|mysql|MariaDB \S+|sqlite|hive|db2 =|\w+=
 	`Disconnected from Oracle .*|Version \d+(\.\d+){4}|(DB2\d{4}I|SQL3104N|SQL3105N) .*)$`)
 
 // skipReason returns the reason for skipping a non-empty row, or "" if it is data.
-func (r *Reader) skip(cells []string) string {
-	first, short := cells[0], r.text != nil && len(cells) < r.named
-	onlyFirst := r.named > 1 && isEmpty(cells[1:])
+func (r *Reader) skipReason(cells []string) string {
+	first, short := cells[0], r.text != nil && len(cells) < r.namedWidth
+	onlyFirst := r.namedWidth > 1 && isEmpty(cells[1:])
 	switch {
-	case len(cells) >= r.named && slices.EqualFunc(cells[:r.named], r.Header[:r.named], strings.EqualFold):
+	case len(cells) >= r.namedWidth && slices.EqualFunc(cells[:r.namedWidth], r.Header[:r.namedWidth], strings.EqualFold):
 		return noteHeader
 	case onlyFirst && ((short && first[0] == '#') || footer.MatchString(first)),
-		short && client.MatchString(strings.Join(cells[:lastFilled(cells)+1], ",")),
-		r.text != nil && len(cells) != max(r.width, r.named) && strings.HasPrefix(first, "# "),
+		short && clientOutput.MatchString(strings.Join(cells[:lastFilled(cells)+1], ",")),
+		r.text != nil && len(cells) != max(r.width, r.namedWidth) && strings.HasPrefix(first, "# "),
 		strings.HasPrefix(first, "--") && strings.Trim(strings.Join(cells, ""), "-+ ") == "":
 		return noteComment
 	case r.isTotal(cells, short) && (short || r.IsData == nil || !r.IsData(cells)):

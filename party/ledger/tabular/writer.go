@@ -81,7 +81,7 @@ func (w *Writer) Flush() error {
 
 // formulaStart holds the characters that can start a spreadsheet formula, plus the apostrophe that
 // escapes them.
-const formula = "=+-@\t\r'"
+const formulaStart = "=+-@\t\r'"
 
 // Escape makes text safe for a CSV cell that is opened in a spreadsheet or printed to a terminal.
 // Ordinary text is unchanged. Other text gets a leading apostrophe, and the following are encoded
@@ -95,7 +95,7 @@ func Escape(text string) string {
 	if text == "" {
 		return ""
 	}
-	needed := strings.IndexByte(formula, text[0]) >= 0
+	needed := strings.IndexByte(formulaStart, text[0]) >= 0
 	special := func(c rune) bool { return c <= ' ' || c == '"' || c == ';' || c > '~' }
 	if !needed && !strings.ContainsFunc(text, special) {
 		return text
@@ -121,14 +121,14 @@ func Escape(text string) string {
 	return string(out)
 }
 
-var spelled = regexp.MustCompile(`\\u\{[0-9A-F]{1,4}\}`)
+var escapeSequence = regexp.MustCompile(`\\u\{[0-9A-F]{1,4}\}`)
 
 // Unescape undoes [Escape]. Other text is unchanged.
 func Unescape(text string) string {
-	if len(text) < 2 || text[0] != '\'' || (strings.IndexByte(formula, text[1]) < 0 && !spelled.MatchString(text)) {
+	if len(text) < 2 || text[0] != '\'' || (strings.IndexByte(formulaStart, text[1]) < 0 && !escapeSequence.MatchString(text)) {
 		return text
 	}
-	return spelled.ReplaceAllStringFunc(text[1:], func(code string) string {
+	return escapeSequence.ReplaceAllStringFunc(text[1:], func(code string) string {
 		c, _ := strconv.ParseUint(code[3:len(code)-1], 16, 16) // cannot fail: the pattern matches 1 to 4 hex digits
 		return string(rune(c))
 	})

@@ -80,9 +80,9 @@ func (s *Sessions) BeginAttempt(terms config.Terms, attempt int) {
 // abort directly, without a machine.
 func (s *Sessions) Withdraw(terms config.Terms, id, name string) {
 	s.T.Helper()
-	fold := client.NewMonthReader(terms)
-	must(s.T, fold.Read(s.T.Context(), s.Store().Open(nil)))
-	seat := fold.Seat(id, name)
+	reader := client.NewMonthReader(terms)
+	must(s.T, reader.Read(s.T.Context(), s.Store().Open(nil)))
+	seat := reader.Seat(id, name)
 	slot := party.Session{Proto: schema.Propagate, ID: id}.HeadSlot(seat.Heads, name)
 	i, _ := s.Consortium.Roster().Index(name)
 	s.put(slot.Subject(), s.ids[i].SignAbort(slot, seat.Transcript, "it withdraws", config.Build()))

@@ -23,7 +23,7 @@ type Sessions struct {
 	Consortium *config.Consortium
 	Log        *partytest.Log
 	readers    []*partytest.Reader
-	other      bool // use a different input digest, which changes everything the members send
+	altInput   bool // use a different input digest, which changes everything the members send
 
 	// Alter maps a member's name to a function that tampers with its messages; see
 	// [partytest.Cheat].
@@ -76,7 +76,7 @@ func (s *Sessions) begin(proto, id string, first func(member int) (party.Round, 
 		if alter := s.Alter[s.name(i)]; alter != nil {
 			round = partytest.Cheat(round, alter)
 		}
-		if s.other {
+		if s.altInput {
 			input = [32]byte{1}
 		}
 		session := party.Session{Proto: proto, ID: id, Roster: s.Consortium.Roster()}
@@ -229,7 +229,7 @@ func (s *Sessions) put(subject string, data []byte) {
 func (s *Sessions) Split(name string) {
 	s.T.Helper()
 	other := NewSessions(s.T)
-	other.other = true
+	other.altInput = true
 	other.BeginKeys()
 	number := s.Reader(name).Machine.Number()
 	other.Play(Everybody(number))

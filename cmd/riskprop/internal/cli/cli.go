@@ -65,7 +65,7 @@ func Main() {
 }
 
 // ambiguousAmount matches a flag with an amount such as 1.500, where the user may have meant 1500.
-var thousands = regexp.MustCompile(`--(min-amount|min-turnover|quota)[ =][1-9]\d{0,2}\.\d{3}\b`)
+var ambiguousAmount = regexp.MustCompile(`--(min-amount|min-turnover|quota)[ =][1-9]\d{0,2}\.\d{3}\b`)
 
 // Run executes the command line args until it finishes or ctx is done, and returns the exit status.
 func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
@@ -106,7 +106,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		u.Quiet(outputIsAnswer)
 	}
 	u.SetVerbose(line.Verbose)
-	for _, flag := range thousands.FindAllString(strings.Join(args, " "), -1) {
+	for _, flag := range ambiguousAmount.FindAllString(strings.Join(args, " "), -1) {
 		u.Warn("%s is read as a decimal fraction: write thousands without a separator", flag)
 	}
 	warnOfIgnoredFlags(u, command, &line)
@@ -117,7 +117,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		// A reader such as head(1) may close the pipe early. Report that only if it may have left
 		// file changes incomplete.
 		if deletes || !outputIsAnswer || !stoppedByReader(ctx, err) {
-			u.Error(stopped(ctx, adviseConfig(err), incremental))
+			u.Error(explainInterruption(ctx, adviseConfig(err), incremental))
 		}
 		return statusOf(err)
 	}
@@ -162,7 +162,7 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 		},
 		kong.ConfigureHelp(helpOptions),
 		kong.Help(printHelp),
-		kong.PostBuild(describeConfig),
+		kong.PostBuild(extendConfigFlags),
 		kong.PostBuild(addShortFlags),
 		kong.Resolvers(kong.ResolverFunc(resolveFlag)),
 	}, options...)...)
@@ -170,7 +170,7 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 
 // explainInterruption adds an explanation for the user if err was caused by cancelling ctx.
 // incremental indicates that the command may already have changed files and can be resumed.
-func stopped(ctx context.Context, err error, incremental bool) error {
+func explainInterruption(ctx context.Context, err error, incremental bool) error {
 	format := "stopped, nothing was written: %w"
 	if incremental {
 		format = "stopped: %w; run the same command to resume"

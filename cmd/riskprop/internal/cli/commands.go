@@ -76,7 +76,7 @@ type commandLine struct {
 
 	Help       helpCommand       `cmd:"" group:"other" help:"Show help for a command."`
 	Completion completionCommand `cmd:"" group:"other" help:"Print a completion script for bash, zsh or fish."`
-	Print      versionPrint      `cmd:"" group:"other" name:"version" help:"Print the version."`
+	Print      versionCommand    `cmd:"" group:"other" name:"version" help:"Print the version."`
 
 	PrepareLabels prepare.Labels `cmd:"" name:"prepare-labels" hidden:"" help:"Convert labels: see docs/formats.md."`
 	PrepareExport prepare.Child  `cmd:"" name:"prepare-export" hidden:"" help:"Convert an export for monthly: see docs/formats.md."`
@@ -132,10 +132,10 @@ func skipOtherCommands(args []string) kong.Option {
 	return kong.IgnoreFields(`^commandLine\.(` + strings.Join(others, "|") + `)$`)
 }
 
-type versionPrint struct{}
+type versionCommand struct{}
 
 // Run prints the version.
-func (versionPrint) Run(u *ui.UI) error {
+func (versionCommand) Run(u *ui.UI) error {
 	u.Answer("%s", version())
 	return nil
 }

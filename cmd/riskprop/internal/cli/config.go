@@ -26,7 +26,7 @@ const defaultConfig = "config.yaml"
 
 // extendConfigFlags makes every --config flag except the server's accept a folder, and mentions
 // that and configVariable in its help.
-func describeConfig(k *kong.Kong) error {
+func extendConfigFlags(k *kong.Kong) error {
 	for _, command := range k.Model.Leaves(false) {
 		for _, flag := range command.Flags {
 			if flag.Name == "config" && command.Name != "server" {
@@ -61,7 +61,7 @@ func hasArgument(c *kong.Context) bool {
 
 // readsEvidenceFiles reports whether the invocation audits or replays evidence files rather than
 // the log.
-func readsFiles(c *kong.Context) bool {
+func readsEvidenceFiles(c *kong.Context) bool {
 	replays := slices.Contains([]string{"audit replay", "replay"}, c.Selected().Path())
 	return replays && (hasArgument(c) || flags.Given(c, "file") != nil)
 }
@@ -90,7 +90,7 @@ func impliedConfig(c *kong.Context) string {
 	case command == "server",
 		command == "check" && (given("data") || hasArgument(c)),
 		command == "audit sessions" && given("evidence") && given("consortium"),
-		readsFiles(c) && !given("as"):
+		readsEvidenceFiles(c) && !given("as"):
 		return ""
 	}
 	file := os.Getenv(configVariable)
@@ -107,7 +107,7 @@ func impliedSession(c *kong.Context) (string, error) {
 	command := c.Selected().Path()
 	needed := slices.Contains([]string{"party", "replay", "audit replay", "audit export", "audit grant"}, command)
 	optional := slices.Contains([]string{"status", "check", "doctor"}, command)
-	if (!needed && !optional) || readsFiles(c) || flags.Given(c, "month") != nil {
+	if (!needed && !optional) || readsEvidenceFiles(c) || flags.Given(c, "month") != nil {
 		return "", nil
 	}
 	file := configIn(impliedConfig(c))

@@ -19,14 +19,14 @@ func TestStoppedParty(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("interrupt signal received"))
 	pause := &riskprop.Paused{Name: "alice", Where: "round 0 (agree) of keys", Cause: context.Cause(ctx)}
-	if got := stopped(ctx, pause, true); got != error(pause) {
+	if got := explainInterruption(ctx, pause, true); got != error(pause) {
 		t.Error(got)
 	}
-	if got := stopped(ctx, errors.Join(party.ErrSplit, context.Canceled), false).Error(); strings.Contains(got, "stopped") {
+	if got := explainInterruption(ctx, errors.Join(party.ErrSplit, context.Canceled), false).Error(); strings.Contains(got, "stopped") {
 		t.Error(got)
 	}
 	const resume = "stopped: interrupt signal received; run the same command to resume"
-	if got := stopped(ctx, context.Canceled, true).Error(); got != resume {
+	if got := explainInterruption(ctx, context.Canceled, true).Error(); got != resume {
 		t.Error(got)
 	}
 }

@@ -79,7 +79,7 @@ func reword(text string) string {
 func adviseFolder(command *kong.Node, err error) error {
 	argument, unexpected := strings.CutPrefix(err.Error(), "unexpected argument ")
 	takesConfig := slices.ContainsFunc(command.Flags, func(f *kong.Flag) bool { return f.Name == "config" })
-	if _, missing := os.Stat(filepath.Join(argument, defaultConfig)); !unexpected || !takesConfig || missing != nil {
+	if _, statErr := os.Stat(filepath.Join(argument, defaultConfig)); !unexpected || !takesConfig || statErr != nil {
 		return err
 	}
 	return fmt.Errorf("%w: use -c %s", err, human.ShellWord(argument))

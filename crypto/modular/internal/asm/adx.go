@@ -202,7 +202,7 @@ func (k *adxKernel) row() {
 
 // initLoopBounds sets k.start, k.end, k.end8 and k.bytes from the stream address in DI and its
 // digit count in R12.
-func (k *adxKernel) lengths() {
+func (k *adxKernel) initLoopBounds() {
 	skipWords(RDI, R12, RAX)
 	MOVQ(RAX, k.end)
 	MOVQ(R12, RAX)
@@ -217,14 +217,14 @@ func (k *adxKernel) lengths() {
 
 // loopDigits emits two loops over the digits from pointer to k.end: the first handles unroll digits
 // per iteration, and the second handles the remainder singly. do emits the loop body.
-func (k *adxKernel) digits(pointer Register, several int, do func(digits int)) {
+func (k *adxKernel) loopDigits(pointer Register, unroll int, do func(digits int)) {
 	MOVQ(k.bytes, RDX)
-	ANDQ(I8(-8*several), RDX)
+	ANDQ(I8(-8*unroll), RDX)
 	ADDQ(pointer, RDX)
 	MOVQ(RDX, k.end8)
 	JMP(k.ref("several"))
 	Label(k.label("manyDigits"))
-	do(several)
+	do(unroll)
 	Label(k.label("several"))
 	CMPQ(pointer, k.end8)
 	JNE(k.ref("manyDigits"))

@@ -13,7 +13,7 @@ func mulADX() {
 	loadBase("x", RDI)
 	loadLen("x", R12)
 	loadBase("y", RSI)
-	k.lengths()
+	k.initLoopBounds()
 	skipWords(RSI, R12, RAX)
 	MOVQ(RAX, k.blockEnd)
 	k.clearColumns()
@@ -102,7 +102,7 @@ func sqrADX() {
 	MOVQ(RCX, t)
 	loadBase("x", RDI)
 	loadLen("x", R12)
-	k.lengths()
+	k.initLoopBounds()
 	k.clearColumns()
 
 	// Compute each cross product x[i]·x[j], i < j, once.
@@ -149,7 +149,7 @@ func sqrADX() {
 	MOVQ(k.start, RSI)
 	XORQ(RAX, RAX)
 	XORQ(RBX, RBX)
-	k.digits(RSI, 4, k.diagonal)
+	k.loopDigits(RSI, 4, k.diagonal)
 	RET()
 }
 

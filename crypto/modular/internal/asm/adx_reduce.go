@@ -17,7 +17,7 @@ func reduceADX() {
 	loadBase("t", RCX)
 	loadBase("m", RDI)
 	loadLen("m", R12)
-	k.lengths()
+	k.initLoopBounds()
 	skipWords(RCX, R12, RAX)
 	MOVQ(RAX, k.blockEnd)
 	XORQ(R14, R14) // running carry, stored as a mask (0 or -1)
@@ -65,7 +65,7 @@ func reduceADX() {
 	MOVQ(carry, RBX)
 	loadBase("z", RCX)
 	XORQ(RAX, RAX)
-	k.digits(RDI, 8, k.subtract)
+	k.loopDigits(RDI, 8, k.subtract)
 	RET()
 }
 

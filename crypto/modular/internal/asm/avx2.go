@@ -64,7 +64,7 @@ func avx2Kernels() {
 }
 
 // loadBounds loads the start and end addresses of the named slice parameter.
-func span(name string, start, end Register) {
+func loadBounds(name string, start, end Register) {
 	loadBase(name, start)
 	loadLen(name, end)
 	skipWords(start, end, end)
@@ -142,7 +142,7 @@ func (b avx2Block) factors() (list []Op) {
 // step multiplies factors, which may be shorter than a block, by multiplier and adds the products
 // to the window starting at column s of base. It slides the window by one column and leaves the
 // outgoing column in Y12.
-func (b avx2Block) step(base Register, s int, by Register, factors []Op) {
+func (b avx2Block) step(base Register, s int, multiplier Register, factors []Op) {
 	for i := range b.limbs {
 		from := Op(b.part.of(base, s+i).Idx(b.source, 1))
 		to := Register(Y12)
@@ -154,7 +154,7 @@ func (b avx2Block) step(base Register, s int, by Register, factors []Op) {
 			to, product = b.column(i-1), Y13
 		}
 		if i < len(factors) {
-			VPMULUDQ(factors[i], by, product)
+			VPMULUDQ(factors[i], multiplier, product)
 			VPADDQ(from, product, to)
 		} else {
 			VMOVDQU(from, to)
@@ -171,7 +171,7 @@ func (b avx2Block) pass() {
 				b.step(RAX, s, Y11, b.factors())
 				VMOVDQU(Y12, b.part.of(RAX, s))
 			}
-			move(unrolled*tripleSize, RDX, RAX)
+			advance(unrolled*tripleSize, RDX, RAX)
 		})
 	}
 	for i := range b.limbs - 1 {
@@ -211,8 +211,8 @@ func mulAVX2() {
 		"mulAVX2 sets the columns t to addend + x·y without carrying. x has digits, and y has triples. The",
 		"addend can be t.")
 	loadBase("t", RDI)
-	span("x", RSI, R8)
-	span("y", RBX, R9)
+	loadBounds("x", RSI, R8)
+	loadBounds("y", RBX, R9)
 	loadBase("addend", R12)
 	SUBQ(RDI, R12)
 	MOVQ(R12, R13)
@@ -231,7 +231,7 @@ func mulAVX2() {
 			b.pass()
 		})
 		MOVQ(U32(0), R13)
-		move(b.limbs*tripleSize, R10)
+		advance(b.limbs*tripleSize, R10)
 	})
 	finish()
 }
@@ -241,7 +241,7 @@ func mulAVX2() {
 func sqrAVX2() {
 	begin("sqrAVX2", "func(t, x []uint64)", "sqrAVX2 adds x² to the columns of t without carrying. x has triples.")
 	loadBase("t", RDI)
-	span("x", RSI, R9)
+	loadBounds("x", RSI, R9)
 	avx2Blocks("sqrAVX2", RSI, R9, tripleSize, func(b avx2Block) {
 		b.eachPart(0, func(b avx2Block) {
 			for s := range b.limbs {
@@ -254,7 +254,7 @@ func sqrAVX2() {
 			LEAQ(lows.of(RSI, b.limbs), RDX)
 			b.pass()
 		})
-		move(b.limbs*tripleSize, RDI)
+		advance(b.limbs*tripleSize, RDI)
 	})
 	finish()
 }

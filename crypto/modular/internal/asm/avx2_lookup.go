@@ -7,11 +7,11 @@ import (
 )
 
 const (
-	wideEntries = 512 // must equal avx2.LookupEntries
-	groupSize   = 16  // number of table entries that one VPSHUFB selects from
-	groupBytes  = groupSize * wordSize
-	digitBytes  = 2 * limbBits / 8
-	ahead       = 4096 // how far ahead to prefetch the table, in bytes
+	wideEntries      = 512 // must equal avx2.LookupEntries
+	groupSize        = 16  // number of table entries that one VPSHUFB selects from
+	groupBytes       = groupSize * wordSize
+	digitBytes       = 2 * limbBits / 8
+	prefetchDistance = 4096 // how far ahead to prefetch the table, in bytes
 )
 
 // lookupAVX2 emits the constant-time table lookup kernel. Each load reads the same byte from a
@@ -44,7 +44,7 @@ func lookupAVX2() {
 		VPOR(Y0, Y2, Y2)
 		VMOVDQU(Y2, limb(RAX, 0))
 		VPADDB(Y14, Y13, Y13)
-		move(limbSize, RAX)
+		advance(limbSize, RAX)
 	})
 	repeat("lookupAVX2_digit", RDI, R8, func() {
 		for i := range 8 {
@@ -58,7 +58,7 @@ func lookupAVX2() {
 			VMOVDQU(ymm(8+p), limb(RAX, 0))
 			ADDQ(RCX, RAX)
 		}
-		move(limbSize, RDI)
+		advance(limbSize, RDI)
 	})
 	finish()
 }
@@ -70,7 +70,7 @@ func selectBytes() {
 	for g := range unrolled {
 		VMOVDQU(limb(RAX, g), Y15)
 		for at := 0; at < groupBytes; at += cacheLine {
-			PREFETCHT0(Mem{Base: RBX, Disp: ahead + g*groupBytes + at}) // never faults, even past the table
+			PREFETCHT0(Mem{Base: RBX, Disp: prefetchDistance + g*groupBytes + at}) // never faults, even past the table
 		}
 		for i := range digitBytes {
 			VBROADCASTI128(Mem{Base: RBX, Disp: g*groupBytes + i*groupSize}, Y14)
@@ -78,8 +78,8 @@ func selectBytes() {
 			VPOR(Y14, ymm(i), ymm(i))
 		}
 	}
-	move(unrolled*limbSize, RAX)
-	move(unrolled*groupBytes, RBX)
+	advance(unrolled*limbSize, RAX)
+	advance(unrolled*groupBytes, RBX)
 }
 
 // interleaveBytes transposes the bytes in Y0 to Y7 into one digit for each of eight packs, in Y8 to

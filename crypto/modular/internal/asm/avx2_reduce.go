@@ -16,8 +16,8 @@ func reduceAVX2() {
 		"reduceAVX2 adds the multiple q·m to t that leaves only its last len(m) words, as columns. m has",
 		"triples. The digits of q replace the first words of t.")
 	alignedFrame(fullBlock*tripleSize, RCX)
-	span("t", RDI, R8)
-	span("m", RBX, R9)
+	loadBounds("t", RDI, R8)
+	loadBounds("m", RBX, R9)
 	SUBQ(R9, R8)
 	ADDQ(RBX, R8)
 	MOVQ(RDI, RSI)
@@ -31,7 +31,7 @@ func reduceAVX2() {
 			gatherColumns(s)
 			quotientDigit(s)
 		}
-		move(b.limbs*limbSize, R10)
+		advance(b.limbs*limbSize, R10)
 		b.eachPart(b.limbs, func(b avx2Block) {
 			for j := range b.limbs {
 				VMOVDQU(b.part.of(RCX, j), ymm(j))

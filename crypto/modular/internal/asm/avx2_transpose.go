@@ -47,7 +47,7 @@ func transposeAVX2(name string, gather bool, doc ...string) {
 	MOVQ(U32(0), RCX)
 	while(name+"_square", RCX, R12, 1, func() {
 		square()
-		move(4, RCX)
+		advance(4, RCX)
 	})
 	MOVQ(R12, RCX)
 	square()

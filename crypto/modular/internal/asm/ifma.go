@@ -130,7 +130,7 @@ func store(register func(int) Register, base Register) {
 	}
 }
 
-func move(by int, pointers ...Register) {
+func advance(by int, pointers ...Register) {
 	for _, p := range pointers {
 		ADDQ(U32(by), p)
 	}
@@ -164,7 +164,7 @@ func pass(label string) {
 			VMOVDQU64(at(digits, s), stream)
 			step(columns, s, block, stream)
 		}
-		move(blockSize, digits, columns)
+		advance(blockSize, digits, columns)
 	})
 }
 
@@ -189,7 +189,7 @@ func productKernel() {
 		MOVQ(y, digits)
 		pass("mulIFMA_pass")
 		flush()
-		move(blockSize, x, t)
+		advance(blockSize, x, t)
 	})
 	finish()
 }
@@ -213,22 +213,22 @@ func squareKernel() {
 		step(t, s, s, factor(s))
 	}
 	LEAQ(Mem{Base: t, Disp: blockSize}, columns)
-	move(blockSize, x)
+	advance(blockSize, x)
 	CMPQ(x, end)
 	JEQ(LabelRef("sqrIFMA_last"))
 	MOVQ(x, digits)
 	pass("sqrIFMA_pass")
 	flush()
-	move(2*blockSize, t)
+	advance(2*blockSize, t)
 	JMP(LabelRef("sqrIFMA_row"))
 	Label("sqrIFMA_last")
 	flush()
-	doubling()
+	finishSquare()
 	finish()
 }
 
 // finishSquare doubles the accumulated cross products and adds the squares of the digits.
-func doubling() {
+func finishSquare() {
 	t, x := columns, digits
 	loadBase("t", t)
 	loadBase("x", x)
@@ -248,8 +248,8 @@ func doubling() {
 			VMOVDQU64(low, at(t, 2*i))
 			VMOVDQU64(high, at(t, 2*i+1))
 		}
-		move(unrolled*vectorSize, x)
-		move(2*unrolled*vectorSize, t)
+		advance(unrolled*vectorSize, x)
+		advance(2*unrolled*vectorSize, t)
 	})
 }
 
@@ -283,7 +283,7 @@ func reductionKernel() {
 		Label("reduceIFMA_last")
 		flush()
 		store(factor, t)
-		move(blockSize, t)
+		advance(blockSize, t)
 	})
 	carry(t)
 	finish()
@@ -327,7 +327,7 @@ func carry(t Register) {
 			VPANDQ(mask, column(i), column(i))
 			VMOVDQU64(column(i), at(z, i))
 		}
-		move(blockSize, t, z)
+		advance(blockSize, t, z)
 	})
 }
 
@@ -357,7 +357,7 @@ func quotientKernel() {
 			VPADDQ(stream, column(i), column(i))
 			VMOVDQU64(column(i), at(t, i))
 		}
-		move(blockSize, t, q, offset)
+		advance(blockSize, t, q, offset)
 	})
 	skipWords(t, words, limit)
 	repeat("quotientIFMA_high", t, limit, func() {
@@ -366,7 +366,7 @@ func quotientKernel() {
 			VPSLLVQ(by, column(i), column(i))
 			VMOVDQU64(column(i), at(t, i))
 		}
-		move(blockSize, t)
+		advance(blockSize, t)
 	})
 	finish()
 }
@@ -397,7 +397,7 @@ func scaleKernel() {
 	next := func() {
 		VMOVDQU64(at(upper, 0), stream)
 		VMOVDQU64(at(m, 0), modulus(1))
-		move(vectorSize, upper, m)
+		advance(vectorSize, upper, m)
 	}
 	high := func() {
 		VPXORQ(sum, sum, sum)
@@ -420,7 +420,7 @@ func scaleKernel() {
 		VPSRLQ(Imm(52), sum, carry)
 		VPANDQ(mask, sum, sum)
 		VMOVDQU64(sum, at(z, 0))
-		move(vectorSize, z)
+		advance(vectorSize, z)
 		high()
 	})
 	VPADDQ(carry, sum, sum)

@@ -7,7 +7,7 @@ import (
 )
 
 // runDigits is the number of digits of each dividend that one remainderIFMA call consumes.
-const run = 20
+const runDigits = 20
 
 // remainderKernel emits remainderIFMA, which keeps the table's powers of 2^52 in registers. The low
 // and high product halves each use four accumulators, so that eight multiplications are
@@ -29,7 +29,7 @@ func remainderKernel() {
 	table := loadBase("table", RBX)
 	skipWords(z, words, zEnd)
 	broadcast(digitMask, mask)
-	for i := range run + 1 { // the final iteration loads the weight register
+	for i := range runDigits + 1 { // the final iteration loads the weight register
 		VMOVDQU64(at(table, i), power(i))
 	}
 	repeat("remainderIFMA_number", z, zEnd, func() {
@@ -39,7 +39,7 @@ func remainderKernel() {
 		}
 		VPMADD52LUQ(weight, remainder, low(3))
 		VPMADD52HUQ(weight, remainder, high(3))
-		for i := range run {
+		for i := range runDigits {
 			VPBROADCASTQ(Mem{Base: x, Disp: wordSize * i}, digit)
 			VPMADD52LUQ(power(i), digit, low(i%4))
 			VPMADD52HUQ(power(i), digit, high(i%4))
@@ -52,8 +52,8 @@ func remainderKernel() {
 		m := low(1)
 		inverse := low(2)
 		q := low(3)
-		VMOVDQU64(at(table, run+1), m)
-		VMOVDQU64(at(table, run+2), inverse)
+		VMOVDQU64(at(table, runDigits+1), m)
+		VMOVDQU64(at(table, runDigits+2), inverse)
 		// shift divides sum by 2^52 modulo m, using the same Montgomery step as func quotient.
 		shift := func(sum Register) {
 			VPXORQ(q, q, q)
@@ -66,8 +66,8 @@ func remainderKernel() {
 		VPADDQ(low(0), high(0), high(0))
 		shift(high(0))
 		VMOVDQU64(high(0), at(z, 0))
-		move(vectorSize, z)
-		move(run*wordSize, x)
+		advance(vectorSize, z)
+		advance(runDigits*wordSize, x)
 	})
 	finish()
 }
@@ -102,10 +102,10 @@ func divisibilityKernel() {
 			VMOVDQU64(at(RDX, 1), limit)
 			VPMADD52LUQ(stream, number, limit)
 			VPANDQ(limit, result, result)
-			move(2*vectorSize, RDX)
+			advance(2*vectorSize, RDX)
 		})
 		VMOVDQU64(result, at(z, 0))
-		move(vectorSize, z)
+		advance(vectorSize, z)
 	})
 	finish()
 }

@@ -41,7 +41,7 @@ func selectionKernel() {
 			ADDQ(size, columns)
 		})
 		store(column, z)
-		move(blockSize, z, table, tableEnd)
+		advance(blockSize, z, table, tableEnd)
 	})
 	finish()
 }
@@ -57,7 +57,7 @@ var (
 
 const (
 	lookupEntries = 128 // number of entries in a lookupIFMA table
-	permuted      = 16  // number of table entries that one VPERMT2Q selects from
+	permuteWidth  = 16  // number of table entries that one VPERMT2Q selects from
 )
 
 // lookupKernel emits lookupIFMA, which scans all entries for each digit position, in groups of
@@ -79,11 +79,11 @@ func lookupKernel() {
 	broadcast(1<<64-1, ones)
 	VPSRLQ(Imm(4), wanted, chosen)
 	VPXORQ(entry, entry, entry)
-	among := factor // groupMask(g) is all ones in the lanes whose entry is in group g
-	const groups = lookupEntries / permuted
+	groupMask := factor // groupMask(g) is all ones in the lanes whose entry is in group g
+	const groups = lookupEntries / permuteWidth
 	for g := range groups {
 		VPCMPEQQ(entry, chosen, K1)
-		VMOVDQU64_Z(ones, K1, among(g))
+		VMOVDQU64_Z(ones, K1, groupMask(g))
 		VPADDQ(one, entry, entry)
 	}
 	repeat("lookupIFMA_digit", z, zEnd, func() {
@@ -95,12 +95,12 @@ func lookupKernel() {
 				selected := column(2 + g)
 				VMOVDQU64(at(table, word), selected)
 				VPERMT2Q(at(table, word+1), wanted, selected)
-				VPTERNLOGQ(Imm(orWithAnd), among(g), selected, digit)
+				VPTERNLOGQ(Imm(orWithAnd), groupMask(g), selected, digit)
 			}
 			VMOVDQU64(digit, at(z, d))
 		}
-		move(2*vectorSize, z)
-		move(2*lookupEntries*wordSize, table)
+		advance(2*vectorSize, z)
+		advance(2*lookupEntries*wordSize, table)
 	})
 	finish()
 }

@@ -55,7 +55,7 @@ func generate(kernel string, files []string) error {
 	}
 	build.Generate()
 	for _, file := range files {
-		if err := sign(file, kernel); err != nil {
+		if err := replaceHeader(file, kernel); err != nil {
 			return err
 		}
 	}
@@ -64,7 +64,7 @@ func generate(kernel string, files []string) error {
 
 // replaceHeader replaces the "Code generated" line of file. The line written by avo contains the
 // command-line arguments, so it would vary with the output path.
-func sign(file, kernel string) error {
+func replaceHeader(file, kernel string) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err

@@ -52,7 +52,7 @@ func Scratch(n int) int { return 2 * n * Lanes }
 // otherwise. t is working memory of at least Scratch(n) words that does not overlap the other
 // arguments. Its initial content does not matter. Mul panics if a length is wrong.
 func Mul(z, x, y, m []uint64, k0 *[Lanes]uint64, t []uint64) {
-	t = checked(t, len(z), len(x), len(y), len(m))
+	t = checkLengths(t, len(z), len(x), len(y), len(m))
 	Product(t, x, y)
 	reduce(z, t, m, k0)
 }
@@ -60,7 +60,7 @@ func Mul(z, x, y, m []uint64, k0 *[Lanes]uint64, t []uint64) {
 // Sqr sets every lane of z to x²/R mod m. It is equivalent to Mul(z, x, x, m, k0, t) but needs only
 // about three quarters of the multiplications.
 func Sqr(z, x, m []uint64, k0 *[Lanes]uint64, t []uint64) {
-	t = checked(t, len(z), len(x), len(x), len(m))
+	t = checkLengths(t, len(z), len(x), len(x), len(m))
 	Square(t, x)
 	reduce(z, t, m, k0)
 }
@@ -70,9 +70,9 @@ func Sqr(z, x, m []uint64, k0 *[Lanes]uint64, t []uint64) {
 // of it. Select always reads the whole table. It panics if z is not a pack as described for Mul, or
 // if the table is empty or ends with an incomplete entry.
 func Select(z, table []uint64, index *[Lanes]uint64) {
-	if !packed(len(z)) || len(table) == 0 || len(table)%len(z) != 0 {
+	if !isPackLen(len(z)) || len(table) == 0 || len(table)%len(z) != 0 {
 		panic(fmt.Sprintf("ifma: a table of %d words with entries of %d: want whole entries, at least one, %s",
-			len(table), len(z), wanted))
+			len(table), len(z), validPackLens))
 	}
 	pick(z, table, index)
 }
@@ -85,9 +85,9 @@ const LookupEntries = 128
 // whole table. It panics if z is not a pack as described for Mul, or if z and the entries differ in
 // digit count.
 func Lookup(z, table []uint64, index *[Lanes]uint64) {
-	if !packed(len(z)) || len(table) != len(z)/Lanes*LookupEntries {
+	if !isPackLen(len(z)) || len(table) != len(z)/Lanes*LookupEntries {
 		panic(fmt.Sprintf("ifma: a table of %d words for a pack of %d: want %d entries, and a pack %s",
-			len(table), len(z), LookupEntries, wanted))
+			len(table), len(z), LookupEntries, validPackLens))
 	}
 	lookup(z, table, index)
 }
@@ -95,25 +95,25 @@ func Lookup(z, table []uint64, index *[Lanes]uint64) {
 // Scale sets every lane of z to z·y/2^52 mod m, below 2m, where y is a single digit up to 2^51. The
 // other arguments are as for Mul.
 func Scale(z []uint64, y *[Lanes]uint64, m []uint64, k0 *[Lanes]uint64) {
-	if !packed(len(z)) || len(m) != len(z) {
-		panic(fmt.Sprintf("ifma: %d words with a modulus of %d: want the same number, %s", len(z), len(m), wanted))
+	if !isPackLen(len(z)) || len(m) != len(z) {
+		panic(fmt.Sprintf("ifma: %d words with a modulus of %d: want the same number, %s", len(z), len(m), validPackLens))
 	}
 	scale(z, y, m, k0)
 }
 
 // validPackLens describes the valid pack lengths in panic messages.
-const wanted = "of 80, 160, ... 1280 words"
+const validPackLens = "of 80, 160, ... 1280 words"
 
-func packed(words int) bool {
+func isPackLen(words int) bool {
 	return words > 0 && words <= MaxDigits*Lanes && words%(block*Lanes) == 0
 }
 
 // checkLengths panics if the operand lengths z, x, y and m are invalid or the scratch buffer t is
 // too short. It returns t trimmed to the required size.
-func checked(t []uint64, z, x, y, m int) []uint64 {
-	if !packed(z) || x != z || y != z || m != z {
+func checkLengths(t []uint64, z, x, y, m int) []uint64 {
+	if !isPackLen(z) || x != z || y != z || m != z {
 		panic(fmt.Sprintf("ifma: operands of %d, %d and %d words with a modulus of %d: want the same number, %s",
-			z, x, y, m, wanted))
+			z, x, y, m, validPackLens))
 	}
 	if len(t) < 2*z {
 		panic(fmt.Sprintf("ifma: %d words of working memory, want at least %d", len(t), 2*z))

@@ -23,11 +23,11 @@ func pickADX(z, table []uint64, index uint64) { selectADX(z, table, len(table)/l
 // multiplication, which needs three half-size products instead of four. At 64 digits, this was
 // measured to save a sixth of the time for a product and a twentieth for a square; smaller sizes
 // gain nothing. Each half should consist of whole eight-digit blocks.
-func halved(n int) bool { return n >= 64 && n%16 == 0 }
+func usesKaratsuba(n int) bool { return n >= 64 && n%16 == 0 }
 
 func multiplyADX(t, x, y, work []uint64) {
 	n := len(x)
-	if !halved(n) {
+	if !usesKaratsuba(n) {
 		mulADX(t, x, y)
 		return
 	}
@@ -44,7 +44,7 @@ func multiplyADX(t, x, y, work []uint64) {
 
 func squareADX(t, x, work []uint64) {
 	n := len(x)
-	if !halved(n) {
+	if !usesKaratsuba(n) {
 		sqrADX(t, x)
 		return
 	}

@@ -47,7 +47,7 @@ type Kernel struct {
 // otherwise. t is working memory of at least Scratch(n) words that does not overlap the other
 // arguments. Its initial content does not matter. Mul panics if a length is wrong.
 func (k *Kernel) Mul(z, x, y, m []uint64, k0 uint64, t []uint64) {
-	product, work := memory(t, len(z), len(x), len(y), len(m))
+	product, work := splitScratch(t, len(z), len(x), len(y), len(m))
 	k.multiply(product, x, y, work)
 	k.reduce(z, product, m, k0)
 }
@@ -55,14 +55,14 @@ func (k *Kernel) Mul(z, x, y, m []uint64, k0 uint64, t []uint64) {
 // Sqr sets z to x²/R mod m, below R. It is equivalent to Mul(z, x, x, m, k0, t) but takes only
 // about three quarters of the time.
 func (k *Kernel) Sqr(z, x, m []uint64, k0 uint64, t []uint64) {
-	product, work := memory(t, len(z), len(x), len(x), len(m))
+	product, work := splitScratch(t, len(z), len(x), len(x), len(m))
 	k.square(product, x, work)
 	k.reduce(z, product, m, k0)
 }
 
 // splitScratch splits the working memory t into a product buffer and a work area. It panics if t is
 // too short or the operand lengths z, x, y and m are invalid.
-func memory(t []uint64, z, x, y, m int) (product, work []uint64) {
+func splitScratch(t []uint64, z, x, y, m int) (product, work []uint64) {
 	if z < 1 || z > MaxDigits || x != z || y != z || m != z {
 		panic(fmt.Sprintf(
 			"scalar: operands of %d, %d and %d digits with a modulus of %d: want the same number, 1 to %d",

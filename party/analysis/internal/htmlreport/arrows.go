@@ -57,8 +57,8 @@ func newArrow(route []layered.Point, bend, width float64) arrow {
 }
 
 // at evaluates the Bézier curve of the given route segment at parameter t.
-func (a arrow) at(piece int, t float64) layered.Point {
-	from, to := a.route[piece], a.route[piece+1]
+func (a arrow) at(segment int, t float64) layered.Point {
+	from, to := a.route[segment], a.route[segment+1]
 	return layered.Point{
 		X: math.Round(from.X + (to.X-from.X)*(3*a.bend*t*(1-t)+t*t*t)),
 		Y: math.Round(from.Y + (to.Y-from.Y)*t*t*(3-2*t)),

@@ -59,7 +59,7 @@ type link struct {
 func (l link) faded() bool { return l.from.Faded || l.to.Faded }
 
 // maxAmount returns the largest amount among the links that are not faded, or 0.
-func scale(links []link) (amount float64) {
+func maxAmount(links []link) (amount float64) {
 	for _, l := range links {
 		if !l.faded() {
 			amount = max(amount, l.Amount)
@@ -70,7 +70,7 @@ func scale(links []link) (amount float64) {
 
 // Draw lays out a network without its minor flows, and sets the positions of its nodes.
 func Draw(network Network) Graph {
-	drawn, omitted := network.major(network.links())
+	drawn, omitted := network.majorLinks(network.links())
 	g := Graph{Nodes: slices.Clone(network.Alerts), Omitted: omitted}
 	number := func(n *Node) int {
 		if !slices.Contains(g.Nodes, n) {
@@ -95,7 +95,7 @@ func Draw(network Network) Graph {
 	for i, p := range layout.Nodes {
 		g.Nodes[i].Point = layered.Point{X: p.X, Y: math.Round(p.Y)}
 	}
-	widest := scale(drawn)
+	widest := maxAmount(drawn)
 	for i, l := range drawn {
 		width, time := 1.0, ""
 		if !l.faded() {
@@ -116,7 +116,7 @@ func Draw(network Network) Graph {
 // links are exempt from that limit: a maximum spanning forest, which shows why each account belongs
 // to the case, and each alert's largest link in each direction, unless it is small. omitted is the
 // total amount dropped by the limit.
-func (network Network) major(links []link) (drawn []link, omitted float64) {
+func (network Network) majorLinks(links []link) (drawn []link, omitted float64) {
 	isAlert := func(n *Node) bool { return slices.Contains(network.Alerts, n) }
 	pays, receives := make(map[*Node]bool), make(map[*Node]bool)
 	parents := make(map[*Node]*Node)
@@ -170,7 +170,7 @@ func (network Network) links() (links []link) {
 		}
 	}
 	for i := range links {
-		links[i].addSums(network.PaymentsAnchor)
+		links[i].addSummaryNode(network.PaymentsAnchor)
 	}
 	slices.SortStableFunc(links, func(a, b link) int { return cmp.Compare(b.Amount, a.Amount) })
 	return links
@@ -178,7 +178,7 @@ func (network Network) links() (links []link) {
 
 // addSummaryNode creates a node for the end of l, if any, that represents cash or counterparties
 // not drawn individually.
-func (l *link) addSums(anchor string) {
+func (l *link) addSummaryNode(anchor string) {
 	sum := func(name, detail string) *Node {
 		n := NewNode("sum", anchor, name, detail)
 		n.sum = true

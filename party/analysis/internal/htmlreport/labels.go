@@ -21,7 +21,7 @@ type label struct {
 	Faded bool
 }
 
-func (l label) covers(other label) bool {
+func (l label) overlaps(other label) bool {
 	characters := utf8.RuneCountInString(l.Text + other.Text)
 	return math.Abs(l.Y-other.Y) < lineHeight && math.Abs(l.X-other.X) < characterWidth*float64(characters)/2
 }
@@ -81,7 +81,7 @@ func (a arrow) linesAt(p spot, down bool, placed []label) (lines []label) {
 		if down {
 			reach = lineHeight * (float64(i) + 0.5)
 		}
-		if text == "" || reach > p.margin || slices.ContainsFunc(placed, line.covers) {
+		if text == "" || reach > p.margin || slices.ContainsFunc(placed, line.overlaps) {
 			break
 		}
 		lines = append(lines, line)

@@ -74,7 +74,7 @@ func (c *Chain) next(at position) (position, bool) {
 		return next, true
 	}
 	next.round += c.Roster.Len() // skip the round numbers reserved for votes
-	for _, next.transcript = range c.endings(at, ^sendersOf(c.rounds[next.round])) {
+	for _, next.transcript = range c.possibleTranscripts(at, ^sendersOf(c.rounds[next.round])) {
 		if c.isMajority(sendersOf(c.headsAt(next))) {
 			return next, true
 		}
@@ -124,7 +124,7 @@ func (at position) after(digests [][32]byte, absent schema.Members) [32]byte {
 // possibleTranscripts returns the transcripts that may result from a round decided by votes. Heads
 // do not reveal who sent invalid parts, so it tries excluding all suspects together and each member
 // individually.
-func (c *Chain) endings(at position, suspects schema.Members) (list [][32]byte) {
+func (c *Chain) possibleTranscripts(at position, suspects schema.Members) (list [][32]byte) {
 	choices := map[schema.Members]bool{0: true}
 	for _, vote := range c.votesAt(at) {
 		choices[c.setOf(vote.Head.Absent)] = true
@@ -144,7 +144,7 @@ func (c *Chain) last() position { return c.trail[len(c.trail)-1] }
 // endsIn reports whether the hex-encoded transcript is a possible result of the last round.
 func (c *Chain) endsIn(transcript string, without []string) bool {
 	same := func(t [32]byte) bool { return fmt.Sprintf("%x", t) == transcript }
-	return slices.ContainsFunc(c.endings(c.last(), c.setOf(without)), same)
+	return slices.ContainsFunc(c.possibleTranscripts(c.last(), c.setOf(without)), same)
 }
 
 // leadsTo reports whether the hex-encoded transcript occurs at the start or end of any round.
@@ -208,7 +208,7 @@ func (c *Chain) IsVoted() bool { return c.isMajority(sendersOf(c.votesAt(c.last(
 
 // describeGap returns a message if a majority's signatures prove that heads are missing, and ""
 // otherwise.
-func (c *Chain) gap() string {
+func (c *Chain) describeGap() string {
 	last := c.last()
 	onTrail := func(vote schema.Event) bool {
 		return slices.ContainsFunc(c.trail, func(at position) bool { return at.transcript == vote.Head.Transcript })

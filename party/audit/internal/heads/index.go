@@ -27,19 +27,19 @@ type index struct {
 // it when iterating over all sessions, since any member can create thousands. The caller must still
 // close log.
 func Index(ctx context.Context, log bus.Log) (bus.Log, error) {
-	room := maxCached
+	capacity := maxCached
 	switch log.(type) {
 	case *index:
 		return log, nil
 	case *archive.Log: // a file is cheap to read again
-		room = 0
+		capacity = 0
 	}
 	x := &index{Log: log, bySession: make(map[string][]*bus.Record), bySubject: make(map[string]*bus.Record)}
 	err := bus.ReadAll(ctx, log, 0, bus.Heads, func(r bus.Record) error {
 		x.add(&r)
-		room -= len(r.Data)
-		if room < 0 {
-			r.Data, room = nil, 0
+		capacity -= len(r.Data)
+		if capacity < 0 {
+			r.Data, capacity = nil, 0
 		}
 		return nil
 	})

@@ -40,8 +40,8 @@ func (c *Chain) Contradiction(r evidence.Replay, described *session.Description)
 		return ""
 	case !slices.Contains([]string{StatusResult, StatusFailed, StatusUnfinished, StatusUnverified}, r.Status):
 		return "the file records no replay of it"
-	case c.gap() != "":
-		return c.gap()
+	case c.describeGap() != "":
+		return c.describeGap()
 	case described == nil || (len(c.trail) > 1 && described.Signers < c.Roster.Len()):
 		return "a member's signed terms are missing or changed"
 	case !c.leadsTo(r.Transcript, r.Without), r.Status == StatusResult && !c.endsIn(r.Transcript, r.Without):

@@ -33,8 +33,8 @@ func Sessions(
 			return nil
 		}
 		slot, err := schema.ParseSubject(r.Subject)
-		head, wrong := schema.DecodeHead(r.Data) // does not verify the signature
-		if err == nil && wrong == nil && len(head.Parts) > 0 && !unread[slot.Session] {
+		head, decodeErr := schema.DecodeHead(r.Data) // does not verify the signature
+		if err == nil && decodeErr == nil && len(head.Parts) > 0 && !unread[slot.Session] {
 			unread[slot.Session] = true
 			others = append(others, slot.Session)
 		}

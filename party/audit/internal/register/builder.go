@@ -88,7 +88,7 @@ func Build(ctx context.Context, v *Survey, o Options) (*Result, error) {
 	}
 	b.addRows(entries)
 	b.setPeriod()
-	b.addDoubts()
+	b.addCaveats()
 	b.addSessionNotes(entries)
 	b.addNotes()
 	return b.result, nil
@@ -96,7 +96,7 @@ func Build(ctx context.Context, v *Survey, o Options) (*Result, error) {
 
 // covers reports whether the register includes month. An included month lists all its sessions,
 // even those before Since.
-func (b *builder) wants(month string) bool {
+func (b *builder) covers(month string) bool {
 	if b.isAfterPeriod(month) {
 		return false
 	}
@@ -113,7 +113,7 @@ func (b *builder) examineAll(ctx context.Context) ([]*Entry, error) {
 	}
 	var copies, unverified []*Entry
 	for _, e := range b.survey.entries {
-		if b.isAfterPeriod(e.month) || (!b.wants(e.month) && e.joined.Before(b.Since)) {
+		if b.isAfterPeriod(e.month) || (!b.covers(e.month) && e.joined.Before(b.Since)) {
 			continue
 		}
 		if err := b.examine(ctx, e); err != nil {
@@ -133,7 +133,7 @@ func (b *builder) examineAll(ctx context.Context) ([]*Entry, error) {
 	entries := merge(copies)
 	for _, e := range entries {
 		b.survey.compareTerms(e)
-		b.checkKept(e)
+		b.checkLogComplete(e)
 		e.noteLateness()
 		if e.Status == heads.StatusResult && e.Run && !e.chain.IsVoted() {
 			e.Notes.addf("no majority has signed its end in %s", e.Source)
@@ -150,7 +150,7 @@ func (b *builder) examine(ctx context.Context, e *Entry) error {
 	}
 	recent := !e.joined.Before(b.Since)
 	if e.source.Saved != nil {
-		return b.takeRecord(ctx, e)
+		return b.applyRecordedReplay(ctx, e)
 	}
 	if e.source.others[e.Session] {
 		if recent {
@@ -207,7 +207,7 @@ func (b *builder) reportUnverified(ctx context.Context, copies []*Entry) error {
 
 // applyRecordedReplay fills in e from the replay result stored with its saved heads. If signed data
 // contradicts that result, e is marked unverified.
-func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
+func (b *builder) applyRecordedReplay(ctx context.Context, e *Entry) error {
 	r, found := heads.FindReplay(e.source.Saved.Replays, e.named)
 	if !found && !e.chain.IsJoint() {
 		return nil
@@ -215,7 +215,7 @@ func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
 	r.Outcome = schema.Printable(r.Outcome)
 	e.RecordedBy = e.source.Saved.Saver
 	problem := e.chain.Contradiction(r, e.described)
-	_, done := b.survey.stated(e.month, b.survey.bySession[e.Session], func(s statement) bool {
+	_, done := b.survey.witnesses(e.month, b.survey.bySession[e.Session], func(s statement) bool {
 		return s.source == e.source && s.State == schema.MonthDone
 	})
 	if problem == "" && done && (r.Status == heads.StatusFailed || r.Status == heads.StatusUnfinished) {
@@ -237,7 +237,7 @@ func (b *builder) takeRecord(ctx context.Context, e *Entry) error {
 
 // checkLogComplete adds a deviation if a file holds records of e's session that are missing from
 // the log. If the live log is unavailable, its saved heads are checked instead.
-func (b *builder) checkKept(e *Entry) {
+func (b *builder) checkLogComplete(e *Entry) {
 	name := e.Log
 	if name == "" && e.Terms != "" && e.Terms != TermsOther {
 		history := b.survey.History(e.month)
@@ -275,7 +275,7 @@ func (b *builder) addLost(ctx context.Context, entries []*Entry) ([]*Entry, erro
 		entries[find(m.proto, m.Session)].Deviations.addf("%s", text)
 	}
 	for _, s := range b.survey.statedRuns() {
-		if b.wants(s.Month) && find(schema.Propagate, s.Session) < 0 {
+		if b.covers(s.Month) && find(schema.Propagate, s.Session) < 0 {
 			lost(Mark{Session: s.Session, Covers: s.Month, Log: s.source.LogName, proto: schema.Propagate,
 				month: s.Month},
 				"the members signed that they sent scores in it, but "+s.source.Name+" is missing its heads")
@@ -286,7 +286,7 @@ func (b *builder) addLost(ctx context.Context, entries []*Entry) ([]*Entry, erro
 	}
 	marks, problems := ReadMarks(b.Party, b.Now())
 	b.result.Notes = append(b.result.Notes, problems...)
-	marks = slices.DeleteFunc(marks, func(m Mark) bool { return !b.wants(m.Month()) })
+	marks = slices.DeleteFunc(marks, func(m Mark) bool { return !b.covers(m.Month()) })
 	err := b.survey.findLosses(ctx, b.Party.Name, marks, lost)
 	return entries, err
 }

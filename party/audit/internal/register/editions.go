@@ -70,7 +70,7 @@ func (v *Survey) compareTerms(e *Entry) {
 
 func (e *Entry) isAttemptOf(t config.Terms) bool { return client.MonthTerms(t).Owns(e.Session) }
 
-func (e *Entry) isSigned() bool { return e.signed != [32]byte{} }
+func (e *Entry) isSigned() bool { return e.signedTerms != [32]byte{} }
 
 // isOriginal reports whether t dates from the first edition, still applies, and is the only set of
 // terms that e's session ID ever had. Such terms can be identified without signed events.
@@ -110,7 +110,7 @@ func credibleTerms(signers map[[32]byte]schema.Members, threshold int) [32]byte 
 func (v *Survey) followedTerms(e *Entry, history []config.Terms) (config.Terms, texts) {
 	if e.isSigned() {
 		for _, t := range history {
-			if t.Digest == e.signed {
+			if t.Digest == e.signedTerms {
 				return t, e.departures(t)
 			}
 		}
@@ -120,7 +120,7 @@ func (v *Survey) followedTerms(e *Entry, history []config.Terms) (config.Terms, 
 		return config.Terms{}, deviations
 	}
 	deviations := e.departures(history[0])
-	joined := v.joinedEdition(e, history[0])
+	joined := v.editionBound(e, history[0])
 	for _, t := range history {
 		if e.departures(t) == nil && v.existed(t, joined) {
 			return t, nil
@@ -142,7 +142,7 @@ func (v *Survey) existed(t config.Terms, edition int) bool {
 // editionBound returns an upper bound on the edition that at least one honest member had when e's
 // session began. It uses each member's highest edition up to its first event after the start, and
 // returns 0 if too few members have such an event.
-func (v *Survey) joinedEdition(e *Entry, t config.Terms) int {
+func (v *Survey) editionBound(e *Entry, t config.Terms) int {
 	statements := slices.SortedStableFunc(slices.Values(v.statements), func(a, b statement) int {
 		return a.stored.Compare(b.stored)
 	})
@@ -172,7 +172,7 @@ func (v *Survey) joinedEdition(e *Entry, t config.Terms) int {
 // uses a retired key. Retired keys are tolerated in an attempt that has signed terms and sent no
 // scores.
 func (v *Survey) checkSuperseded(e *Entry, followed, latest config.Terms) texts {
-	informed, credible := v.stated(e.month, v.statements, func(s statement) bool {
+	informed, credible := v.witnesses(e.month, v.statements, func(s statement) bool {
 		return int(s.Edition) > followed.Edition && s.stored.Before(e.Began)
 	})
 	text := fmt.Sprintf("it matches edition %d of the invitation", followed.Edition)

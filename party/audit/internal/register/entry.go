@@ -32,16 +32,16 @@ type Entry struct {
 	Deviations  texts
 	Notes       texts
 
-	month     string
-	signed    [32]byte             // digest of the terms in the members' starting events; zero if unknown
-	breached  bool                 // verification failed because the session violates its signed terms
-	starts    map[string]time.Time // when each member sent its first head
-	maxRuns   int                  // run limit in the terms that the session followed
-	joined    time.Time            // when the last member sent its first head
-	source    *Source              // nil if the session is lost
-	named     party.Session
-	described *session.Description // nil if the session has no valid manifest
-	chain     *heads.Chain
+	month       string
+	signedTerms [32]byte             // digest of the terms in the members' starting events; zero if unknown
+	breached    bool                 // verification failed because the session violates its signed terms
+	starts      map[string]time.Time // when each member sent its first head
+	maxRuns     int                  // run limit in the terms that the session followed
+	joined      time.Time            // when the last member sent its first head
+	source      *Source              // nil if the session is lost
+	named       party.Session
+	described   *session.Description // nil if the session has no valid manifest
+	chain       *heads.Chain
 }
 
 // texts is a list of messages, such as deviations or notes.
@@ -58,7 +58,7 @@ func (v *Survey) newEntry(proto, id, log string) *Entry {
 	return e
 }
 
-func (e *Entry) noteFirstHead(r bus.Record) error {
+func (e *Entry) recordFirstHead(r bus.Record) error {
 	slot, _ := schema.ParseSubject(r.Subject) // an invalid subject matches no member
 	e.joined = r.Time.UTC()
 	e.starts[slot.From] = e.joined
@@ -137,7 +137,7 @@ func merge(copies []*Entry) (entries []*Entry) {
 		if longer > 0 || (longer == 0 && e.hasEnded() && !best.hasEnded()) {
 			best, other = e, best
 		}
-		best.signed = cmp.Or(best.signed, other.signed)
+		best.signedTerms = cmp.Or(best.signedTerms, other.signedTerms)
 		best.breached = best.breached || other.breached
 		best.Log = cmp.Or(best.Log, other.Log)
 		best.Deviations = append(best.Deviations, other.Deviations...)

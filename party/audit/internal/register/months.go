@@ -56,7 +56,7 @@ type Row struct {
 func (b *builder) addRows(entries []*Entry) {
 	r := b.result
 	byMonth := make(map[string][]*Entry)
-	for _, name := range b.dueMonths(entries) {
+	for _, name := range b.rowMonths(entries) {
 		byMonth[name] = []*Entry{}
 	}
 	for _, e := range entries {
@@ -86,7 +86,7 @@ func (b *builder) setPeriod() {
 	}
 	r.From, r.Until = r.Months[0].Month, r.Months[len(r.Months)-1].Month
 	for name := r.From; name < r.Until; name = dates.AddMonths(name, 1) {
-		if !b.wants(name) {
+		if !b.covers(name) {
 			r.Omitted = append(r.Omitted, name)
 		}
 	}
@@ -95,7 +95,7 @@ func (b *builder) setPeriod() {
 // rowMonths returns the months that get a row: every month from the first through the previous
 // calendar month, plus later ones that several banks have begun or reported ready for. If the
 // invitation names no first month, rows start at the earliest such activity.
-func (b *builder) dueMonths(entries []*Entry) []string {
+func (b *builder) rowMonths(entries []*Entry) []string {
 	last := b.lastMonth()
 	var months []string
 	for _, log := range b.survey.known.Invitation.Logs(b.Now()) {
@@ -114,7 +114,7 @@ func (b *builder) dueMonths(entries []*Entry) []string {
 		}
 	}
 	for name := range b.survey.byMonth {
-		if _, credible := b.survey.ready(name); credible {
+		if _, credible := b.survey.readyBanks(name); credible {
 			months = append(months, name)
 		}
 	}
@@ -124,15 +124,15 @@ func (b *builder) dueMonths(entries []*Entry) []string {
 	for name := max(slices.Min(months), firstRow); name <= last; name = dates.AddMonths(name, 1) {
 		months = append(months, name)
 	}
-	return slices.DeleteFunc(months, func(name string) bool { return !b.wants(name) })
+	return slices.DeleteFunc(months, func(name string) bool { return !b.covers(name) })
 }
 
 func (b *builder) lastMonth() string { return dates.LastMonth(b.Now()) }
 
 // readyBanks returns the banks that offered to run the named month, and whether they outnumber the
 // threshold.
-func (v *Survey) ready(name string) (banks []string, credible bool) {
-	return v.stated(name, v.byMonth[name], func(s statement) bool { return month.Waits(s.State) })
+func (v *Survey) readyBanks(name string) (banks []string, credible bool) {
+	return v.witnesses(name, v.byMonth[name], func(s statement) bool { return month.Waits(s.State) })
 }
 
 func (b *builder) newRow(t config.Terms, entries []*Entry) *Row {
@@ -164,7 +164,7 @@ func (b *builder) newRow(t config.Terms, entries []*Entry) *Row {
 		b.checkEarlierRuns(r)
 	}
 	if r.State != StateDone {
-		r.Ready, _ = b.survey.ready(r.Month)
+		r.Ready, _ = b.survey.readyBanks(r.Month)
 	}
 	return r
 }

@@ -13,13 +13,13 @@ import (
 )
 
 // addCaveats adds notes explaining why some rows may be wrong.
-func (b *builder) addDoubts() {
+func (b *builder) addCaveats() {
 	notes := &b.result.Notes
 	var released []string
 	outdated, missed := false, false
 	for _, r := range b.result.Months {
 		terms, _ := b.survey.known.Invitation.Terms(r.Month) // cannot fail: every row's month has terms
-		_, later := b.survey.stated(r.Month, b.survey.statements, func(s statement) bool {
+		_, later := b.survey.witnesses(r.Month, b.survey.statements, func(s statement) bool {
 			return int(s.Edition) > terms.Edition
 		})
 		outdated = outdated || later
@@ -114,7 +114,7 @@ func (b *builder) addNotes() {
 			unread = append(unread, log.Name)
 		case log.Replaced && b.Party != nil:
 			replaced = append(replaced, log.Name)
-		case b.isUnattested(log) && !log.Replaced && b.wants(log.Until):
+		case b.isUnattested(log) && !log.Replaced && b.covers(log.Until):
 			b.result.UncheckedUntil = log.Until
 			notes.addf("The invitation names no first month, and its log %s for the months up to %s is not "+
 				"available. If it ever existed, pass its saved heads with --evidence to check them.",

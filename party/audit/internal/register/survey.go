@@ -94,7 +94,7 @@ func (v *Survey) addSessions(ctx context.Context, s *Source, sessions []party.Se
 		e := v.newEntry(named.Proto, named.ID, s.LogName)
 		e.Source = s.Name
 		e.source, e.named = s, named
-		err := bus.ReadAll(ctx, s.Log, 0, schema.Prefix(named.ID, named.Proto)+"0.all.*.head", e.noteFirstHead)
+		err := bus.ReadAll(ctx, s.Log, 0, schema.Prefix(named.ID, named.Proto)+"0.all.*.head", e.recordFirstHead)
 		if err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (v *Survey) addSessions(ctx context.Context, s *Source, sessions []party.Se
 			}
 			manifest := e.described.Propagate
 			signers := heads.SignedTerms(slices.Concat(s.Events, starts), named)
-			e.signed = credibleTerms(signers, cmp.Or(int(manifest.Threshold), v.known.Threshold))
+			e.signedTerms = credibleTerms(signers, cmp.Or(int(manifest.Threshold), v.known.Threshold))
 			e.month = config.Month(manifest)
 		}
 		v.entries = append(v.entries, e)
@@ -150,7 +150,7 @@ func (v *Survey) addStatement(s statement) {
 
 // witnesses returns the members of month that have a matching statement in list. credible reports
 // whether they outnumber the threshold, in which case at least one is honest.
-func (v *Survey) stated(month string, list []statement, matches func(statement) bool) (names []string, credible bool) {
+func (v *Survey) witnesses(month string, list []statement, matches func(statement) bool) (names []string, credible bool) {
 	c := v.known.Invited(month)
 	if c == nil {
 		return nil, false
@@ -163,12 +163,14 @@ func (v *Survey) stated(month string, list []statement, matches func(statement) 
 	return names, len(names) > c.Threshold
 }
 
-func (s statement) isScored() bool { return s.State == schema.MonthSent || s.State == schema.MonthDone }
+func (s statement) hasSentScores() bool {
+	return s.State == schema.MonthSent || s.State == schema.MonthDone
+}
 
 // confirmsRun reports whether more than a threshold of banks stated that they sent scores in
 // session id.
 func (v *Survey) confirmsRun(month, id string) bool {
-	_, credible := v.stated(month, v.bySession[id], statement.isScored)
+	_, credible := v.witnesses(month, v.bySession[id], statement.hasSentScores)
 	return credible
 }
 
@@ -177,12 +179,12 @@ func (v *Survey) statedRuns() (runs []statement) {
 	for _, id := range slices.Sorted(maps.Keys(v.bySession)) {
 		byMonth := make(map[string][]statement) // grouped because a malicious party can claim any month
 		for _, s := range v.bySession[id] {
-			if s.isScored() {
+			if s.hasSentScores() {
 				byMonth[s.Month] = append(byMonth[s.Month], s)
 			}
 		}
 		for month, list := range byMonth {
-			if _, credible := v.stated(month, list, statement.isScored); credible {
+			if _, credible := v.witnesses(month, list, statement.hasSentScores); credible {
 				runs = append(runs, list[0])
 			}
 		}

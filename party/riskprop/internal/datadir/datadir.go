@@ -107,7 +107,7 @@ func (f *Folders) WithLock(month store.Month, work func() error) error {
 	if err := CheckKept(f.Config, month); err != nil {
 		return err
 	}
-	if err := f.settle(month); err != nil {
+	if err := f.finishReplace(month); err != nil {
 		return err
 	}
 	return work()
@@ -118,11 +118,11 @@ func (f *Folders) Replace(month store.Month, with string) error {
 	if err := f.Config.Store().Replace(month, with); err != nil {
 		return err
 	}
-	return f.settle(month)
+	return f.finishReplace(month)
 }
 
 // finishReplace cleans up after a replacement of month's folder, including an interrupted one.
-func (f *Folders) settle(month store.Month) error {
+func (f *Folders) finishReplace(month store.Month) error {
 	kept, err := f.Config.Store().Settle(month, notify.Moved(f.Hooks))
 	if kept != "" && err == nil {
 		f.Hooks.Notify(client.Info, "Moved the data of %s to %s.", kept, f.Config.Store().KeptDir(month, kept))

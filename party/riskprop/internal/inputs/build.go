@@ -95,7 +95,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	record := old.Rebuilt(next.Inputs, alarms)
 	record.Files = files
 	if sameFiles || (old.Accepted != "" && samePayments(dir, b.Folders.Dir(month))) {
-		b.carryOver(month, dir, old, &record)
+		b.carryOverAcceptance(month, dir, old, &record)
 	}
 	if s != nil {
 		if err := s.score(ctx, dir, &record); err != nil {
@@ -168,7 +168,7 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (a
 	})
 	b.Notifier.WarnRedacted(b.Exports.dir(month), reply.Warnings)
 	if err == nil && reply.Error != "" {
-		err = refusal{b.Notifier.Redact(errors.New(reply.Error), notify.SeeDetails)}
+		err = rejectedExportError{b.Notifier.Redact(errors.New(reply.Error), notify.SeeDetails)}
 	}
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("cannot prepare the export of %s: %w", month, err))
@@ -201,7 +201,7 @@ func (b *Builder) TryExport(ctx context.Context) (alarms alarm.List, err error) 
 // carryOverAcceptance copies the user's acceptance of alarms from old to record, unless record has
 // a new alarm. For an earlier month, an alarm that differs only in its figures is not new. The
 // rebuilt data in dir must have the same export files or payments as the old data.
-func (b *Builder) carryOver(month store.Month, dir string, old step.Record, record *step.Record) {
+func (b *Builder) carryOverAcceptance(month store.Month, dir string, old step.Record, record *step.Record) {
 	earlier := month != b.Month
 	isNew := func(a alarm.Alarm) bool {
 		return !slices.ContainsFunc(old.Alarms, func(known alarm.Alarm) bool {

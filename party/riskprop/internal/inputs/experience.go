@@ -27,13 +27,13 @@ func (r *Reader) readExperience() (files []ledger.File, err error) {
 			continue
 		}
 		file.Data, err = config.ReadFile(file.Name, 64<<10)
-		x, invalid := learn.ParseExperience(file) // invalid .json files are reported later, during training
+		x, parseErr := learn.ParseExperience(file) // invalid .json files are reported later, during training
 		switch {
-		case invalid != nil && !strings.EqualFold(filepath.Ext(file.Name), ".json"):
+		case parseErr != nil && !strings.EqualFold(filepath.Ext(file.Name), ".json"):
 			r.Notifier.WarnOnce("ignoring %s: not a valid experience file", file.Name)
 		case err != nil:
 			return nil, err
-		case invalid == nil && !slices.Contains(client.MonthTerms(r.Terms).Members, x.Bank):
+		case parseErr == nil && !slices.Contains(client.MonthTerms(r.Terms).Members, x.Bank):
 			r.Notifier.WarnOnce("ignoring %s: the invitation does not list %s as a member in %s",
 				file.Name, x.Bank, r.Month)
 		default:
@@ -58,5 +58,5 @@ func (r *Reader) listExperience() ([]export.File, error) {
 		return nil, fmt.Errorf("%s is missing: restore it, or remove monthly.experience from %s", dir, r.ConfigFile)
 	}
 	files, err := export.List(dir)
-	return files, r.noteUpload(err)
+	return files, r.filterUploadError(err)
 }

@@ -45,12 +45,12 @@ func (e *Exports) dir(month store.Month) string { return ExportDir(e.config, mon
 // [export.ErrUnfinished], it covers only the fully uploaded files.
 func (e *Exports) Digest(month store.Month) (string, error) {
 	dir := e.dir(month)
-	files, unlisted := e.list(month)
-	if unlisted != nil && !errors.Is(unlisted, export.ErrUnfinished) {
-		return "", fmt.Errorf("cannot read the export in %s: %w", dir, unlisted)
+	files, listErr := e.list(month)
+	if listErr != nil && !errors.Is(listErr, export.ErrUnfinished) {
+		return "", fmt.Errorf("cannot read the export in %s: %w", dir, listErr)
 	}
 	digest, err := e.digestWithMapping(month, dir, files)
-	return digest, cmp.Or(err, unlisted)
+	return digest, cmp.Or(err, listErr)
 }
 
 // earlierDigest is like Digest, but for an earlier month. It treats a partly uploaded export as

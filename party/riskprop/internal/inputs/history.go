@@ -50,14 +50,14 @@ func (b *Builder) earlierFolder(ctx context.Context, month store.Month) (string,
 			return b.buildEarlier(ctx, month, next)
 		})
 		if errors.Is(err, store.ErrLocked) { // another invocation is working on that month
-			err = awaitLock(ctx)
+			err = lockBackoff(ctx)
 		}
 		b.unprepared[month] = err
 	}
 }
 
 // lockBackoff pauses between attempts to lock a month.
-func awaitLock(ctx context.Context) error {
+func lockBackoff(ctx context.Context) error {
 	select {
 	case <-time.After(200 * time.Millisecond):
 		return nil
@@ -95,15 +95,15 @@ func (b *Builder) earlierStep(month store.Month) (step.Step, error) {
 }
 
 // rejectedExportError indicates that the child process read an export and rejected it.
-type refusal struct{ error }
+type rejectedExportError struct{ error }
 
-func (r refusal) Unwrap() error { return r.error }
+func (r rejectedExportError) Unwrap() error { return r.error }
 
 // buildEarlier prepares an earlier month. If the current mapping rejects the files from which the
 // month was prepared, it keeps the existing data and records the rejection in Record.Refused.
 func (b *Builder) buildEarlier(ctx context.Context, month store.Month, next step.Step) error {
 	failure := b.build(ctx, month, next, nil)
-	if !errors.As(failure, new(refusal)) {
+	if !errors.As(failure, new(rejectedExportError)) {
 		return failure
 	}
 	record, err := b.Folders.Record(month)

@@ -49,8 +49,8 @@ type Reader struct {
 	labels *outcomes.Reader
 
 	// Results of the last call to Read.
-	training Training
-	upload   error
+	training  Training
+	uploadErr error
 }
 
 // NewReader returns a reader that takes the outcomes from labels.
@@ -63,18 +63,18 @@ func NewReader(o Options, labels *outcomes.Reader) *Reader {
 func (r *Reader) Training() Training { return r.training }
 
 // Upload returns an error naming a file that was still being uploaded at the last Read, or nil.
-func (r *Reader) Upload() error { return r.upload }
+func (r *Reader) Upload() error { return r.uploadErr }
 
 // Read returns the digests of the month's inputs. current is the month's stored record; if neither
 // it nor an export exists, Read skips the training digest.
 func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
-	r.upload = nil
+	r.uploadErr = nil
 	settings := r.Config.Monthly
 	r.training.outcomes = r.labels.Read()
 	in.Visible = settings.Learn && !settings.HideReports
 	in.Codes = hex.EncodeToString(r.Terms.Codes[:])
 	in.Export, err = r.Exports.Digest(r.Month)
-	err = r.noteUpload(err)
+	err = r.filterUploadError(err)
 	if err != nil || (in.Export == "" && !current.Exists()) {
 		return in, err
 	}
@@ -107,11 +107,11 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 
 // filterUploadError returns err unless it indicates an unfinished upload, in which case it warns,
 // saves err for [Reader.Upload] and returns nil.
-func (r *Reader) noteUpload(err error) error {
+func (r *Reader) filterUploadError(err error) error {
 	if !errors.Is(err, export.ErrUnfinished) {
 		return err
 	}
-	r.upload = err
+	r.uploadErr = err
 	r.Notifier.WarnOnce("%v", err)
 	return nil
 }

@@ -129,7 +129,7 @@ func (s *scorer) learn(ctx context.Context, current learn.Month, record *step.Re
 		record.Trained = nil
 	}
 	s.warnOfUnusedWords()
-	s.sayModel(scoring.Model, record.Trained)
+	s.describeModel(scoring.Model, record.Trained)
 	return scoring, nil
 }
 
@@ -284,7 +284,7 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 		if err != nil {
 			return nil, err
 		}
-		if err := s.addClosed(current.Labels.Reports, features); err != nil {
+		if err := s.addFormerAccounts(current.Labels.Reports, features); err != nil {
 			return nil, err
 		}
 		names = append(names, name)
@@ -314,7 +314,7 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 
 // addFormerAccounts extends reports with the report dates of accounts that appear in the earlier
 // month but not in the current one.
-func (s *scorer) addClosed(reports map[string][]ledger.Date, earlier *learn.Features) error {
+func (s *scorer) addFormerAccounts(reports map[string][]ledger.Date, earlier *learn.Features) error {
 	earlier, err := earlier.Loaded(false)
 	if err != nil {
 		return err
@@ -328,7 +328,7 @@ func (s *scorer) addClosed(reports map[string][]ledger.Date, earlier *learn.Feat
 }
 
 // describeModel tells the user which data the model was trained on, or that there is no model.
-func (s *scorer) sayModel(model *learn.Model, trained map[string]int) {
+func (s *scorer) describeModel(model *learn.Model, trained map[string]int) {
 	if model == nil {
 		s.Notifier.Notify(client.Info, "Using the initial scores from your export and mapping for %s. "+
 			"Training a model needs %d reported accounts and %[2]d others, in months that have an export.",

@@ -30,7 +30,7 @@ func isForgotten(forgotten config.Forgotten) func(ledger.Date) bool {
 
 // forgottenReports counts the accounts that have reports only in forgotten months.
 func forgottenReports(events []ledger.Event, forgotten config.Forgotten) int {
-	return newSurvey(&ledger.Journal{Events: events}, forgotten).forgotten
+	return newScan(&ledger.Journal{Events: events}, forgotten).forgotten
 }
 
 // Erasure is the result of [Forget].
@@ -70,22 +70,22 @@ func Forget(c *config.Party, forgotten config.Forgotten, dryRun bool) (Erasure, 
 	if err := e.trimKept(keptFile{path: c.Store().OutcomesFile(), dryRun: dryRun}); err != nil {
 		return Erasure{Rewritten: e.rewritten}, err
 	}
-	concerned, err := e.trimUndated()
+	reportMonths, err := e.trimUndated()
 	result := Erasure{Rewritten: e.rewritten}
 	if store.Exists(c.Monthly.Labels) {
-		result.Labels = present.oldLabels(forgotten, concerned)
+		result.Labels = present.oldLabels(forgotten, reportMonths)
 	}
 	return result, err
 }
 
 // oldLabels finds the lines that belong to forgotten months. An undated line takes its month from
 // reportMonths, which is keyed by account ID.
-func (o *Snapshot) oldLabels(forgotten config.Forgotten, concerned map[string]string) *OldLabels {
+func (o *Snapshot) oldLabels(forgotten config.Forgotten, reportMonths map[string]string) *OldLabels {
 	labels := &OldLabels{Problems: o.State.Problems}
 	for _, event := range o.Journal.Events {
 		month := eventMonth(event)
 		if event.Date == 0 {
-			month = concerned[ledger.NormalizeID(event.ID)]
+			month = reportMonths[ledger.NormalizeID(event.ID)]
 		}
 		switch {
 		case event.Line == 0: // restored from the saved copy; not in the labels file
@@ -102,7 +102,7 @@ func (o *Snapshot) oldLabels(forgotten config.Forgotten, concerned map[string]st
 // trimKept removes events from the saved copy if their month is forgotten or their account is no
 // longer in the labels file.
 func (e *eraser) trimKept(file keptFile) error {
-	kept, events := file.read(func(keptOutcomes) bool { return true })
+	kept, events := file.read(func(keptHeader) bool { return true })
 	damaged := kept.Version == 0 && store.Exists(file.path)
 	peak := kept.Peak - forgottenReports(events, e.forgotten)
 	old := isForgotten(e.forgotten)
@@ -118,8 +118,8 @@ func (e *eraser) trimKept(file keptFile) error {
 // trimUndated removes undated reports of forgotten months from the remaining months' records, and
 // returns the month of every undated report, by account ID. A report is retained while its account
 // is in the labels file, since its line would otherwise look like a new report.
-func (e *eraser) trimUndated() (concerned map[string]string, err error) {
-	concerned = make(map[string]string)
+func (e *eraser) trimUndated() (reportMonths map[string]string, err error) {
+	reportMonths = make(map[string]string)
 	stale := func(id, month string) bool { return e.forgotten.Has(month) && !e.listed[ledger.NormalizeID(id)] }
 	// The monthly command reports unreadable folders, so the error is ignored here.
 	items, _ := e.folders.Config.Store().Inventory(store.Month.Valid)
@@ -131,7 +131,7 @@ func (e *eraser) trimUndated() (concerned map[string]string, err error) {
 		record, _ := store.ReadRecord(dir)
 		outdated := false
 		for id, about := range record.Undated {
-			concerned[ledger.NormalizeID(id)] = about
+			reportMonths[ledger.NormalizeID(id)] = about
 			outdated = outdated || stale(id, about)
 		}
 		if !outdated || string(month) < e.forgotten.Before { // leave held or exempted old months intact
@@ -151,5 +151,5 @@ func (e *eraser) trimUndated() (concerned map[string]string, err error) {
 			return nil, fmt.Errorf("cannot remove the reports of forgotten months from %s: %w", path, err)
 		}
 	}
-	return concerned, nil
+	return reportMonths, nil
 }

@@ -23,7 +23,7 @@ import (
 // keptHeader is the header of the JSON file that stores the last readable outcomes. The "events"
 // array follows it. There can be millions of events, so they are streamed, and read only when
 // needed.
-type keptOutcomes struct {
+type keptHeader struct {
 	Version int    `json:"version"`
 	Peak    int    `json:"peak"`              // highest count of reported accounts since the last AcceptFall
 	Without string `json:"without,omitempty"` // digest of the forgotten months, whose events are omitted
@@ -59,7 +59,7 @@ func (f keptFile) stamp() string {
 
 // read returns the header, and also the events if withEvents returns true. It returns zero values
 // if the file is missing or damaged.
-func (f keptFile) read(withEvents func(keptOutcomes) bool) (keptOutcomes, []ledger.Event) {
+func (f keptFile) read(withEvents func(keptHeader) bool) (keptHeader, []ledger.Event) {
 	kept, events, err := f.decode(withEvents)
 	if err == nil && kept.Version == 1 {
 		return kept, events
@@ -67,10 +67,10 @@ func (f keptFile) read(withEvents func(keptOutcomes) bool) (keptOutcomes, []ledg
 	if !errors.Is(err, fs.ErrNotExist) {
 		f.hooks.Notify(client.Warning, "cannot read %s: ignoring the saved copy of the outcomes", f.path)
 	}
-	return keptOutcomes{}, nil
+	return keptHeader{}, nil
 }
 
-func (f keptFile) decode(withEvents func(keptOutcomes) bool) (kept keptOutcomes, events []ledger.Event, err error) {
+func (f keptFile) decode(withEvents func(keptHeader) bool) (kept keptHeader, events []ledger.Event, err error) {
 	file, err := disk.OpenText(f.path)
 	if err != nil {
 		return kept, nil, err
@@ -101,7 +101,7 @@ func (f keptFile) decode(withEvents func(keptOutcomes) bool) (kept keptOutcomes,
 // write saves events, omitting forgotten months. It skips the write if the content is unchanged.
 func (f keptFile) write(events []ledger.Event, peak int, forgotten config.Forgotten) error {
 	undated := !slices.ContainsFunc(events, ledger.Event.Dated)
-	head, _ := json.Marshal(keptOutcomes{1, peak, digestOf(forgotten), undated}) // cannot fail for this type
+	head, _ := json.Marshal(keptHeader{1, peak, digestOf(forgotten), undated}) // cannot fail for this type
 	old := isForgotten(forgotten)
 	encode := func(w io.Writer) error {
 		text := bufio.NewWriter(w) // Flush returns the first write error
@@ -117,7 +117,7 @@ func (f keptFile) write(events []ledger.Event, peak int, forgotten config.Forgot
 		text.WriteString("]}")
 		return text.Flush()
 	}
-	if f.dryRun || f.holds(encode) {
+	if f.dryRun || f.hasContent(encode) {
 		return nil
 	}
 	out := disk.Output{Dir: filepath.Dir(f.path), Private: true, Shared: true}
@@ -125,7 +125,7 @@ func (f keptFile) write(events []ledger.Event, peak int, forgotten config.Forgot
 }
 
 // hasContent reports whether the file's content equals the output of encode.
-func (f keptFile) holds(encode func(io.Writer) error) bool {
+func (f keptFile) hasContent(encode func(io.Writer) error) bool {
 	file, err := disk.OpenText(f.path)
 	if err != nil {
 		return false

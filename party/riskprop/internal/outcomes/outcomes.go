@@ -73,11 +73,11 @@ const minFall = 3
 func newSnapshot(j *ledger.Journal, kept []ledger.Event, peak int, forgotten config.Forgotten) *Snapshot {
 	o := &Snapshot{Journal: j, forgotten: forgotten}
 	o.State.Unreadable = j.BadLines.Count + j.BadDates.Count
-	s := newSurvey(j, forgotten)
+	s := newScan(j, forgotten)
 	o.listed = len(s.reported)
 	if o.State.Unreadable > 0 {
 		j.Events = restore(j.Events, kept)
-		s = newSurvey(j, forgotten)
+		s = newScan(j, forgotten)
 		o.listed = min(o.listed, len(s.reported))
 		o.describeProblems()
 	}

@@ -77,7 +77,7 @@ func (r *Reader) Read() *Snapshot {
 	}
 	forgotten, _ := r.config.Forgotten() // the monthly run reports this error
 	doubtful := err != nil || journal.Err() != nil || journal.DateErr() != nil
-	kept, events := r.kept.read(func(head keptOutcomes) bool {
+	kept, events := r.kept.read(func(head keptHeader) bool {
 		return doubtful || (!journal.HasDates && !head.Undated) || head.Without != digestOf(forgotten)
 	})
 	hadDates := slices.ContainsFunc(events, ledger.Event.Dated)

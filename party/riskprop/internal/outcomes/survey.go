@@ -18,13 +18,13 @@ type Reported struct {
 }
 
 // scan summarizes a journal independently of any ledger.
-type survey struct {
+type scan struct {
 	labels    ledger.Labels // diagnostics only; holds no accounts
 	reported  []*Reported
 	forgotten int // number of accounts reported only in forgotten months
 }
 
-func newSurvey(j *ledger.Journal, forgotten config.Forgotten) (s survey) {
+func newScan(j *ledger.Journal, forgotten config.Forgotten) (s scan) {
 	old := isForgotten(forgotten)
 	s.labels = j.Select(new(ledger.Ledger), func(id string, reports []ledger.Event, status ledger.Event) bool {
 		if len(reports) == 0 {

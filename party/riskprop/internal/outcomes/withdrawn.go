@@ -33,7 +33,7 @@ func (f keptFile) withdrawnBy(o *Snapshot) (withdrawn []ledger.Event) {
 			continue
 		}
 		var e ledger.Event
-		if json.Unmarshal(line[start:], &e) == nil && e.Unordered && !old(e.Date) && !o.stands(e) {
+		if json.Unmarshal(line[start:], &e) == nil && e.Unordered && !old(e.Date) && !o.stillReported(e) {
 			withdrawn = append(withdrawn, e)
 		}
 	}
@@ -42,7 +42,7 @@ func (f keptFile) withdrawnBy(o *Snapshot) (withdrawn []ledger.Event) {
 
 // stillReported reports whether o still has a report for e's account. If e is dated, the month must
 // match too.
-func (o *Snapshot) stands(e ledger.Event) bool {
+func (o *Snapshot) stillReported(e ledger.Event) bool {
 	at, found := slices.BinarySearchFunc(o.Reported, ledger.NormalizeID(e.ID), func(r *Reported, id string) int {
 		return strings.Compare(r.ID, id)
 	})

@@ -30,13 +30,13 @@ import (
 // round. It reaches the disk before the party publishes anything in that round. Without the file,
 // the party trusts the log.
 type Watermark struct {
-	log      bus.Log // not embedded: its Append would bypass the watermark
-	member   *client.Client
-	session  *config.Session
-	patience time.Duration
-	file     store.Watermark
-	before   position // position stored when the watermark was opened
-	last     position // latest position reached, initially the stored one
+	log     bus.Log // not embedded: its Append would bypass the watermark
+	member  *client.Client
+	session *config.Session
+	timeout time.Duration
+	file    store.Watermark
+	initial position // position stored when the watermark was opened
+	last    position // latest position reached, initially the stored one
 }
 
 // position is a round number and the transcript hash before that round. Both are zero for
@@ -48,23 +48,23 @@ type position struct {
 
 // OpenWatermark reads member's watermark for session s. timeout limits how long Tail waits for a
 // log that appears rolled back; 0 means one minute.
-func OpenWatermark(member *client.Client, s *config.Session, log bus.Log, patience time.Duration) (*Watermark, error) {
-	w := &Watermark{log: log, member: member, session: s, patience: cmp.Or(patience, rollbackPatience),
+func OpenWatermark(member *client.Client, s *config.Session, log bus.Log, timeout time.Duration) (*Watermark, error) {
+	w := &Watermark{log: log, member: member, session: s, timeout: cmp.Or(timeout, rollbackTimeout),
 		file: member.Config.Store().Watermark(s.Kind, s.ID)}
 	var err error
-	w.before, err = w.read()
-	w.last = w.before
+	w.initial, err = w.read()
+	w.last = w.initial
 	return w, err
 }
 
 // StartRound returns the round stored in the file when it was opened, or -1 if there was no file.
-func (w *Watermark) StartRound() int { return w.before.round }
+func (w *Watermark) StartRound() int { return w.initial.round }
 
 // rollbackTimeout is the default time to wait for a log that appears rolled back, and rollbackPause
 // is the delay between reads. A server that has just restarted may not have the latest records yet.
 const (
-	rollbackPatience = time.Minute
-	rollbackPause    = 500 * time.Millisecond
+	rollbackTimeout = time.Minute
+	rollbackPause   = 500 * time.Millisecond
 )
 
 // errShortLog makes Tail retry when the log is missing heads that the party saw earlier.
@@ -80,13 +80,13 @@ func (w *Watermark) Tail(ctx context.Context, after uint64, filter string,
 		err := w.log.Tail(ctx, after, filter, func(r bus.Record) error {
 			after = r.Seq
 			slot, err := schema.ParseSubject(r.Subject)
-			if err == nil && slot.Round == w.before.round-1 && slot.Page == 0 {
+			if err == nil && slot.Round == w.initial.round-1 && slot.Page == 0 {
 				senders[slot.From] = true
 			}
 			return record(r)
 		}, func() error {
-			if w.before.round > 0 && len(senders) < len(w.member.Consortium.Roster().Names()) &&
-				time.Since(begun) < w.patience {
+			if w.initial.round > 0 && len(senders) < len(w.member.Consortium.Roster().Names()) &&
+				time.Since(begun) < w.timeout {
 				return errShortLog
 			}
 			return caughtUp()
@@ -109,19 +109,19 @@ func (w *Watermark) Tail(ctx context.Context, after uint64, filter string,
 func (w *Watermark) describeGap() string {
 	return fmt.Sprintf("the log ends before round %d, which this party already reached (see %s), "+
 		"so it may have been rolled back",
-		w.before.round, w.file.Path)
+		w.initial.round, w.file.Path)
 }
 
 // CheckWatermark returns an error if s was started on a different log, or if log appears to have
 // been rolled back.
 func CheckWatermark(ctx context.Context, member *client.Client, s *config.Session, log bus.Log) error {
 	w, err := OpenWatermark(member, s, log, 0)
-	if err != nil || w.before.round <= 0 {
+	if err != nil || w.initial.round <= 0 {
 		return err
 	}
 	named := party.Session{Proto: s.Kind, ID: s.ID, Roster: member.Consortium.Roster()}
 	for _, name := range named.Roster.Names() {
-		head := named.HeadSlot(w.before.round-1, name)
+		head := named.HeadSlot(w.initial.round-1, name)
 		if _, err := node.ReadHead(ctx, log, named.Roster, head); errors.Is(err, bus.ErrNone) {
 			return fmt.Errorf("%s: ask the operator to restore the log, or use a new session id", w.describeGap())
 		} else if err != nil {
@@ -151,12 +151,12 @@ func (w *Watermark) Advance(m *party.Machine) error {
 	case w.last.round >= 0: // later majority rounds only vote on the first one's outcome
 		return nil
 	}
-	if now.round < w.before.round || (now.round == w.before.round && now.transcript != w.before.transcript) {
+	if now.round < w.initial.round || (now.round == w.initial.round && now.transcript != w.initial.transcript) {
 		return rollbackError(fmt.Sprintf(
 			"%s already wrote in round %d, but the log now leads to a different round %d: "+
 				"the log was lost or rolled back, and continuing could reveal the key; "+
 				"use a new session id (this session is recorded in %s)",
-			m.Self(), w.before.round, now.round, w.file.Path))
+			m.Self(), w.initial.round, now.round, w.file.Path))
 	}
 	if now.round <= w.last.round {
 		return nil

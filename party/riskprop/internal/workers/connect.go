@@ -31,11 +31,11 @@ const (
 	nameHeader = "Riskprop-Worker" // header that names the worker in every reply
 	serverName = "riskprop-workers"
 
-	headerRoom = 1 << 10 // bytes of max_payload reserved for headers
-	largestJob = 4 << 20 // bytes; larger jobs would save little overhead
+	headerReserve = 1 << 10 // bytes of max_payload reserved for headers
+	largestJob    = 4 << 20 // bytes; larger jobs would save little overhead
 
-	heartbeat = time.Second
-	silence   = 4 * time.Second // how long to wait for an unresponsive worker or server
+	heartbeat      = time.Second
+	silenceTimeout = 4 * time.Second // how long to wait for an unresponsive worker or server
 )
 
 // ErrRefused is wrapped in the error for a server that does not appear to be a dedicated workers'
@@ -88,8 +88,8 @@ func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
 	for _, server := range w.Servers {
 		c := &conn{closed: make(chan struct{})}
 		c.Conn, err = nats.Connect(server, login, nats.Secure(secure.Clone()), nats.Name(name), nats.NoReconnect(),
-			nats.IgnoreDiscoveredServers(), nats.Timeout(silence), nats.FlusherTimeout(silence),
-			nats.PingInterval(silence),
+			nats.IgnoreDiscoveredServers(), nats.Timeout(silenceTimeout), nats.FlusherTimeout(silenceTimeout),
+			nats.PingInterval(silenceTimeout),
 			nats.SyncQueueLen(256), nats.ClosedHandler(func(*nats.Conn) { close(c.closed) }),
 			nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
 				hooks.Logger.Debug().Err(err).Msg("nats")
@@ -108,7 +108,7 @@ func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
 // check verifies that the server's advertised name and settings suit a workers' server. The address
 // is not considered.
 func (c *conn) check() error {
-	if err := c.FlushTimeout(silence); err != nil { // the account's max_payload arrives after the login
+	if err := c.FlushTimeout(silenceTimeout); err != nil { // the account's max_payload arrives after the login
 		return err
 	}
 	name := c.ConnectedServerName()
@@ -135,7 +135,7 @@ func (c *conn) denied() error {
 }
 
 // limit returns the maximum size of a job or answer, in bytes.
-func (c *conn) limit() int { return int(min(c.MaxPayload(), largestJob)) - headerRoom }
+func (c *conn) limit() int { return int(min(c.MaxPayload(), largestJob)) - headerReserve }
 
 // explain adds a suggested remedy to known NATS client errors.
 func explain(err error) error {
@@ -156,15 +156,15 @@ func explain(err error) error {
 }
 
 // isUnreachable reports whether a dial error may resolve itself once the server is up.
-func unreachable(err error) bool {
+func isUnreachable(err error) bool {
 	_, network := errors.AsType[*net.OpError](err)
 	return network || errors.Is(err, errNoAnswer) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, io.EOF)
 }
 
 // errorKind classifies a connection error, so that callers can suppress repeated warnings.
-func trouble(err error) string {
+func errorKind(err error) string {
 	switch {
-	case errors.Is(err, errLost), unreachable(err):
+	case errors.Is(err, errLost), isUnreachable(err):
 		return "away"
 	case errors.Is(err, ErrRefused):
 		return "refused"

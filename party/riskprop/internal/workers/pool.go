@@ -25,7 +25,7 @@ import (
 
 const (
 	defaultJobs = 32
-	attempts    = 4 // remote attempts before a job is computed locally
+	maxAttempts = 4 // remote attempts before a job is computed locally
 )
 
 // Stats counts the jobs of a party.
@@ -37,8 +37,8 @@ type Stats struct {
 // Pool is a party's [job.Runner].
 type Pool struct {
 	client.Hooks
-	silence time.Duration // timeout for each reply to a job
-	longest time.Duration // time limit for a job that the worker keeps acknowledging
+	replyTimeout time.Duration // timeout for each reply to a job
+	maxJobTime   time.Duration // time limit for a job that the worker keeps acknowledging
 
 	ctx      context.Context
 	stop     context.CancelFunc
@@ -47,14 +47,14 @@ type Pool struct {
 	buffers  chan []byte   // free encoding buffers; limits the jobs in flight
 	cores    chan struct{} // semaphore limiting concurrent local jobs
 
-	mu    sync.Mutex
-	nc    *conn // the last connection; may be nil or closed
-	stats Stats
-	used  map[string]int       // number of accepted answers, by worker
-	wrong map[string]bool      // workers that returned a wrong answer
-	slow  map[string]time.Time // when each slow worker's replies are accepted again
-	heard time.Time            // time of the last accepted reply
-	alone bool                 // no worker is usable, so jobs are computed locally
+	mu        sync.Mutex
+	nc        *conn // the last connection; may be nil or closed
+	stats     Stats
+	used      map[string]int       // number of accepted answers, by worker
+	wrong     map[string]bool      // workers that returned a wrong answer
+	slow      map[string]time.Time // when each slow worker's replies are accepted again
+	heard     time.Time            // time of the last accepted reply
+	localOnly bool                 // no worker is usable, so jobs are computed locally
 }
 
 // Start returns a pool that connects to the workers' server and reconnects as needed. Once ctx is
@@ -70,14 +70,14 @@ func (p *Pool) connect(c config.Workers, name string) {
 	nc, err := dial(c, name, p.Hooks)
 	p.nc = nc
 	p.dialing.Go(func() {
-		for said := ""; ; nc, err = dial(c, name, p.Hooks) {
+		for lastKind := ""; ; nc, err = dial(c, name, p.Hooks) {
 			if err == nil {
 				p.use(nc)
-				said, err = "", errLost
+				lastKind, err = "", errLost
 			}
-			if kind := trouble(err); p.ctx.Err() == nil && kind != said {
+			if kind := errorKind(err); p.ctx.Err() == nil && kind != lastKind {
 				p.Notify(client.Warning, "%v; computing locally for now", err)
-				said = kind
+				lastKind = kind
 			}
 			if !sleep(p.ctx, heartbeat) {
 				return
@@ -90,7 +90,7 @@ func newPool(ctx context.Context, jobs int, hooks client.Hooks) *Pool {
 	if jobs <= 0 {
 		jobs = defaultJobs
 	}
-	p := &Pool{Hooks: hooks, silence: silence, longest: 2 * time.Minute,
+	p := &Pool{Hooks: hooks, replyTimeout: silenceTimeout, maxJobTime: 2 * time.Minute,
 		buffers: make(chan []byte, jobs), cores: make(chan struct{}, parallel.Ahead()),
 		used: make(map[string]int), wrong: make(map[string]bool), slow: make(map[string]time.Time)}
 	p.ctx, p.stop = context.WithCancel(ctx)
@@ -170,7 +170,7 @@ func (p *Pool) Run(n int, encode func(i int, buffer []byte) []byte) []*modular.V
 // run computes a job on a worker if possible, and locally otherwise.
 func (p *Pool) run(data []byte) *modular.Vector {
 	for failures := 0; ; {
-		if nc := p.available(); nc != nil && failures < attempts {
+		if nc := p.available(); nc != nil && failures < maxAttempts {
 			results, name, err := p.ask(nc, data)
 			if err == nil {
 				p.locked(func() { p.stats.Remote++; p.used[name]++ })
@@ -179,7 +179,7 @@ func (p *Pool) run(data []byte) *modular.Vector {
 			if !errors.Is(err, nats.ErrNoResponders) {
 				failures++
 			}
-			p.failed(err, failures)
+			p.recordFailure(err, failures)
 			continue
 		}
 		select {
@@ -199,7 +199,7 @@ func (p *Pool) run(data []byte) *modular.Vector {
 // available returns the connection, or nil if jobs must currently be computed locally.
 func (p *Pool) available() (nc *conn) {
 	p.locked(func() {
-		if p.ctx.Err() == nil && !p.alone {
+		if p.ctx.Err() == nil && !p.localOnly {
 			nc = p.nc
 		}
 	})
@@ -211,18 +211,18 @@ func (p *Pool) available() (nc *conn) {
 
 // recordFailure records a failed attempt, and switches to local computation if no worker appears
 // usable.
-func (p *Pool) failed(err error, failures int) {
+func (p *Pool) recordFailure(err error, failures int) {
 	p.Logger.Debug().Err(err).Int("failures", failures).Msg("retrying job")
 	warn := false
 	p.locked(func() {
 		if !errors.Is(err, nats.ErrNoResponders) {
 			p.stats.Repeated++
-			if failures < 2 || time.Since(p.heard) < p.silence {
+			if failures < 2 || time.Since(p.heard) < p.replyTimeout {
 				return
 			}
 		}
-		warn = !p.alone
-		p.alone = true
+		warn = !p.localOnly
+		p.localOnly = true
 	})
 	if warn {
 		p.Notify(client.Warning, "no worker is accepting jobs (%v); computing locally for now", err)
@@ -242,9 +242,9 @@ func (p *Pool) ask(nc *conn, data []byte) (results *modular.Vector, name string,
 		return nil, "", err
 	}
 	for begun := time.Now(); ; {
-		reply, err := replies.NextMsg(p.silence)
+		reply, err := replies.NextMsg(p.replyTimeout)
 		if errors.Is(err, nats.ErrTimeout) {
-			err = cmp.Or(nc.denied(), fmt.Errorf("no reply for %v", p.silence))
+			err = cmp.Or(nc.denied(), fmt.Errorf("no reply for %v", p.replyTimeout))
 		}
 		if err != nil {
 			return nil, "", err
@@ -254,11 +254,11 @@ func (p *Pool) ask(nc *conn, data []byte) (results *modular.Vector, name string,
 			return nil, name, fmt.Errorf("worker %s: %s", name, printable(refusal))
 		}
 		if len(reply.Data) > 0 {
-			if results, err = p.computer.Check(data, reply.Data, unpredictable); err != nil {
+			if results, err = p.computer.Check(data, reply.Data, randomIndex); err != nil {
 				p.distrust(name, err)
 			}
 		}
-		if err := p.heardFrom(name, time.Since(begun)); err != nil {
+		if err := p.recordReply(name, time.Since(begun)); err != nil {
 			return nil, name, err
 		}
 		if results != nil {
@@ -269,20 +269,20 @@ func (p *Pool) ask(nc *conn, data []byte) (results *modular.Vector, name string,
 
 // recordReply records a worker's reply to a job that has been running for age. It returns an error
 // if the worker is too slow or has returned a wrong result.
-func (p *Pool) heardFrom(name string, age time.Duration) (err error) {
+func (p *Pool) recordReply(name string, age time.Duration) (err error) {
 	back := false
 	p.locked(func() {
-		if age > p.longest {
-			p.slow[name] = time.Now().Add(5 * p.longest)
+		if age > p.maxJobTime {
+			p.slow[name] = time.Now().Add(5 * p.maxJobTime)
 		}
 		switch {
 		case p.wrong[name]:
 			err = fmt.Errorf("worker %s returned a wrong result earlier", name)
 		case time.Now().Before(p.slow[name]):
-			err = fmt.Errorf("worker %s took more than %v for a job", name, p.longest)
+			err = fmt.Errorf("worker %s took more than %v for a job", name, p.maxJobTime)
 		default:
-			back = p.alone
-			p.alone = false
+			back = p.localOnly
+			p.localOnly = false
 			p.heard = time.Now()
 		}
 	})
@@ -308,7 +308,7 @@ func (p *Pool) distrust(name string, err error) {
 }
 
 // randomIndex returns a cryptographically random integer in [0, n).
-func unpredictable(n int) int {
+func randomIndex(n int) int {
 	i, _ := rand.Int(rand.Reader, big.NewInt(int64(n))) // never fails
 	return int(i.Int64())
 }

@@ -47,19 +47,19 @@ func newWorker(name string, hooks client.Hooks) *worker {
 }
 
 func (w *worker) run(ctx context.Context, c config.Workers) error {
-	for served, said := false, ""; ; {
+	for served, lastKind := false, ""; ; {
 		nc, err := dial(c, w.name, w.Hooks)
 		if err == nil {
 			if err = w.serve(ctx, nc); errors.Is(err, errLost) {
-				served, said = true, ""
+				served, lastKind = true, ""
 			}
 		}
-		if errors.Is(err, ErrRefused) || (!served && !unreachable(err)) {
+		if errors.Is(err, ErrRefused) || (!served && !isUnreachable(err)) {
 			return err
 		}
-		if kind := trouble(err); ctx.Err() == nil && kind != said {
+		if kind := errorKind(err); ctx.Err() == nil && kind != lastKind {
 			w.Notify(client.Warning, "%v; retrying", err)
-			said = kind
+			lastKind = kind
 		}
 		if !sleep(ctx, heartbeat) {
 			w.Notify(client.Info, "Stopped after %s.", human.Count(int(w.done.Load()), "job"))
@@ -95,7 +95,7 @@ func (w *worker) serve(ctx context.Context, nc *conn) error {
 		return err
 	}
 	defer s.Stop() // fails only if the connection is broken
-	if err := errors.Join(nc.FlushTimeout(silence), nc.LastError()); err != nil {
+	if err := errors.Join(nc.FlushTimeout(silenceTimeout), nc.LastError()); err != nil {
 		return fmt.Errorf("cannot accept jobs: %w: use a worker's credentials", err)
 	}
 	w.Notify(client.Info, "Worker %s is accepting jobs from %s. Arithmetic: %s.",
@@ -110,7 +110,7 @@ func (w *worker) serve(ctx context.Context, nc *conn) error {
 	for range maxQueued {
 		queued <- struct{}{}
 	}
-	_ = nc.FlushTimeout(silence) // the party retries jobs whose answers are lost
+	_ = nc.FlushTimeout(silenceTimeout) // the party retries jobs whose answers are lost
 	return errLost
 }
 

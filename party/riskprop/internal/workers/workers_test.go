@@ -47,7 +47,7 @@ func TestPartyWithAWorkersCredentials(t *testing.T) {
 	b.common = strings.Replace(b.common, "}]}", `, permissions: {publish: "_INBOX.>"}}]}`, 1)
 	b.server(proper)
 	p := newPool(t.Context(), 1, client.Hooks{})
-	p.silence = 100 * time.Millisecond
+	p.replyTimeout = 100 * time.Millisecond
 	p.connect(b.Workers, "party")
 	defer p.Close()
 	if _, _, err := p.ask(p.available(), job.Probe()); !errors.Is(err, nats.ErrPermissionViolation) {
@@ -239,10 +239,10 @@ func TestUselessWorkers(t *testing.T) {
 			b.server(proper)
 			b.member(handle)
 			p := newPool(t.Context(), 0, client.Hooks{})
-			p.silence, p.longest = 100*time.Millisecond, 200*time.Millisecond
+			p.replyTimeout, p.maxJobTime = 100*time.Millisecond, 200*time.Millisecond
 			p.connect(b.Workers, "party")
 			defer p.Close()
-			if s := b.run(p, 1); s.Local != 1 || s.Repeated < 2 || s.Repeated > attempts || s.Wrong != nil {
+			if s := b.run(p, 1); s.Local != 1 || s.Repeated < 2 || s.Repeated > maxAttempts || s.Wrong != nil {
 				t.Errorf("%+v", s)
 			}
 			if name != "dying" { // that one confirms test jobs too
@@ -256,7 +256,7 @@ func TestUselessWorkers(t *testing.T) {
 func TestSlowWorker(t *testing.T) {
 	b := newBank(t)
 	b.server(proper)
-	b.worker("slow", func(answer []byte) []byte { time.Sleep(silence + heartbeat/2); return answer })
+	b.worker("slow", func(answer []byte) []byte { time.Sleep(silenceTimeout + heartbeat/2); return answer })
 	if s := b.run(b.pool(), 1); s.Remote != 1 || s.Repeated != 0 {
 		t.Errorf("%+v", s)
 	}

@@ -97,7 +97,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		}
 		return cmp.Or(show(u, o.JSON, c, c.Text+"\n"), err)
 	}
-	options, err := o.connect(u, logger)
+	options, err := o.resolve(u, logger)
 	if err = cmp.Or(err, disk.CheckCreate(o.HTML)); err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func watch(ctx context.Context, u *ui.UI, options verify.Options, view rounds.Vi
 
 // resolve builds the audit library's options, resolving --session and adding hooks for terminal
 // output and passphrases.
-func (o Options) connect(u *ui.UI, logger zerolog.Logger) (verify.Options, error) {
+func (o Options) resolve(u *ui.UI, logger zerolog.Logger) (verify.Options, error) {
 	options := o.options()
 	var err error
 	options.Session, options.Agreed, err = o.Session.Resolve()

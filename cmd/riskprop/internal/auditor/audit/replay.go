@@ -65,7 +65,7 @@ func (o ReplayOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if o.JSON {
 		u.OnlyJSON()
 	}
-	options, err := o.asAudit().connect(u, logger)
+	options, err := o.asAudit().resolve(u, logger)
 	if err != nil {
 		return err
 	}

@@ -53,7 +53,7 @@ func (o *ListOptions) Validate() error {
 // Run replays the sessions and prints their outcomes. Given an invitation, it also prints the
 // register.
 func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	options, err := Options{Config: o.Config, Consortium: string(o.Consortium), Lag: o.Lag}.connect(u, logger)
+	options, err := Options{Config: o.Config, Consortium: string(o.Consortium), Lag: o.Lag}.resolve(u, logger)
 	if err := cmp.Or(err, disk.CheckCreate(o.HTML)); err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		Session:    o.Session,
 		Consortium: o.Consortium,
 		Lag:        o.Lag,
-	}.connect(u, logger)
+	}.resolve(u, logger)
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func (o GrantOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 		Identity:   o.Identity,
 		Data:       o.Data,
 		Lag:        o.Lag,
-	}.connect(u, logger)
+	}.resolve(u, logger)
 	if err = cmp.Or(disk.CheckCreate(o.File), err); err != nil {
 		return err
 	}

@@ -88,7 +88,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	}
 	var ledgers []*ledger.Ledger
 	for _, b := range readable {
-		l, err := r.look(u, b, members == nil, terms)
+		l, err := r.inspect(u, b, members == nil, terms)
 		if err := cmp.Or(err, context.Cause(ctx)); err != nil {
 			return err
 		}
@@ -187,7 +187,7 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 		members = append(members, string(name))
 	}
 	if o.Config != "" {
-		return o.configured(members, t)
+		return o.banksFromConfig(members, t)
 	}
 	dir := string(o.Data)
 	if _, err := os.Stat(filepath.Join(dir, config.AccountsFile)); err == nil {
@@ -214,7 +214,7 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 
 // banksFromConfig returns the bank named in o.Config, and members extended by the consortium's
 // roster. It sets t's hub limit, and defaults t's threshold to the consortium's.
-func (o Options) configured(members []string, t *terms) ([]bank, []string, error) {
+func (o Options) banksFromConfig(members []string, t *terms) ([]bank, []string, error) {
 	party, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
 		return nil, nil, err
@@ -275,7 +275,7 @@ func (r *report) read(u *ui.UI, b *bank, members []string, t terms) (err error) 
 
 // inspect prints b's statistics, records its problems and returns its ledger. guessed indicates
 // that b.members was inferred from the transactions.
-func (r *report) look(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledger, error) {
+func (r *report) inspect(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledger, error) {
 	l, members := b.ledger, b.members
 	t.members = members
 	if !t.fromFile {

@@ -60,7 +60,7 @@ func TestStandInIsNoMember(t *testing.T) {
 	if err := r.read(u, &b, nil, defaults); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.look(u, b, true, defaults); err != nil || r.Problems > 0 {
+	if _, err := r.inspect(u, b, true, defaults); err != nil || r.Problems > 0 {
 		t.Fatal(r.Messages, err)
 	}
 	if f := r.Banks[0]; len(f.Peers) != 1 || f.Outside != 7 {

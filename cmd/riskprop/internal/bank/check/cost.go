@@ -51,8 +51,8 @@ func (f *facts) accountsBefore(t terms, n int) (total int, guessed bool) {
 // guessAccounts estimates bank's account count, assuming that the same fraction of every bank's
 // accounts pass scores to f.Bank. If the sample is too small, it returns f.Accounts.
 func (f *facts) guessAccounts(bank string) int {
-	const leastSample = 10
-	if f.sources[f.Bank] < leastSample || f.sources[bank] == 0 {
+	const minSample = 10
+	if f.sources[f.Bank] < minSample || f.sources[bank] == 0 {
 		return f.Accounts
 	}
 	return f.Accounts * f.sources[bank] / f.sources[f.Bank]
@@ -136,5 +136,5 @@ func (f *facts) milliseconds(t terms, s cost.Speed) float64 {
 	}
 	// The last step and the decryption process only the accounts whose scores are released.
 	share := float64(t.Opened(f.Accounts)) / max(1, accounts)
-	return accounts*(share*s.Account+steps*s.Update) + (steps-1+share)*float64(2*f.terms)*s.Edge
+	return accounts*(share*s.Account+steps*s.Update) + (steps-1+share)*float64(2*f.summands)*s.Edge
 }

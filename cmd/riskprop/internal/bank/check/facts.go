@@ -23,8 +23,8 @@ type facts struct {
 	Peers      []peer  `json:"peers"`          // other members, by descending Income
 	// Payers[n] is the number of accounts with n payers at other banks. The last element covers
 	// payerCap or more.
-	Payers   [most + 1]int `json:"accounts_by_foreign_payers"`
-	Withheld map[int]int   `json:"withheld_by_min_sources"`
+	Payers   [payerCap + 1]int `json:"accounts_by_foreign_payers"`
+	Withheld map[int]int       `json:"withheld_by_min_sources"`
 	// Opened is the number of accounts released under open_share. If it is nonzero, Payers and
 	// Withheld cover only these accounts.
 	Opened   int      `json:"opened,omitempty"`
@@ -33,7 +33,7 @@ type facts struct {
 	Cost     runCost  `json:"cost"`
 	Warnings []string `json:"warnings,omitempty"`
 
-	terms    int            // total terms in the weighted sums of one neighbourhood iteration
+	summands int            // total terms in the weighted sums of one neighbourhood iteration
 	sent     int            // encrypted scores sent per iteration, summed over all periods
 	received int            // encrypted scores received per iteration, summed over all periods
 	sources  map[string]int // scores needed from each bank, including this one, summed over all periods
@@ -42,7 +42,7 @@ type facts struct {
 
 // payerCap is the last index of facts.Payers. Accounts with at least this many payers at other
 // banks are grouped together.
-const most = 4
+const payerCap = 4
 
 // peer summarizes the payments exchanged with another member.
 type peer struct {
@@ -133,7 +133,7 @@ func (f *facts) countArcs(l *ledger.Ledger) {
 				sent[sending{arc.From, arc.Destination.Bank}] = true
 				continue
 			}
-			f.terms++
+			f.summands++
 			if arc.FromOutside() || arc.From == arc.To || seen[arc.From] > period {
 				continue
 			}
@@ -160,14 +160,14 @@ func (f *facts) countPayers(l *ledger.Ledger, t terms) {
 			opened = append(opened, account)
 		}
 	}
-	sources := l.MatchedSources(l.Unmatched(), max(most, int(t.MinSources)))
+	sources := l.MatchedSources(l.Unmatched(), max(payerCap, int(t.MinSources)))
 	for _, account := range opened {
-		f.Payers[min(most, sources.Payers(account))]++
+		f.Payers[min(payerCap, sources.Payers(account))]++
 	}
 	f.Withheld = make(map[int]int)
-	for _, least := range []int{2, 3, most, max(2, int(t.MinSources))} {
-		withheld := sources.Withheld(least, int(t.Periods), t.Iterations())
-		f.Withheld[least] = len(slices.DeleteFunc(slices.Clone(opened), func(account int) bool {
+	for _, minSources := range []int{2, 3, payerCap, max(2, int(t.MinSources))} {
+		withheld := sources.Withheld(minSources, int(t.Periods), t.Iterations())
+		f.Withheld[minSources] = len(slices.DeleteFunc(slices.Clone(opened), func(account int) bool {
 			return !withheld[account]
 		}))
 	}

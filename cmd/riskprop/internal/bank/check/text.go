@@ -105,7 +105,7 @@ func (f *facts) sayPayers(u *ui.UI, t terms) {
 		u.Say("No account has a %s at another bank that takes part, so the scores do not depend on other banks.",
 			t.source())
 		return
-	case f.Opened > 0 && f.Payers[0] == f.Opened && f.Withheld[most] == 0:
+	case f.Opened > 0 && f.Payers[0] == f.Opened && f.Withheld[payerCap] == 0:
 		u.Say("No released account has a counterparty at another bank that takes part.")
 		return
 	}
@@ -120,11 +120,11 @@ func (f *facts) sayPayers(u *ui.UI, t terms) {
 	table := human.Table{Left: []int{0, 3}}
 	table.Add(sources+" at other banks", "accounts", "share", "withheld with")
 	table.Add("0", strconv.Itoa(f.Payers[0]), f.share(f.Payers[0]))
-	for n := 1; n < most; n++ {
+	for n := 1; n < payerCap; n++ {
 		table.Add(strconv.Itoa(n), strconv.Itoa(f.Payers[n]), f.share(f.Payers[n]),
 			fmt.Sprintf("min_sources: %d, which withholds %s of %s", n+1, f.share(f.Withheld[n+1]), all))
 	}
-	table.Add("more", strconv.Itoa(f.Payers[most]), f.share(f.Payers[most]))
+	table.Add("more", strconv.Itoa(f.Payers[payerCap]), f.share(f.Payers[payerCap]))
 	u.Table(&table)
 	u.Say("A run withholds more where the two banks' amounts differ, as with fees: " +
 		"such an account does not count towards the minimum.")

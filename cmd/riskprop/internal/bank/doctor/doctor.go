@@ -89,11 +89,11 @@ type checker struct {
 	timeout time.Duration
 	free    func(path string) (int64, error) // returns the free bytes on the disk holding path
 
-	party      *config.Party
-	consortium *config.Consortium
-	roster     *schema.Roster
-	id         *config.Identity // set only if its keys match the consortium's
-	results    int64            // estimated bytes for one run's results; 0 if unknown
+	party       *config.Party
+	consortium  *config.Consortium
+	roster      *schema.Roster
+	id          *config.Identity // set only if its keys match the consortium's
+	resultsSize int64            // estimated bytes for one run's results; 0 if unknown
 }
 
 // Run checks the party's setup and prints the findings. It returns an error if any check fails.

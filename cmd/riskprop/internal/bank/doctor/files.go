@@ -149,7 +149,7 @@ func (c *checker) checkData() {
 		c.report("data", "fix the file: riskprop check "+flags+" lists its problems", err)
 		return
 	}
-	c.results = analysis.Size(len(l.Accounts))
+	c.resultsSize = analysis.Size(len(l.Accounts))
 	c.checkCeiling(covers, len(l.Accounts))
 	if err := l.CheckMonth(covers); err != nil {
 		report := c.fail
@@ -239,10 +239,10 @@ func (c *checker) checkScores() {
 		at = filepath.Dir(at)
 		free, err = c.free(at)
 	}
-	if err == nil && free < c.results {
+	if err == nil && free < c.resultsSize {
 		c.warn("room", "free up disk space, or set scores to a folder on another disk",
 			"the results of a run need %s, but the disk that holds %s has only %s free",
-			human.Size(c.results), c.party.Scores, human.Size(free))
+			human.Size(c.resultsSize), c.party.Scores, human.Size(free))
 	}
 }
 

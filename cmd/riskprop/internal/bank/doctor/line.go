@@ -47,17 +47,17 @@ func (c *checker) checkServer(server string, connection *jet.Conn) bool {
 }
 
 // watchedLog wraps a log so that Tail tolerates a slow connection but fails if the transfer stalls.
-type line struct {
+type watchedLog struct {
 	*jet.Log
 	reader     *jet.Log // handle with a longer retry period, used by Tail
 	connection *jet.Conn
 	idle       time.Duration
 }
 
-func (c *checker) openLine(ctx context.Context, connection *jet.Conn) (l *line, err error) {
+func (c *checker) openLog(ctx context.Context, connection *jet.Conn) (l *watchedLog, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	l = &line{connection: connection, idle: 3 * c.timeout}
+	l = &watchedLog{connection: connection, idle: 3 * c.timeout}
 	handle := jet.Config{Stream: c.party.Log, Party: c.id.Name, Auditor: c.id.Role == config.Auditor,
 		APIPrefix: client.APIPrefix(c.party), RetryFor: c.timeout}
 	if c.party.SharedAccount {
@@ -72,21 +72,21 @@ func (c *checker) openLine(ctx context.Context, connection *jet.Conn) (l *line, 
 }
 
 // Tail implements bus.Log.
-func (l *line) Tail(ctx context.Context, after uint64, filter string,
+func (l *watchedLog) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error,
 ) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel(nil)
-	running.Go(func() { cancel(l.stalled(ctx)) })
+	running.Go(func() { cancel(l.waitForStall(ctx)) })
 	limit := 8 * l.idle // timeout for when data keeps arriving but contains no new head
-	circling := time.AfterFunc(limit, func() {
+	headTimer := time.AfterFunc(limit, func() {
 		cancel(fmt.Errorf("the server has sent only duplicate heads for %v", limit))
 	})
-	defer circling.Stop()
+	defer headTimer.Stop()
 	err := l.reader.Tail(ctx, after, filter, func(r bus.Record) error {
-		circling.Reset(limit)
+		headTimer.Reset(limit)
 		return record(r)
 	}, caughtUp)
 	if errors.Is(err, context.Canceled) {
@@ -97,7 +97,7 @@ func (l *line) Tail(ctx context.Context, after uint64, filter string,
 
 // waitForStall blocks until the reader stops making progress or finds damage, or ctx is done. It
 // returns the cause.
-func (l *line) stalled(ctx context.Context) error {
+func (l *watchedLog) waitForStall(ctx context.Context) error {
 	received, moved := l.connection.Stats().InBytes, time.Now()
 	for ticks := time.Tick(100 * time.Millisecond); ; {
 		select {
@@ -119,7 +119,7 @@ func (l *line) stalled(ctx context.Context) error {
 }
 
 // checkLine measures upload speed by sending a maximum-size part.
-func (c *checker) checkLine(ctx context.Context, l *line) {
+func (c *checker) checkLine(ctx context.Context, l *watchedLog) {
 	const remedy = "check the network between this machine and the servers: sessions need 1 Mbit/s or more"
 	ctx, cancel := context.WithTimeout(ctx, 4*c.timeout)
 	defer cancel()

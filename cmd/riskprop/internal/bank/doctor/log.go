@@ -29,7 +29,7 @@ type logCheck struct {
 
 	members       []string        // members that must have streams on this log
 	before, after time.Time       // local times before writing the probe and after reading it back
-	own           bus.Record      // the probe as read back from the log
+	probe         bus.Record      // the probe as read back from the log
 	peers         map[string]peer // details from each other member's latest round 0 head
 	latest        []bus.Record    // most recent heads on the log
 }
@@ -38,7 +38,7 @@ type logCheck struct {
 type peer struct {
 	at       time.Time
 	software string // self-reported riskprop version
-	differs  string // how its consortium differs from this party's, if that can be seen
+	mismatch string // how its consortium differs from this party's, if that can be seen
 }
 
 // rights describes the permissions that a server grants; see jet.Rights.
@@ -61,11 +61,11 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 	}
 	defer connection.Close()
 	if c.id.Role == config.Operator {
-		c.checkStream(ctx, connection)
+		c.checkStreams(ctx, connection)
 		return
 	}
 	chosen := c.chooseLog()
-	log, err := c.openLine(ctx, connection)
+	log, err := c.openLog(ctx, connection)
 	if err != nil {
 		c.report("log", readServerLog, err)
 		return
@@ -109,12 +109,12 @@ func (c *checker) checkOwner(ctx context.Context, log *jet.Log) bool {
 }
 
 // newLogCheck returns a logCheck, with a signed probe if the party is a member.
-func newLogCheck(c *checker, log bus.Log, of func(context.Context) (rights, error)) (*logCheck, error) {
+func newLogCheck(c *checker, log bus.Log, getRights func(context.Context) (rights, error)) (*logCheck, error) {
 	session := client.NoteSession()
 	l := &logCheck{
 		checker: c,
 		log:     log,
-		rights:  of,
+		rights:  getRights,
 		members: c.roster.Names(),
 		slot:    client.NoteSlot(session, c.id.Name),
 		peers:   make(map[string]peer),
@@ -174,20 +174,20 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 
 // readHeads reads all heads on the log and reports whether it succeeded. If awaitProbe is set, it
 // also waits for this invocation's probe.
-func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
+func (l *logCheck) readHeads(ctx context.Context, awaitProbe bool) bool {
 	errCaughtUp := errors.New("everything on the log has been read")
 	order := headorder.New(l.roster)
 	err := l.log.Tail(ctx, 0, bus.Heads, func(record bus.Record) error {
 		if bus.Match(schema.FirstHeads, record.Subject) {
-			l.keep(record)
+			l.observe(record)
 		}
-		if !own {
+		if !awaitProbe {
 			order.Add(record)
 			l.latest = append(l.latest[max(0, len(l.latest)+1-latestHeads):], record)
 		}
 		return nil
 	}, func() error {
-		if own && l.own.Seq == 0 {
+		if awaitProbe && l.probe.Seq == 0 {
 			return nil // keep waiting, since a replica may be lagging
 		}
 		return errCaughtUp
@@ -204,7 +204,7 @@ func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
 		remedy = reconfigure
 	case errors.Is(err, jet.ErrDamaged):
 		remedy = findDamage
-	case own:
+	case awaitProbe:
 		remedy = "ask the operator to run riskprop doctor, and to keep riskprop log watch running"
 	}
 	l.fail("read", remedy, "cannot read the heads on the log: %v", err)
@@ -216,7 +216,7 @@ const skewWarning = 2 * time.Second
 
 // observe saves record if it is this invocation's probe, or updates l.peers if it is another
 // member's head.
-func (l *logCheck) keep(record bus.Record) {
+func (l *logCheck) observe(record bus.Record) {
 	slot, err := schema.ParseSubject(record.Subject)
 	if err != nil || !slices.Contains(l.roster.Names(), slot.From) {
 		return
@@ -226,19 +226,19 @@ func (l *logCheck) keep(record bus.Record) {
 	case record.Subject == l.slot.Subject() && err == nil:
 		// Read the clock now, since the common stream may timestamp the probe seconds after Append
 		// returns.
-		l.own, l.after = record, l.now()
+		l.probe, l.after = record, l.now()
 	case slot.From == l.id.Name:
 	case err != nil:
 		l.peers[slot.From] = peer{record.Time, human.Unknown,
 			"wrote to the log with consortium members or keys that differ from " + l.party.Consortium}
 	default:
-		l.peers[slot.From] = peer{record.Time, event.Head.Software, l.differs(event.Head)}
+		l.peers[slot.From] = peer{record.Time, event.Head.Software, l.describeMismatch(event.Head)}
 	}
 }
 
 // describeMismatch returns a message if head is a doctor probe with a different consortium
 // fingerprint, and "" otherwise.
-func (l *logCheck) differs(head *schema.Head) string {
+func (l *logCheck) describeMismatch(head *schema.Head) string {
 	if head.Note == nil || head.Note.Topic != schema.NoteProbe || head.Note.Digest == l.consortium.Fingerprint() {
 		return ""
 	}
@@ -294,7 +294,7 @@ func (l *logCheck) checkPublish(ctx context.Context) bool {
 // match the original.
 func (l *logCheck) checkRead(ctx context.Context) {
 	data, err := l.log.Get(ctx, l.slot.Subject())
-	if err == nil && (string(data) != string(l.data) || string(l.own.Data) != string(l.data)) {
+	if err == nil && (string(data) != string(l.data) || string(l.probe.Data) != string(l.data)) {
 		err = errors.New("the record read from the log differs from the one written")
 	}
 	if err != nil {
@@ -306,7 +306,7 @@ func (l *logCheck) checkRead(ctx context.Context) {
 
 // checkSkew compares the local clock with the log's timestamp on the probe.
 func (l *logCheck) checkSkew() {
-	at := l.own.Time
+	at := l.probe.Time
 	if at.IsZero() {
 		l.unknown("skew", "the log does not report its time")
 		return
@@ -350,9 +350,9 @@ func (l *logCheck) checkPeers() {
 			ago = human.Duration(max(0, l.now().Sub(p.at).Seconds())) + " ago"
 		}
 		seen = append(seen, fmt.Sprintf("%s %s (riskprop %s)", name, ago, p.software))
-		if p.differs != "" {
+		if p.mismatch != "" {
 			l.warn("peers", "compare the consortium fingerprint by phone: one of you may have an outdated file",
-				"%s %s", name, p.differs)
+				"%s %s", name, p.mismatch)
 		} else if p.software != config.Build() {
 			versions = append(versions, name)
 		}

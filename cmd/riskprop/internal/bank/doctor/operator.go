@@ -15,7 +15,7 @@ import (
 )
 
 // checkStreams checks the logs' streams and consumers, which only the operator can inspect.
-func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
+func (c *checker) checkStreams(ctx context.Context, connection *jet.Conn) {
 	p := c.party
 	var plan []logspec.Log
 	owner := client.Owner(c.consortium)
@@ -111,7 +111,7 @@ func (c *checker) checkLive(ctx context.Context, connection *jet.Conn, planned l
 	}
 	c.checkReplicas(states)
 	c.checkStores(ctx, connection, log, states)
-	c.checkOrder(ctx, connection, log)
+	c.checkCommonStream(ctx, connection, log)
 }
 
 func (c *checker) checkFinished(log logspec.Log, states []jet.StreamState) {
@@ -182,7 +182,7 @@ func (c *checker) checkReplicas(states []jet.StreamState) {
 
 // checkCommonStream checks that every member's heads reach the common stream, which all parties
 // read.
-func (c *checker) checkOrder(ctx context.Context, connection *jet.Conn, log jet.LogConfig) {
+func (c *checker) checkCommonStream(ctx context.Context, connection *jet.Conn, log jet.LogConfig) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	switch err := jet.Settle(ctx, connection, log); {

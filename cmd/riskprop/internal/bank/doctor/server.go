@@ -222,7 +222,7 @@ func (c *checker) checkMonitors(ctx context.Context) {
 			c.fail("writes", monitor.Remedy, "%s: the server refuses writes: %s", address, storage.Refusal)
 			continue
 		}
-		c.checkRoom(address, storage)
+		c.checkCapacity(address, storage)
 		if !storage.Config.SyncAlways {
 			c.fail("sync", "set sync_interval: always in the server's configuration: "+
 				"otherwise a power failure loses records "+
@@ -236,11 +236,11 @@ func (c *checker) checkMonitors(ctx context.Context) {
 // checkCapacity checks a server's storage usage and that all members' quotas fit. The disk may have
 // less space than the server measured at startup, which is detectable only on the server's own
 // machine.
-func (c *checker) checkRoom(address string, s monitor.Storage) {
+func (c *checker) checkCapacity(address string, s monitor.Storage) {
 	used, limit := human.Size(int64(s.Used)), human.Size(int64(s.Config.Limit))
-	room := s.Config.Limit
+	capacity := s.Config.Limit
 	if free, err := c.free(s.Config.Store); err == nil {
-		room = min(room, s.Used+uint64(free))
+		capacity = min(capacity, s.Used+uint64(free))
 	}
 	switch {
 	case s.Config.Limit == 0:
@@ -249,10 +249,10 @@ func (c *checker) checkRoom(address string, s monitor.Storage) {
 		c.warn("room", "free up space on the server's disk, or move the store; then restart the server, "+
 			"since it derives its limit from the disk when it starts",
 			"%s: %s of %s are used; when the storage is full, the log accepts no more records", address, used, limit)
-	case s.Quotas > room:
+	case s.Quotas > capacity:
 		c.warn("room", "free up space on the server's disk, or move the store to a larger one; then restart the server",
 			"%s: the log's quotas total %s, but the server can store only %s",
-			address, human.Size(int64(s.Quotas)), human.Size(int64(room)))
+			address, human.Size(int64(s.Quotas)), human.Size(int64(capacity)))
 	default:
 		c.ok("room", "%s: %s of %s are used", address, used, limit)
 	}

@@ -78,14 +78,14 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 		}
 	}
 	out := disk.Output{New: true, Private: true}
-	if err := o.check(out); err != nil {
+	if err := o.checkOutputs(out); err != nil {
 		return err
 	}
 	j := &job{Options: o, UI: u, heldBack: make(map[string]int)}
 	if err := j.readStored(bank); err != nil {
 		return err
 	}
-	if j.input, j.features, err = read(ctx, u, o.Data, bank); err != nil {
+	if j.input, j.features, err = readMonth(ctx, u, o.Data, bank); err != nil {
 		return err
 	}
 	f := j.features
@@ -116,7 +116,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 }
 
 // bankFiles returns the names of the standard files in a bank's folder.
-func copied() []string {
+func bankFiles() []string {
 	return []string{config.AccountsFile, config.TransactionsFile, config.MarginFile, config.LabelsFile,
 		config.LabelFormatFile, config.ReasonsFile, config.TotalsFile, config.AdjacentFile,
 		"labels.xlsx", "labels.parquet"}
@@ -125,7 +125,7 @@ func copied() []string {
 func (o Options) path(name string) string { return filepath.Join(string(o.Out), name) }
 
 // checkOutputs verifies that the outputs can be written, before any work is done.
-func (o Options) check(out disk.Output) error {
+func (o Options) checkOutputs(out disk.Output) error {
 	var paths []string
 	if o.Out != "" {
 		if err := folders.Unused(string(o.Out)); err != nil {
@@ -136,7 +136,7 @@ func (o Options) check(out disk.Output) error {
 	for _, path := range []string{o.Features, o.SaveModel, o.SaveExperience} {
 		switch {
 		case path == "":
-		case slices.Contains(copied(), strings.ToLower(filepath.Base(path))):
+		case slices.Contains(bankFiles(), strings.ToLower(filepath.Base(path))):
 			return fmt.Errorf("%s has the same name as a bank's input file: choose another name", path)
 		case slices.Contains(paths, filepath.Clean(path)):
 			return fmt.Errorf("%s is used for two outputs: give each a different name", path)
@@ -148,7 +148,7 @@ func (o Options) check(out disk.Output) error {
 }
 
 // readMonth loads one month's data from dir and computes its features.
-func read(ctx context.Context, u *ui.UI, dir flags.Folder, bank string) (ledger.Files, *learn.Features, error) {
+func readMonth(ctx context.Context, u *ui.UI, dir flags.Folder, bank string) (ledger.Files, *learn.Features, error) {
 	u.Show("  reading %s …", dir)
 	input, err := config.ReadBank(string(dir))
 	if err != nil {
@@ -184,12 +184,12 @@ func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error)
 	r.MeanScore = pipeline.MeanScore
 	r.Marked = len(s.Reported)
 	r.hidden = j.HideReports
-	j.warnOf(s)
+	j.warnOfScores(s)
 	if s.Model != nil {
 		r.Model = j.describe(s.Model, r.Bank)
 	}
 	if j.Out != "" {
-		if files, err = j.copy(s); err != nil {
+		if files, err = j.outputFiles(s); err != nil {
 			return nil, err
 		}
 	}
@@ -205,7 +205,7 @@ func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error)
 }
 
 // outputFiles returns the files for --out: a copy of the bank's data with the scores from s.
-func (j *job) copy(s *learn.Scoring) ([]disk.File, error) {
+func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 	accounts, reasons, err := s.Files(j.input.Accounts)
 	if err != nil {
 		return nil, err
@@ -220,7 +220,7 @@ func (j *job) copy(s *learn.Scoring) ([]disk.File, error) {
 			return nil, err
 		}
 		name := "labels" + filepath.Ext(labels.Name)
-		if !slices.Contains(copied(), name) {
+		if !slices.Contains(bankFiles(), name) {
 			name = config.LabelsFile
 		}
 		files = append(files, disk.File{Path: j.path(name), Data: labels.Data})
@@ -244,7 +244,7 @@ func (j *job) copy(s *learn.Scoring) ([]disk.File, error) {
 			}
 			files = append(files, disk.File{Path: j.path(e.Name()), Data: data})
 		}
-		if !slices.Contains(copied(), e.Name()) && !strings.HasPrefix(e.Name(), ".") {
+		if !slices.Contains(bankFiles(), e.Name()) && !strings.HasPrefix(e.Name(), ".") {
 			others = append(others, e.Name())
 		}
 	}

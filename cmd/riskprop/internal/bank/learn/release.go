@@ -25,11 +25,11 @@ func addNoise(sum, sensitivity int64) (int64, error) {
 
 // epsilonSpent returns the combined ε of the given number of experience files, rounded up to a
 // tenth. Together, n files disclose as much as one file with 1/n of the noise variance.
-func spent(files int) float64 {
+func epsilonSpent(files int) float64 {
 	sigma := func(epsilon float64) float64 { return noise.SigmaForGaussian(1, 1, epsilon, learn.Delta) }
 	joint := sigma(learn.Epsilon) / math.Sqrt(float64(files))
-	const most = 7000 // above ε = 700, exp(ε) soon overflows and no privacy remains
-	tenths := 1 + sort.Search(most, func(i int) bool { return sigma(float64(i+1)/10) <= joint })
+	const maxTenths = 7000 // above ε = 700, exp(ε) soon overflows and no privacy remains
+	tenths := 1 + sort.Search(maxTenths, func(i int) bool { return sigma(float64(i+1)/10) <= joint })
 	return float64(tenths) / 10
 }
 
@@ -67,7 +67,7 @@ func (j *job) release(bank string) (*release, *learn.Experience, error) {
 		return nil, nil, fmt.Errorf("cannot update the privacy budget record: %w", err)
 	}
 	kept, err := fs.Glob(os.DirFS(record.Dir), "[^.]*") // count every file except temporary dotfiles
-	return &release{j.SaveExperience, reused, len(kept), spent(len(kept)), learn.Delta, record.Dir}, x, err
+	return &release{j.SaveExperience, reused, len(kept), epsilonSpent(len(kept)), learn.Delta, record.Dir}, x, err
 }
 
 func (r *release) say(u *ui.UI) {

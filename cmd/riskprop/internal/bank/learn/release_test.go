@@ -31,12 +31,12 @@ func TestAddNoise(t *testing.T) {
 }
 
 func TestSpent(t *testing.T) {
-	if one, year := spent(1), spent(12); one != learn.Epsilon || !(math.Abs(year-13) <= 0.5) {
+	if one, year := epsilonSpent(1), epsilonSpent(12); one != learn.Epsilon || !(math.Abs(year-13) <= 0.5) {
 		t.Errorf("one file spends %v, and twelve %v", one, year)
 	}
 	before := 0.0
 	for _, files := range []int{1, 2, 3, 4, 11, 12, 13, 100, 1000, 2000} {
-		now := spent(files)
+		now := epsilonSpent(files)
 		if !(now > before && now <= float64(learn.Epsilon*files)) {
 			t.Errorf("%d files spend %v, and fewer %v", files, now, before)
 		}

@@ -57,20 +57,20 @@ func (o Options) spillFolder() (dir string, remove func()) {
 // readHistory reads the earlier months, and the labels of all months.
 func (j *job) readHistory(ctx context.Context, spill string) (err error) {
 	months, unused := make([]learn.Month, len(j.History)+1), j.TrainOn
-	standing := make(map[string]flags.Folder)
+	reportedIn := make(map[string]flags.Folder)
 	for k, dir := range j.folders() {
 		m := &months[k]
 		m.Features = j.features
 		var input ledger.Files
 		if k < len(j.History) {
-			if input, m.Features, err = read(ctx, j.UI, dir, m.Ledger.Bank); err != nil {
+			if input, m.Features, err = readMonth(ctx, j.UI, dir, m.Ledger.Bank); err != nil {
 				return err
 			}
 		}
 		if err := j.readLabels(dir, m, months[:k]); err != nil {
 			return err
 		}
-		j.warnOfWithdrawals(dir, m.Labels, standing)
+		j.warnOfWithdrawals(dir, m.Labels, reportedIn)
 		s := m.Select(m.Labels.ByID, j.TrainOn...)
 		maps.Copy(j.heldBack, s.HeldBack)
 		unused = m.Select(m.Labels.ByID, unused...).Unused
@@ -89,17 +89,17 @@ func (j *job) readHistory(ctx context.Context, spill string) (err error) {
 
 // warnOfWithdrawals warns when the labels in dir withdraw a report from an earlier folder. It
 // updates reportedIn, which maps each reported account to the folder containing its report.
-func (j *job) warnOfWithdrawals(dir flags.Folder, labels ledger.Labels, standing map[string]flags.Folder) {
-	for _, id := range slices.Sorted(maps.Keys(standing)) {
+func (j *job) warnOfWithdrawals(dir flags.Folder, labels ledger.Labels, reportedIn map[string]flags.Folder) {
+	for _, id := range slices.Sorted(maps.Keys(reportedIn)) {
 		if labels.Outcomes[id] == ledger.Cleared && labels.Reports[id] == nil {
 			j.Warn("a clearance in %s withdraws the report of %s in %s: "+
 				"to keep the report, repeat it in the later file",
-				labelsIn(dir), ledger.Quote(id), labelsIn(standing[id]))
-			delete(standing, id)
+				labelsIn(dir), ledger.Quote(id), labelsIn(reportedIn[id]))
+			delete(reportedIn, id)
 		}
 	}
 	for id := range labels.Reports {
-		standing[id] = dir
+		reportedIn[id] = dir
 	}
 }
 
@@ -165,7 +165,7 @@ func (j *job) pipeline() learn.Pipeline {
 }
 
 // warnOfScores warns when the scores may not be what the user expects.
-func (j *job) warnOf(s *learn.Scoring) {
+func (j *job) warnOfScores(s *learn.Scoring) {
 	if s.Model == nil {
 		j.Warn("no model was trained, so the scores in %s are scaled instead: %v",
 			config.AccountsFile, j.advise(s.TooFew))

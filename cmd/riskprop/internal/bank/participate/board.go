@@ -83,12 +83,12 @@ func (b *board) registry() *prometheus.Registry {
 	registry := prometheus.NewRegistry()
 	var views []month.View
 	for name, m := range b.months {
-		register(registry, "riskprop_monthly_state_timestamp_seconds", "When monthly last started or ended.",
+		registerTimestamp(registry, "riskprop_monthly_state_timestamp_seconds", "When monthly last started or ended.",
 			prometheus.Labels{"party": b.party, "month": name, "state": m.state}, m.since)
-		register(registry, "riskprop_monthly_deadline_timestamp_seconds",
+		registerTimestamp(registry, "riskprop_monthly_deadline_timestamp_seconds",
 			"The deadline of the month's session; 0: none.",
 			prometheus.Labels{"party": b.party, "month": name}, m.deadline)
-		register(registry, "riskprop_monthly_start_by_timestamp_seconds",
+		registerTimestamp(registry, "riskprop_monthly_start_by_timestamp_seconds",
 			"From when the month can go on without a bank; 0: never.",
 			prometheus.Labels{"party": b.party, "month": name}, m.startBy)
 		if m.view != nil {

@@ -11,15 +11,15 @@ import (
 // pointer-free. Frequent garbage collection is therefore cheap, and nearly halves memory use. On a
 // small heap it would be expensive and save little.
 const (
-	smallHeap                 = 80 << 20 // target heap size in bytes, subject to the bounds below
-	leastGarbage, mostGarbage = 10, 200  // bounds on GOGC, as a percentage of the live heap
+	targetHeap                 = 80 << 20 // target heap size in bytes, subject to the bounds below
+	minGCPercent, maxGCPercent = 10, 200  // bounds on GOGC, as a percentage of the live heap
 )
 
 const heapPollInterval = 50 * time.Millisecond
 
 // garbagePercent returns the GOGC value to use when the live heap has the given size in bytes.
 func garbagePercent(live uint64) int {
-	return min(max(int(100*smallHeap/max(live, 1))-100, leastGarbage), mostGarbage)
+	return min(max(int(100*targetHeap/max(live, 1))-100, minGCPercent), maxGCPercent)
 }
 
 // limitGarbage keeps adjusting the garbage collector to garbagePercent until stop is called. It
@@ -31,10 +31,10 @@ func limitGarbage() (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}
 	}
-	usual := debug.SetGCPercent(mostGarbage)
+	previous := debug.SetGCPercent(maxGCPercent)
 	done := make(chan struct{})
 	go func() {
-		current := mostGarbage
+		current := maxGCPercent
 		live := []stats.Sample{{Name: "/gc/heap/live:bytes"}}
 		ticks := time.Tick(heapPollInterval)
 		for {
@@ -52,6 +52,6 @@ func limitGarbage() (stop func()) {
 	}()
 	return func() {
 		done <- struct{}{} // waits for an adjustment in progress
-		debug.SetGCPercent(usual)
+		debug.SetGCPercent(previous)
 	}
 }

@@ -44,9 +44,9 @@ func TestGarbageFollowsTheHeap(t *testing.T) {
 		for before := runtimeMetric(cycles); runtimeMetric(cycles) == before; {
 			runtime.KeepAlive(make([]byte, 1<<20))
 		}
-		large := make([]byte, 2*smallHeap) // starts the next collection
-		await(leastGarbage, func() {})
+		large := make([]byte, 2*targetHeap) // starts the next collection
+		await(minGCPercent, func() {})
 		runtime.KeepAlive(large)
-		await(mostGarbage, runtime.GC)
+		await(maxGCPercent, runtime.GC)
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // heartbeatInterval is well below the heartbeat age that triggers the RiskpropPartyKilled alert.
-const heartbeatEvery = 30 * time.Second
+const heartbeatInterval = 30 * time.Second
 
 // startHeartbeat periodically rewrites a node_exporter file until stop removes it. A killed party
 // leaves the file behind, so the crash is detected when the file goes stale or the next run finds
@@ -35,7 +35,7 @@ func startHeartbeat(folder string, o riskprop.Outcome, report func(error)) (stop
 	gauge("riskprop_heartbeat_timestamp_seconds", "When the party was last alive; absent after a clean exit.",
 		func() float64 { return float64(time.Now().Unix()) })
 	gauge("riskprop_restarted_after_crash", "Whether the previous run in this session crashed or was killed.",
-		func() float64 { return number(crashed) })
+		func() float64 { return boolToFloat(crashed) })
 	var first sync.Once
 	beat := func() {
 		if err := prometheus.WriteToTextfile(path, registry); err != nil {
@@ -45,7 +45,7 @@ func startHeartbeat(folder string, o riskprop.Outcome, report func(error)) (stop
 	beat()
 	done := make(chan struct{})
 	go func() {
-		for ticks := time.Tick(heartbeatEvery); ; beat() {
+		for ticks := time.Tick(heartbeatInterval); ; beat() {
 			select {
 			case <-ticks:
 			case <-done:

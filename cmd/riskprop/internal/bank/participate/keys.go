@@ -67,11 +67,11 @@ func (o KeyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) er
 	if err != nil {
 		return err
 	}
-	return sayKey(u, share, roster)
+	return printKey(u, share, roster)
 }
 
 // printKey prints a key's public information.
-func sayKey(u *ui.UI, share config.KeyShare, roster *schema.Roster) error {
+func printKey(u *ui.UI, share config.KeyShare, roster *schema.Roster) error {
 	u.Say("key        %x", share.ID)
 	u.Say("session    %s", share.Session)
 	u.Say("bits       %d", share.Key.N.BitLen())
@@ -102,7 +102,7 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if err := config.WriteKeyShare(o.Out, share, passphrase); err != nil {
 		return err
 	}
-	err = sayKey(u, share, roster)
+	err = printKey(u, share, roster)
 	u.Say("Wrote the share of %s to %s", share.Name, o.Out)
 	return err
 }

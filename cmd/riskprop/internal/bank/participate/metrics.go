@@ -77,7 +77,7 @@ func newMetrics(session, protocol, party string) *metrics {
 		if m.preparing.Load() {
 			return math.NaN()
 		}
-		return number(m.isConnected())
+		return boolToFloat(m.isConnected())
 	})
 	gauge("deadline_timestamp_seconds", "When the session ends for those who still wait; 0: never.", func() float64 {
 		return float64(max(0, m.deadline.Unix()))
@@ -200,11 +200,11 @@ func (m *metrics) countWait(peers ...string) {
 	if m.waitingSince.IsZero() {
 		return
 	}
-	so := m.now().Sub(m.waitingSince)
+	elapsed := m.now().Sub(m.waitingSince)
 	for _, peer := range peers {
-		if counted := m.counted[peer]; so > counted {
-			m.waited.WithLabelValues(peer, roundKind(m.state.Round)).Add((so - counted).Seconds())
-			m.counted[peer] = so
+		if counted := m.counted[peer]; elapsed > counted {
+			m.waited.WithLabelValues(peer, roundKind(m.state.Round)).Add((elapsed - counted).Seconds())
+			m.counted[peer] = elapsed
 		}
 	}
 }
@@ -244,7 +244,7 @@ func serve(address string, series, readyz http.HandlerFunc) (func(), error) {
 // isConnected reports whether the log is reachable.
 func (m *metrics) isConnected() bool { return m.connected == nil || m.connected() }
 
-func number(b bool) float64 {
+func boolToFloat(b bool) float64 {
 	if b {
 		return 1
 	}

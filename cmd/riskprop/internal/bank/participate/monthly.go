@@ -52,7 +52,7 @@ func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 	if err != nil {
 		return err
 	}
-	c := monthlyCall{MonthlyOptions: o, ui: u, logger: logger, party: latest.Config.Name}
+	c := monthlyInvocation{MonthlyOptions: o, ui: u, logger: logger, party: latest.Config.Name}
 	s := newSupervisor(&riskprop.Party{Config: latest.Config, DryRun: o.DryRun}, u, logger, o.Metrics)
 	c.board = newBoard(c.party, s.folder, s.warn)
 	if s.address != "" {
@@ -63,7 +63,7 @@ func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 		}
 	}
 	defer limitGarbage()()
-	results := serveMonths(ctx, func() []string { return c.due(latest) }, c.run)
+	results := serveMonths(ctx, func() []string { return c.pendingMonths(latest) }, c.run)
 	last := results[len(results)-1]
 	report := monthlyReport{MonthOutcome: last.outcome}
 	for _, result := range results[:len(results)-1] {
@@ -76,18 +76,18 @@ func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 }
 
 // monthlyInvocation holds the state of one invocation of the monthly command.
-type monthlyCall struct {
+type monthlyInvocation struct {
 	MonthlyOptions
-	ui      *ui.UI
-	logger  zerolog.Logger
-	party   string
-	board   *board
-	several atomic.Bool // whether the invocation covers more than one month
+	ui         *ui.UI
+	logger     zerolog.Logger
+	party      string
+	board      *board
+	multiMonth atomic.Bool // whether the invocation covers more than one month
 }
 
 // pendingMonths returns the months to process now, oldest first. A long-running invocation calls it
 // repeatedly to pick up new months.
-func (c *monthlyCall) due(first *riskprop.Month) []string {
+func (c *monthlyInvocation) pendingMonths(first *riskprop.Month) []string {
 	months := []string{first.Name()}
 	if c.Month == "" && !c.DryRun && !c.Accept {
 		if m, err := riskprop.LoadMonth(c.Config, "last"); err == nil { // running the month will report the error
@@ -95,11 +95,11 @@ func (c *monthlyCall) due(first *riskprop.Month) []string {
 		}
 	}
 	if !slices.Equal(months, []string{first.Name()}) {
-		c.several.Store(true)
+		c.multiMonth.Store(true)
 	}
 	// Add these fields to the UI's logger only: the node adds them to its own log lines.
 	fields := c.logger.With().Str("party", c.party)
-	if !c.several.Load() {
+	if !c.multiMonth.Load() {
 		fields = fields.Str("session", first.Session.ID)
 	}
 	c.ui.LogWith(fields.Logger(), c.LogOptions)
@@ -107,7 +107,7 @@ func (c *monthlyCall) due(first *riskprop.Month) []string {
 }
 
 // run processes the named month, and calls prepared once its data is loaded.
-func (c *monthlyCall) run(ctx context.Context, name string, prepared func()) monthResult {
+func (c *monthlyInvocation) run(ctx context.Context, name string, prepared func()) monthResult {
 	m, err := riskprop.LoadMonth(c.Config, name)
 	if err == nil {
 		m.Program, err = os.Executable()
@@ -145,7 +145,7 @@ func (c *monthlyCall) run(ctx context.Context, name string, prepared func()) mon
 	if !c.Accept || err == nil {
 		c.board.setState(m, outcome.State, nil)
 	}
-	if err != nil && c.several.Load() && ctx.Err() == nil { // warn at once: other months may run for days
+	if err != nil && c.multiMonth.Load() && ctx.Err() == nil { // warn at once: other months may run for days
 		m.Hooks.Notify(riskprop.Warning, "%s: %v", name, err)
 	}
 	return monthResult{outcome, err}

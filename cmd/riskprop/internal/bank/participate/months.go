@@ -20,21 +20,21 @@ type monthResult struct {
 // invocation polls for other pending months itself. The interval doubles from minPollInterval to
 // maxPollInterval, which matches the restart delay of the shipped systemd units.
 const (
-	firstLook = 10 * time.Second
-	lastLook  = 5 * time.Minute
+	minPollInterval = 10 * time.Second
+	maxPollInterval = 5 * time.Minute
 )
 
 // serveMonths concurrently runs the months listed by pending, until none is left running. Data
 // preparation is sequential, since each month builds on the earlier ones. It returns the last
 // result of each month, oldest first.
-func serveMonths(ctx context.Context, due func() []string,
+func serveMonths(ctx context.Context, pending func() []string,
 	run func(ctx context.Context, month string, prepared func()) monthResult,
 ) (all []monthResult) {
 	results := make(map[string]monthResult)
 	working := make(map[string]bool)
 	ended := make(chan monthResult)
 	startAll := func() {
-		for _, month := range due() {
+		for _, month := range pending() {
 			if working[month] {
 				continue
 			}
@@ -49,7 +49,7 @@ func serveMonths(ctx context.Context, due func() []string,
 		}
 	}
 	startAll()
-	for pause := firstLook; len(working) > 0; {
+	for pause := minPollInterval; len(working) > 0; {
 		select {
 		case result := <-ended:
 			month := result.outcome.Month
@@ -59,7 +59,7 @@ func serveMonths(ctx context.Context, due func() []string,
 			}
 			results[month] = result
 		case <-time.After(pause):
-			pause = min(2*pause, lastLook)
+			pause = min(2*pause, maxPollInterval)
 			if ctx.Err() == nil {
 				startAll()
 			}

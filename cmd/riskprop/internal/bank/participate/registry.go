@@ -18,7 +18,7 @@ func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
 	}
 	write := func(file, name, help string, labels prometheus.Labels) error {
 		registry := prometheus.NewRegistry()
-		register(registry, "riskprop_last_"+name, help, labels, now)
+		registerTimestamp(registry, "riskprop_last_"+name, help, labels, now)
 		path := filepath.Join(folder, "riskprop-"+o.Party+"-"+o.Protocol+"-"+file+".prom")
 		return prometheus.WriteToTextfile(path, registry)
 	}
@@ -33,7 +33,7 @@ func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
 
 // registerTimestamp registers a gauge set to the given time in Unix seconds, or to 0 for the zero
 // time.
-func register(registry *prometheus.Registry, name, help string, labels prometheus.Labels, at time.Time) {
+func registerTimestamp(registry *prometheus.Registry, name, help string, labels prometheus.Labels, at time.Time) {
 	gauge := prometheus.NewGauge(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels})
 	gauge.Set(float64(max(0, at.Unix())))
 	registry.MustRegister(gauge)

@@ -18,7 +18,7 @@ type Child struct{}
 func (Child) Run(ctx context.Context) error {
 	return export.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, r export.Request) export.Reply {
 		var warnings []string
-		reply, err := answer(ctx, ui.Collect(&warnings), r)
+		reply, err := handleRequest(ctx, ui.Collect(&warnings), r)
 		reply.Warnings = warnings
 		if err != nil {
 			reply.Error = err.Error()
@@ -28,7 +28,7 @@ func (Child) Run(ctx context.Context) error {
 }
 
 // handleRequest converts the export named in r and returns its row counts and alarms.
-func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply, err error) {
+func handleRequest(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply, err error) {
 	if r.Export == "" || r.Mapping == "" || r.Out == "" {
 		return reply, errors.New("the request is missing export, mapping or out")
 	}

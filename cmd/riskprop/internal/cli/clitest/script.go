@@ -74,12 +74,12 @@ func Commands() map[string]Command {
 }
 
 // Strict wraps command to reject negation and argument counts outside [minArgs, maxArgs].
-func Strict(command Command, least, most int) Command {
+func Strict(command Command, minArgs, maxArgs int) Command {
 	return func(ts *testscript.TestScript, neg bool, args []string) {
 		if neg {
 			ts.Fatalf("this command cannot be negated")
 		}
-		if len(args) < least || len(args) > most {
+		if len(args) < minArgs || len(args) > maxArgs {
 			ts.Fatalf("wrong number of arguments: %q", args)
 		}
 		command(ts, false, args)

@@ -31,6 +31,6 @@ func (f *Folder) UnmarshalText(text []byte) error {
 
 // Results returns the destination for result files. If f is set, they go there and nothing is
 // overwritten. Otherwise they go to defaultDir, replacing earlier results.
-func (f Folder) Results(usual string) disk.Output {
-	return disk.Output{Dir: cmp.Or(string(f), usual), New: f != "", Private: true}
+func (f Folder) Results(defaultDir string) disk.Output {
+	return disk.Output{Dir: cmp.Or(string(f), defaultDir), New: f != "", Private: true}
 }

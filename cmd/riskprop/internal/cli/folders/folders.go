@@ -38,7 +38,7 @@ type Banks map[string]riskprop.Data
 // folders. If dir is "", it returns the built-in example.
 func Find(dir string) (string, Banks, error) {
 	if dir == "" {
-		return "the built-in example", generated("exampledata", exampledata.Folders()), nil
+		return "the built-in example", inMemoryBanks("exampledata", exampledata.Folders()), nil
 	}
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() && info.Name() != config.AccountsFile {
 		return "", nil, fmt.Errorf("%s is a file, not a folder: to convert a table of payments, "+
@@ -105,7 +105,7 @@ func singleBank(dir string, banks Banks) string {
 // New parses in-memory bank folders into an Input. Errors report file paths as if the folders were
 // in root.
 func New(name, root string, folders []exampledata.Folder, rules ledger.Rules) (*Input, error) {
-	data := generated(root, folders)
+	data := inMemoryBanks(root, folders)
 	in, banks := &Input{Name: name}, slices.Sorted(maps.Keys(data))
 	for _, bank := range banks {
 		l, err := data[bank].Read(rules, bank, banks)
@@ -117,7 +117,7 @@ func New(name, root string, folders []exampledata.Folder, rules ledger.Rules) (*
 	return in, nil
 }
 
-func generated(root string, folders []exampledata.Folder) Banks {
+func inMemoryBanks(root string, folders []exampledata.Folder) Banks {
 	banks := make(Banks)
 	for _, f := range folders {
 		banks[f.Bank] = ledger.Files{

@@ -11,7 +11,7 @@ import (
 // Hooks returns the hooks through which the library reports to this UI and asks for passphrases.
 func (u *UI) Hooks(logger zerolog.Logger) client.Hooks {
 	return client.Hooks{
-		Progress: u.progress,
+		Progress: u.showEvent,
 		Logger:   logger,
 		Passphrase: func(ctx context.Context, file string) ([]byte, error) {
 			return readTerminal(ctx, u, "Passphrase for "+file)
@@ -19,7 +19,7 @@ func (u *UI) Hooks(logger zerolog.Logger) client.Hooks {
 	}
 }
 
-func (u *UI) progress(e client.Event) {
+func (u *UI) showEvent(e client.Event) {
 	switch {
 	case e.Kind == client.Warning:
 		u.Warn("%s", e.Text)

@@ -37,11 +37,11 @@ func (u *UI) LogWith(logger zerolog.Logger, o LogOptions) zerolog.Logger {
 
 // Logs returns a writer that prints log records to standard error. Records stay in JSON with
 // --verbose or --json-logs, and are otherwise formatted as warnings.
-func (u *UI) Logs() io.Writer { return logs{u} }
+func (u *UI) Logs() io.Writer { return logWriter{u} }
 
-type logs struct{ ui *UI }
+type logWriter struct{ ui *UI }
 
-func (l logs) Write(line []byte) (int, error) {
+func (l logWriter) Write(line []byte) (int, error) {
 	u := l.ui
 	if u.verbose || u.log.Load() != nil {
 		u.print(u.stderr, string(line))

@@ -63,8 +63,8 @@ func (u *UI) Labels(labels ledger.Labels) {
 }
 
 // Cases prints a one-line summary of each of the first limit cases in list.
-func (u *UI) Cases(list []analysis.Case, most int) {
-	for _, c := range list[:min(most, len(list))] {
+func (u *UI) Cases(list []analysis.Case, limit int) {
+	for _, c := range list[:min(limit, len(list))] {
 		line := fmt.Sprintf("case %s: %s %s", c.Reference, c.Alerts[0].ID, c.Fact)
 		switch first := c.Alerts[0]; {
 		case first.ClearedEarlier != "":

@@ -37,24 +37,24 @@ type UI struct {
 	log            atomic.Pointer[zerolog.Logger] // set by LogWith; nil for plain text output
 	json           atomic.Bool                    // whether stdout is reserved for the JSON result
 
-	story        io.Writer // main output: stdout, or stderr with --json; set before the command runs
+	out          io.Writer // main output: stdout, or stderr with --json; set before the command runs
 	quiet, muted bool      // quiet suppresses progress; muted suppresses Say, Text and Note
 	verbose      bool
 	collected    *[]string // if non-nil, messages are appended here instead of printed
 
-	mu       sync.Mutex
-	inPlace  bool // whether the main output is a terminal
-	status   bool // whether a progress line is on screen
-	unusable bool // whether a write to stdout has failed
+	mu            sync.Mutex
+	isTerminal    bool // whether the main output is a terminal
+	progressShown bool // whether a progress line is on screen
+	stdoutFailed  bool // whether a write to stdout has failed
 }
 
 // New returns a UI that calls fail if standard output fails.
 func New(stdout, stderr io.Writer, fail context.CancelCauseFunc) *UI {
-	u := &UI{stdout: stdout, stderr: stderr, fail: fail, story: stdout}
+	u := &UI{stdout: stdout, stderr: stderr, fail: fail, out: stdout}
 	if file, ok := stdout.(*os.File); ok {
 		info, err := file.Stat()
 		// The null device is also a character device, but treating it as a terminal is harmless.
-		u.inPlace = err == nil && info.Mode()&fs.ModeCharDevice != 0
+		u.isTerminal = err == nil && info.Mode()&fs.ModeCharDevice != 0
 	}
 	return u
 }
@@ -87,17 +87,17 @@ func (f Format) AfterApply(u *UI) error {
 func (u *UI) OnlyJSON() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.story, u.inPlace = u.stderr, false
+	u.out, u.isTerminal = u.stderr, false
 	u.json.Store(true)
 }
 
 // Quiet suppresses progress and the library's informational events. It also suppresses Say, Text
 // and Note, unless outputIsAnswer indicates that they print the command's result. Call it before
 // the command runs.
-func (u *UI) Quiet(storyIsAnswer bool) {
-	u.quiet, u.muted = true, !storyIsAnswer
+func (u *UI) Quiet(outputIsAnswer bool) {
+	u.quiet, u.muted = true, !outputIsAnswer
 	if u.json.Load() { // the JSON object already carries the result
-		u.story = io.Discard
+		u.out = io.Discard
 	}
 }
 
@@ -120,7 +120,7 @@ func (u *UI) Answer(format string, args ...any) {
 }
 
 // Verbatim prints text and a newline to the main output without wrapping. Use it for file contents.
-func (u *UI) Verbatim(text string) { u.print(u.story, text+"\n") }
+func (u *UI) Verbatim(text string) { u.print(u.out, text+"\n") }
 
 // Warn writes a warning to standard error.
 func (u *UI) Warn(format string, args ...any) {
@@ -165,7 +165,7 @@ func (u *UI) say(level zerolog.Level, prefix, format string, args ...any) {
 		log.WithLevel(level).Msg(strings.TrimSpace(fmt.Sprintf(format, args...)))
 		return
 	}
-	w := u.story
+	w := u.out
 	if prefix != "" {
 		w = u.stderr
 	}
@@ -175,7 +175,7 @@ func (u *UI) say(level zerolog.Level, prefix, format string, args ...any) {
 // Text prints text to the main output without appending a newline.
 func (u *UI) Text(text string) {
 	if !u.muted {
-		u.print(u.story, wrap(text, columns(u.story)))
+		u.print(u.out, wrap(text, columns(u.out)))
 	}
 }
 
@@ -186,11 +186,11 @@ func (u *UI) Prompt(text string) { u.print(u.stderr, text) }
 func (u *UI) Live() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return u.inPlace
+	return u.isTerminal
 }
 
 // SetLive overrides terminal detection, for tests.
-func (u *UI) SetLive(live bool) { u.inPlace = live }
+func (u *UI) SetLive(live bool) { u.isTerminal = live }
 
 // print removes any progress line, and writes text to w.
 func (u *UI) print(w io.Writer, text string) {
@@ -205,29 +205,29 @@ func (u *UI) print(w io.Writer, text string) {
 func (u *UI) Show(format string, args ...any) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if !u.inPlace || u.quiet || u.log.Load() != nil {
+	if !u.isTerminal || u.quiet || u.log.Load() != nil {
 		return
 	}
 	u.clear()
-	u.write(u.story, elide(fmt.Sprintf(format, args...), columns(u.story)))
-	u.status = true
+	u.write(u.out, elide(fmt.Sprintf(format, args...), columns(u.out)))
+	u.progressShown = true
 }
 
 // Bar returns a progress bar for done out of total steps, or "" if total is 0 (unknown).
-func Bar(done, all int) string {
+func Bar(done, total int) string {
 	const width = 20
-	if all == 0 {
+	if total == 0 {
 		return ""
 	}
-	full := width * done / all
+	full := width * done / total
 	return "[" + strings.Repeat("#", full) + strings.Repeat(".", width-full) + "]"
 }
 
 // clear erases the progress line, if any. u.mu must be held.
 func (u *UI) clear() {
-	if u.status {
-		u.write(u.story, "\r\x1b[K")
-		u.status = false
+	if u.progressShown {
+		u.write(u.out, "\r\x1b[K")
+		u.progressShown = false
 	}
 }
 
@@ -255,7 +255,7 @@ func (u *UI) Report(v any) error {
 // error are ignored, since they cannot be reported. u.mu must be held.
 func (u *UI) write(w io.Writer, text string) {
 	if _, err := io.WriteString(w, text); err != nil && w == u.stdout {
-		u.unusable = true
+		u.stdoutFailed = true
 		u.fail(fmt.Errorf("write to standard output: %w", err))
 	}
 }
@@ -264,5 +264,5 @@ func (u *UI) write(w io.Writer, text string) {
 func (u *UI) Broken() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return u.unusable
+	return u.stdoutFailed
 }

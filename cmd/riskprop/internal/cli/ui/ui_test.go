@@ -42,7 +42,7 @@ func TestStreams(t *testing.T) {
 func TestInPlace(t *testing.T) {
 	stdout := new(bytes.Buffer)
 	u := New(stdout, io.Discard, nil)
-	u.inPlace = true
+	u.isTerminal = true
 	u.Show("one")
 	u.Show("two")
 	u.Say("story")
@@ -119,7 +119,7 @@ func TestQuietKeepsOutages(t *testing.T) {
 		stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
 		u := New(stdout, stderr, nil)
 		u.Quiet(false)
-		u.progress(client.Event{Kind: kind, Text: "text"})
+		u.showEvent(client.Event{Kind: kind, Text: "text"})
 		if got := stdout.Len()+stderr.Len() > 0; got != kept {
 			t.Errorf("kind %s: printed %v", kind, got)
 		}

@@ -20,7 +20,7 @@ var word = regexp.MustCompile(
 
 // copyableLine matches lines that must not be wrapped because users copy them: commands and YAML
 // settings.
-var pasted = regexp.MustCompile(`^ *riskprop |^ +[a-z_]+: (\S+|\[.*\])$`)
+var copyableLine = regexp.MustCompile(`^ *riskprop |^ +[a-z_]+: (\S+|\[.*\])$`)
 
 // wrap breaks the lines of text at spaces to fit in width columns. Words are never split. A width
 // of 0 means no limit.
@@ -30,7 +30,7 @@ func wrap(text string, width int) string {
 	}
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
-		if displayWidth([]rune(line)) > width && !pasted.MatchString(line) {
+		if displayWidth([]rune(line)) > width && !copyableLine.MatchString(line) {
 			lines[i] = wrapLine(line, width)
 		}
 	}

@@ -46,7 +46,7 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 		}
 		return reportConsortium(u, agreed, threshold)
 	}
-	agreed, err := combine(c.Files, *cmp.Or(c.Threshold, new(0)))
+	agreed, err := combinePublicFiles(c.Files, *cmp.Or(c.Threshold, new(0)))
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func reportConsortium(u *ui.UI, c *config.Consortium, threshold int) error {
 }
 
 // combinePublicFiles builds a consortium from the public files at paths, one per party.
-func combine(paths []string, threshold int) (*config.Consortium, error) {
+func combinePublicFiles(paths []string, threshold int) (*config.Consortium, error) {
 	var all []config.Public
 	files := map[string]string{}
 	for _, file := range paths {

@@ -43,7 +43,7 @@ var configTemplate string
 // configFiles returns a new party's configuration file and, with --ca, a copy of the CA
 // certificates. It returns no files if the party keeps its existing configuration.
 func (c IdentityOptions) configFiles(dir string) (files []disk.File, err error) {
-	if c.Server == nil && (c.Renew != "" || unused(dir, configFile) != nil) {
+	if c.Server == nil && (c.Renew != "" || checkAbsent(dir, configFile) != nil) {
 		return nil, nil
 	}
 	if c.Server != nil {
@@ -70,5 +70,5 @@ func (c IdentityOptions) configFiles(dir string) (files []disk.File, err error) 
 	if _, err := config.ParseParty("the new configuration", text.Bytes()); err != nil {
 		return nil, err
 	}
-	return append(files, disk.File{Path: configFile, Data: text.Bytes(), Mode: disk.Public}), unused(dir, configFile)
+	return append(files, disk.File{Path: configFile, Data: text.Bytes(), Mode: disk.Public}), checkAbsent(dir, configFile)
 }

@@ -41,7 +41,7 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	name := string(c.Name)
 	dir := cmp.Or(string(c.Dir), name)
 	secret, public := filepath.Join(dir, identityFile), name+".pub.yaml"
-	if err := unused(dir, identityFile, public); err != nil {
+	if err := checkAbsent(dir, identityFile, public); err != nil {
 		return err
 	}
 	configuration, err := c.configFiles(dir)
@@ -152,7 +152,7 @@ func (c *IdentityOptions) renew(
 
 // checkAbsent returns an error if any of the named files exists in dir. It lets init fail before
 // prompting or writing anything.
-func unused(dir string, names ...string) error {
+func checkAbsent(dir string, names ...string) error {
 	for _, name := range names {
 		path := filepath.Join(dir, name)
 		_, err := os.Lstat(path)

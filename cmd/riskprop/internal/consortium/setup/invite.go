@@ -62,7 +62,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := o.checkLog(u, p, v); err != nil {
 		return err
 	}
-	j := joining{UI: u, file: o.Config, party: p, invitation: v}
+	j := joiner{UI: u, file: o.Config, party: p, invitation: v}
 	for _, earlier := range a.Earlier { // trusted, since the operator supplied these files
 		if former, found := earlier.Find(p.Name); found {
 			j.former = append(j.former, former)
@@ -77,9 +77,9 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	o.warnOfRepeat(u, p.Invitation)
 	o.sayIfExpired(u, v)
 	o.sayUnchanged(u, p.Invitation, v)
-	changed := p.Invitation != nil && p.Invitation.Digest() != v.Digest() &&
+	partiesChanged := p.Invitation != nil && p.Invitation.Digest() != v.Digest() &&
 		(len(o.Files) == 1 || p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint())
-	if changed || o.Accounts != "" || o.Repeat != "" {
+	if partiesChanged || o.Accounts != "" || o.Repeat != "" {
 		warnOfLeavers(u, v)
 	}
 	if o.DryRun {
@@ -93,11 +93,11 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		}
 	}
 	j.report.Invitation = filepath.Join(filepath.Dir(o.Config), "invitation.txt")
-	if err := replace(j.report.Invitation, v.Marshal()); err != nil {
+	if err := replaceFile(j.report.Invitation, v.Marshal()); err != nil {
 		return err
 	}
 	if o.Accounts != "" {
-		if err := replace(filepath.Join(o.Accounts, accountsFile), []byte(accounts)); err != nil {
+		if err := replaceFile(filepath.Join(o.Accounts, accountsFile), []byte(accounts)); err != nil {
 			return err
 		}
 	}
@@ -113,7 +113,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if p.Invitation == nil || o.Repeat != "" {
 		u.Note("next, run riskprop log create%s", j.configFlag())
 	}
-	if changed {
+	if partiesChanged {
 		admit := "give the servers the accounts.conf that --accounts writes, send them SIGHUP,"
 		if *cmp.Or(o.SharedAccount, &p.SharedAccount) {
 			admit = "give new parties a login to the shared account, replace any login that a former party knows,"
@@ -153,7 +153,7 @@ func (o InviteOptions) amend(accepted *config.Invitation, a config.Amendment) (v
 	switch {
 	case o.Files == nil:
 	case len(o.Files) > 1 || accepted == nil:
-		a.Consortium, err = combine(o.Files, 0)
+		a.Consortium, err = combinePublicFiles(o.Files, 0)
 	case o.Repeat != "":
 		err = errors.New("cannot replace keys and repeat a month at once: invite with the public file alone, " +
 			"then with --repeat, which uses each member's newest keys")
@@ -171,11 +171,11 @@ func (o InviteOptions) amend(accepted *config.Invitation, a config.Amendment) (v
 
 // replaceFile creates or replaces a non-secret file. It follows symbolic links and preserves an
 // existing file's mode.
-func replace(path string, data []byte) error {
-	_, missing := os.Stat(path)
+func replaceFile(path string, data []byte) error {
+	_, statErr := os.Stat(path)
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
-	out := disk.Output{Dir: filepath.Dir(path), Private: missing == nil, KeepMode: true}
+	out := disk.Output{Dir: filepath.Dir(path), Private: statErr == nil, KeepMode: true}
 	return out.Write(disk.File{Path: filepath.Base(path), Data: data})
 }

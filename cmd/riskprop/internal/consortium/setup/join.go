@@ -46,7 +46,7 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	j := joining{UI: u, file: o.Config, party: p, invitation: v}
+	j := joiner{UI: u, file: o.Config, party: p, invitation: v}
 	for _, file := range o.Former {
 		former, err := config.Load(file, config.ParsePublic)
 		if err != nil {
@@ -70,7 +70,7 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("%s has joined edition %d. "+
 		"Every party must have the invitation fingerprint %s.", p.Name, edition(v), v.Fingerprint())
 	if j.party.Monthly != nil {
-		if err := j.startFiles(ctx); err != nil {
+		if err := j.createMonthlyFiles(ctx); err != nil {
 			return err
 		}
 	}
@@ -78,7 +78,7 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 }
 
 // joiner holds a party's state while it reviews and accepts an invitation.
-type joining struct {
+type joiner struct {
 	*ui.UI
 	file       string // path of the party's configuration file
 	party      *config.Party
@@ -89,7 +89,7 @@ type joining struct {
 }
 
 // configFlag returns the -c flag for a suggested command, or "" for the default configuration.
-func (j *joining) configFlag() string {
+func (j *joiner) configFlag() string {
 	if j.file == "config.yaml" {
 		return ""
 	}
@@ -113,7 +113,7 @@ type joinReport struct {
 
 // review returns an error if the party must reject the invitation. Otherwise it fills in j.report
 // and prints the main terms, the changes, and warnings about weakened safeguards.
-func (j *joining) review(ctx context.Context) error {
+func (j *joiner) review(ctx context.Context) error {
 	changes, err := j.invitation.Changes(j.party.Invitation)
 	if err != nil {
 		return err
@@ -163,27 +163,27 @@ const acceptedFile = "accepted-invitation.txt"
 
 // accept stores the invitation. For a party's first invitation, it also updates the configuration
 // to refer to it.
-func (j *joining) accept() error {
+func (j *joiner) accept() error {
 	if j.party.Invitation != nil {
-		return replace(j.party.Consortium, j.invitation.Marshal())
+		return replaceFile(j.party.Consortium, j.invitation.Marshal())
 	}
 	old, err := os.ReadFile(j.file)
 	if err != nil {
 		return err
 	}
-	if err := replace(filepath.Join(filepath.Dir(j.file), acceptedFile), j.invitation.Marshal()); err != nil {
+	if err := replaceFile(filepath.Join(filepath.Dir(j.file), acceptedFile), j.invitation.Marshal()); err != nil {
 		return err
 	}
-	text, removed := j.complete(old)
-	_, handWritten := os.Stat(j.party.Consortium)
+	text, removed := j.rewriteConfig(old)
+	_, statErr := os.Stat(j.party.Consortium)
 	if j.party, err = config.ParseParty(j.file, text); err != nil {
 		return fmt.Errorf("cannot update the configuration: put each key on its own line (%w)", err)
 	}
 	// An existing consortium file indicates a manual setup, so show which settings are removed.
-	if handWritten == nil {
+	if statErr == nil {
 		j.Say("The invitation replaces these lines of %s:\n%s", j.file, bytes.TrimSpace(removed))
 	}
-	return replace(j.file, text)
+	return replaceFile(j.file, text)
 }
 
 //go:embed joined.yaml.tmpl
@@ -191,14 +191,14 @@ var joinedTemplate string
 
 // supersededEntries matches the configuration entries that an invitation replaces, including
 // continuation lines. It also matches the draft's comment about lines marked EDIT.
-var replaced = regexp.MustCompile(`(?m)^(?:consortium|servers|shared_account|allow_non_tls|ca|log|session|data) *:` +
+var supersededEntries = regexp.MustCompile(`(?m)^(?:consortium|servers|shared_account|allow_non_tls|ca|log|session|data) *:` +
 	`.*\n(?:(?:(?:#.*|\r?)\n)*[-\] \t].*\n)*|^#.* marked EDIT\b.*\n`)
 
 // rewriteConfig updates the configuration text old to use the invitation. It returns the new text
 // and the removed lines.
-func (j *joining) complete(old []byte) (text, removed []byte) {
+func (j *joiner) rewriteConfig(old []byte) (text, removed []byte) {
 	keepsData := strings.Contains(j.party.Data, "MONTH")
-	text = replaced.ReplaceAllFunc(append(bytes.TrimRight(old, "\n"), '\n'), func(entry []byte) []byte {
+	text = supersededEntries.ReplaceAllFunc(append(bytes.TrimRight(old, "\n"), '\n'), func(entry []byte) []byte {
 		if keepsData && bytes.HasPrefix(entry, []byte("data")) {
 			return entry
 		}
@@ -217,7 +217,7 @@ func (j *joining) complete(old []byte) (text, removed []byte) {
 
 // createMonthlyFiles creates the exports folder and labels file for the monthly command, if
 // missing. It also drafts a mapping if there is none and an export is available.
-func (j *joining) startFiles(ctx context.Context) error {
+func (j *joiner) createMonthlyFiles(ctx context.Context) error {
 	m := j.party.Monthly
 	if err := disk.MakeFolder(m.Exports); err != nil {
 		return err
@@ -247,30 +247,30 @@ func (j *joining) startFiles(ctx context.Context) error {
 		}
 	}
 	from := months[0]
-	draft, err := j.suggest(ctx, from)
+	draft, err := j.draftMapping(ctx, from)
 	if err != nil {
 		j.Warn("%s was not drafted: correct the export and run join again, or write it as docs/data.md describes",
 			m.Mapping)
 		return nil
 	}
 	if len(months) > 1 { // earlier months may have other layouts, or rare rows such as reversals
-		all, err := j.suggest(ctx, months...)
+		all, err := j.draftMapping(ctx, months...)
 		if err != nil {
 			j.Warn("the draft may not cover the layouts of earlier months")
 		} else {
 			draft, from = all, m.Exports
 		}
 	}
-	draft = onePeriod.ReplaceAll(draft, []byte("  period: month"))
+	draft = periodAllLine.ReplaceAll(draft, []byte("  period: month"))
 	draft = j.withoutRates(draft, filepath.Base(months[0]))
 	j.Say("Drafted %s from %s. Check its lines marked UNSURE, then run riskprop monthly%s --dry-run.",
 		m.Mapping, from, j.configFlag())
-	return disk.Create(m.Mapping, shared.ReplaceAll(draft, nil), disk.Secret)
+	return disk.Create(m.Mapping, redundantMappingLines.ReplaceAll(draft, nil), disk.Secret)
 }
 
 // draftMapping drafts a mapping from exports in a child process. This process has held the secret
 // identity in memory, so it must not parse exports itself.
-func (j *joining) suggest(ctx context.Context, exports ...string) ([]byte, error) {
+func (j *joiner) draftMapping(ctx context.Context, exports ...string) ([]byte, error) {
 	program, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -283,16 +283,16 @@ func (j *joining) suggest(ctx context.Context, exports ...string) ([]byte, error
 
 // redundantMappingLines matches the settings of a draft mapping that come from the invitation or
 // the month being run: banks, time zone, start and end.
-var shared = regexp.MustCompile(`(?m)^(?:  # (?:start|end|zone|UNSURE: add start).*\n|(?:# )?banks:.*\n(?:  .*\n)*)`)
+var redundantMappingLines = regexp.MustCompile(`(?m)^(?:  # (?:start|end|zone|UNSURE: add start).*\n|(?:# )?banks:.*\n(?:  .*\n)*)`)
 
 // periodAllLine matches "period: all" in a mapping drafted from several months. It is replaced
 // because the monthly command reads one month at a time.
-var onePeriod = regexp.MustCompile(`(?m)^  period: all\b.*`)
+var periodAllLine = regexp.MustCompile(`(?m)^  period: all\b.*`)
 
 var draftedRates = regexp.MustCompile(`(?m)^rates:.*\n(?:  .*\n)*`)
 
 // withoutRates removes the exchange rates from draft if the invitation provides rates for month.
-func (j *joining) withoutRates(draft []byte, month string) []byte {
+func (j *joiner) withoutRates(draft []byte, month string) []byte {
 	agreed := config.Map{Time: config.Time{Layout: "YYYY-MM-DD"}}
 	if err := j.invitation.Complete(&agreed, j.party.Name, month); err != nil || agreed.Base == "" {
 		return draft

@@ -63,7 +63,7 @@ func (c ServerOptions) Validate() error {
 
 func (c ServerOptions) consortium() (*config.Consortium, error) {
 	if c.Consortium == "" {
-		return combine(c.Publics, 0)
+		return combinePublicFiles(c.Publics, 0)
 	}
 	return config.Load(c.Consortium, config.ParseConsortium)
 }
@@ -162,11 +162,11 @@ func (c *ServerOptions) checkCertificate(u *ui.UI) error {
 	if c.DevCA {
 		return nil
 	}
-	pair, err := tls.LoadX509KeyPair(c.asFound(c.TLSCert), c.asFound(c.TLSKey))
+	pair, err := tls.LoadX509KeyPair(c.serverPath(c.TLSCert), c.serverPath(c.TLSKey))
 	use := certificate.Use{Hosts: c.Host}
 	if err == nil && c.CA != "" {
 		var roots []byte
-		roots, err = client.ReadRoots(c.asFound(c.CA))
+		roots, err = client.ReadRoots(c.serverPath(c.CA))
 		use.Roots = x509.NewCertPool()
 		use.Roots.AppendCertsFromPEM(roots)
 	}
@@ -282,7 +282,7 @@ func (c *ServerOptions) home() (string, error) {
 
 // serverPath makes file absolute, so that a server finds it from any working directory. A relative
 // path is resolved against --home if set, or else the current directory.
-func (c *ServerOptions) asFound(file string) string {
+func (c *ServerOptions) serverPath(file string) string {
 	if file == "" {
 		return ""
 	}
@@ -319,7 +319,7 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 	if err != nil {
 		return serverconf.Config{}, err
 	}
-	servers.CA, servers.Accounts = c.asFound(c.CA), accountsFile
+	servers.CA, servers.Accounts = c.serverPath(c.CA), accountsFile
 	if c.Servers > 1 {
 		secret := make([]byte, 32)
 		rand.Read(secret) // never fails
@@ -353,19 +353,19 @@ func (c *ServerOptions) websockets() (addresses []string) {
 
 // server returns the configuration of server i. portOffset is the number of servers already
 // assigned to host.
-func (c *ServerOptions) server(i int, host string, earlier int, home string) serverconf.Server {
+func (c *ServerOptions) server(i int, host string, portOffset int, home string) serverconf.Server {
 	s := serverconf.Server{
-		Host: host, Listen: c.Listen, Port: c.Port + earlier, StoreDir: filepath.Join(home, "store-"+strconv.Itoa(i+1)),
-		Cert: c.asFound(c.TLSCert), Key: c.asFound(c.TLSKey), MaxStore: int64(c.MaxStore),
+		Host: host, Listen: c.Listen, Port: c.Port + portOffset, StoreDir: filepath.Join(home, "store-"+strconv.Itoa(i+1)),
+		Cert: c.serverPath(c.TLSCert), Key: c.serverPath(c.TLSKey), MaxStore: int64(c.MaxStore),
 	}
 	if c.Servers > 1 {
-		s.RoutePort, s.RouteCert = c.RoutePort+earlier, filepath.Join(home, routeFile(i))
+		s.RoutePort, s.RouteCert = c.RoutePort+portOffset, filepath.Join(home, routeFile(i))
 	}
 	if c.WSSPort != 0 {
-		s.WebsocketPort = c.WSSPort + earlier
+		s.WebsocketPort = c.WSSPort + portOffset
 	}
 	if c.MonitorPort != 0 {
-		s.MonitorPort = c.MonitorPort + earlier
+		s.MonitorPort = c.MonitorPort + portOffset
 	}
 	if c.DevCA {
 		s.Cert = filepath.Join(home, serverconf.ServerName(i)+".pem")

@@ -18,7 +18,7 @@ func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (mon
 		return v, nil
 	}
 	if _, scores, err := r.party.Results(v.Month); err == nil && filepath.Base(scores) == v.Session {
-		return r.asLost(v), nil
+		return r.withLostSession(v), nil
 	}
 	released, err := r.released(ctx, log, v.Month)
 	forgotten, _ := r.party.Forgotten() // monthly and doctor report the error
@@ -38,7 +38,7 @@ func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (mon
 
 // withLostSession returns v with advice for a session that the local party has finished but that is
 // missing from the log.
-func (r *run) asLost(v month.View) month.View {
+func (r *run) withLostSession(v month.View) month.View {
 	v.Banks = slices.Clone(v.Banks)
 	for i := range v.Banks {
 		v.Banks[i].Action = ""

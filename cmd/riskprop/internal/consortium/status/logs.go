@@ -14,10 +14,10 @@ import (
 	"riskprop/party/dates"
 )
 
-func (r *run) several() bool { return logspec.Several(r.party, r.screen.Now()) }
+func (r *run) hasMultipleLogs() bool { return logspec.Several(r.party, r.screen.Now()) }
 
 // useLog directs subsequent reads to log.
-func (r *run) use(log *jet.Log) {
+func (r *run) useLog(log *jet.Log) {
 	r.live.Store(log)
 	r.log = client.Reader(log)
 }
@@ -26,7 +26,7 @@ func (r *run) outage() (jet.Outage, bool) { return r.live.Load().Outage() }
 
 // useMonth switches to the log for month, or to the current log if month is empty or invalid.
 func (r *run) useMonth(ctx context.Context, month string) error {
-	if !r.several() {
+	if !r.hasMultipleLogs() {
 		return nil
 	}
 	expected := r.logOf(month)
@@ -34,7 +34,7 @@ func (r *run) useMonth(ctx context.Context, month string) error {
 	if exists, err := log.Answers(ctx, expected.Members); !exists {
 		return cmp.Or(err, monitor.Absence(r.party, expected.Name))
 	}
-	r.use(log)
+	r.useLog(log)
 	return nil
 }
 
@@ -50,7 +50,7 @@ func (r *run) logOf(month string) config.Log {
 // useSession switches to the log that contains session id. If no member has started the session, it
 // uses the log for the session's month. file may be nil.
 func (r *run) useSession(ctx context.Context, id string, file *config.Session) error {
-	if !r.several() {
+	if !r.hasMultipleLogs() {
 		return nil
 	}
 	month := r.party.Invitation.MonthOf(id)
@@ -74,13 +74,13 @@ func (r *run) useSession(ctx context.Context, id string, file *config.Session) e
 	if log == nil {
 		return monitor.Absence(r.party, expected.Name)
 	}
-	r.use(log)
+	r.useLog(log)
 	return nil
 }
 
 // checkLogs returns an error if a log in the overview does not exist or is missing heads.
 func (r *run) checkLogs(ctx context.Context, boards *monitor.Boards, all monitor.Overview) error {
-	if !r.several() {
+	if !r.hasMultipleLogs() {
 		return r.checkLag(ctx, client.AnySession)
 	}
 	p := r.party

@@ -95,7 +95,7 @@ func (f fourLogs) expect(id, want string) {
 	f.Helper()
 	r := &run{party: f.party, known: f.party.Invitation.Consortium()}
 	r.screen.Now = time.Now
-	r.use(f.open(f.party.Log, "a"))
+	r.useLog(f.open(f.party.Log, "a"))
 	f.check(r.useSession(f.Context(), id, nil))
 	var got string
 	f.check(bus.ReadAll(f.Context(), r.log, 0, schema.FirstHeads, func(head bus.Record) error {

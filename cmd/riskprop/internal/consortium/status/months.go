@@ -20,7 +20,7 @@ import (
 )
 
 // pollInterval is how often --watch rereads the state of the months.
-const lookEvery = 3 * time.Second
+const pollInterval = 3 * time.Second
 
 // showMonths shows last month and all open months. With --watch, it keeps updating until ctx is
 // done.
@@ -45,7 +45,7 @@ func (r *run) showMonths(ctx context.Context) error {
 }
 
 // reloadInvitation rereads the configuration into r.party and returns its invitation.
-func (r *run) invitation() (*config.Invitation, error) {
+func (r *run) reloadInvitation() (*config.Invitation, error) {
 	p, invitation, err := monitor.Invitation(r.Config)
 	if err != nil {
 		return nil, err
@@ -58,11 +58,11 @@ func (r *run) invitation() (*config.Invitation, error) {
 }
 
 func (r *run) readBoards(ctx context.Context, boards *monitor.Boards) (monitor.Overview, error) {
-	invitation, err := r.invitation()
+	invitation, err := r.reloadInvitation()
 	if err != nil {
 		return monitor.Overview{}, err
 	}
-	r.use(boards.Log(r.party.Log)) // report outages of the current log
+	r.useLog(boards.Log(r.party.Log)) // report outages of the current log
 	return boards.Read(ctx, r.party, invitation, r.screen.Now())
 }
 
@@ -110,18 +110,18 @@ func (r *run) showMonth(ctx context.Context, terms config.Terms) error {
 	if err := r.useMonth(ctx, terms.Month); err != nil {
 		return err
 	}
-	fold := client.NewMonthReader(terms)
+	reader := client.NewMonthReader(terms)
 	for followed := ""; ; {
-		if err := fold.Read(ctx, r.log); err != nil {
+		if err := reader.Read(ctx, r.log); err != nil {
 			return err
 		}
-		v, err := r.withForgotten(ctx, r.log, fold.View(r.screen.Now().Unix()))
+		v, err := r.withForgotten(ctx, r.log, reader.View(r.screen.Now().Unix()))
 		if err != nil {
 			return err
 		}
 		r.month = &v
 		pending := func(b month.Bank) bool {
-			return b.Standing != month.Absent && fold.Seat(v.Session, b.Name).Heads == 0
+			return b.Standing != month.Absent && reader.Seat(v.Session, b.Name).Heads == 0
 		}
 		switch {
 		case !r.Watch:
@@ -158,7 +158,7 @@ func (r *run) terms(name string) (*config.Terms, error) {
 	if r.Session != "" {
 		return r.Session.Terms(), nil
 	}
-	invitation, err := r.invitation()
+	invitation, err := r.reloadInvitation()
 	if err != nil {
 		return nil, err
 	}
@@ -195,7 +195,7 @@ func (r *run) writeMonth(s session.Status) error {
 
 func (r *run) pause(ctx context.Context) error {
 	select {
-	case <-time.After(lookEvery):
+	case <-time.After(pollInterval):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

@@ -72,7 +72,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	defer closeLog()
 	r := &run{Options: o, client: c, party: c.Config, known: c.Consortium, partTimeout: monitor.PartTimeout}
 	r.screen = watch.Screen{UI: u, Logger: logger, All: o.All, Outage: r.outage, Now: time.Now}
-	r.use(log)
+	r.useLog(log)
 	// A live session table shows outages itself. In other modes, report them separately.
 	if !o.Watch || !u.Live() || id == "" || o.Session.Terms() != nil {
 		defer c.ReportOutages(ctx, r.outage)()

@@ -54,12 +54,12 @@ func monthText(v month.View, alone bool) string {
 	}
 	fmt.Fprintf(&b, "Session %s, edition %d of the invitation", v.Session, v.Edition)
 	if v.Deadline != 0 {
-		b.WriteString(", deadline " + stamp(v.Deadline))
+		b.WriteString(", deadline " + formatTime(v.Deadline))
 	}
 	b.WriteString("\n")
 	if v.Spare > 0 && v.Phase == month.PhaseWaiting {
 		fmt.Fprintf(&b, "After start_by (%s) and the grace period, %d of the %d banks are enough.\n",
-			stamp(v.StartBy), len(v.Banks)-v.Spare, len(v.Banks))
+			formatTime(v.StartBy), len(v.Banks)-v.Spare, len(v.Banks))
 	}
 	if v.Spare > 0 && v.Phase == month.PhaseRunning && v.Names(month.Sent) != nil {
 		b.WriteString("Scores have been sent, so excluding a bank that fails now requires a repeat.\n")
@@ -79,7 +79,7 @@ func monthText(v month.View, alone bool) string {
 	table := human.Table{Left: []int{0, 1, 2, 3}}
 	table.Add("bank", "state", "last event", "next step")
 	for _, bank := range v.Banks {
-		table.Add(bank.Name, string(bank.Standing), stamp(bank.Time), bank.Action)
+		table.Add(bank.Name, string(bank.Standing), formatTime(bank.Time), bank.Action)
 	}
 	b.WriteString("\n" + table.String())
 	if v.Action != "" {
@@ -117,7 +117,7 @@ func headline(v month.View) string {
 	return "is " + string(v.Phase)
 }
 
-func stamp(unix int64) string {
+func formatTime(unix int64) string {
 	if unix == 0 {
 		return human.Unknown
 	}

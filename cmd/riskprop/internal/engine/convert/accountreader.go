@@ -30,13 +30,13 @@ func (r *accountReader) account(idColumn, bankColumn int) uint32 {
 	switch code := cell.BankCodeOf(k.id); {
 	case r.banks.own != "" && r.row.IsList:
 		k.bank = r.ownBank()
-	case code != cell.BankCode{} && (r.banks.dealt == 0 || r.banks.mapping.Banks != nil),
+	case code != cell.BankCode{} && (r.banks.numSynthetic == 0 || r.banks.mapping.Banks != nil),
 		r.row.text(bankColumn) != "", !r.row.IsList && r.row.has(columns.Account):
 		k.bank = r.bankWithCode(code)
 	case r.banks.own != "":
 		k.bank = r.ownBank()
-	case r.banks.dealt > 0:
-		k.bank = r.banks.dealtBank(k.id)
+	case r.banks.numSynthetic > 0:
+		k.bank = r.banks.syntheticBank(k.id)
 	default:
 		r.row.fail(bankColumn, "the bank is missing")
 	}

@@ -99,8 +99,8 @@ func (t *accountTable) findPadded(padded *tally, banks *bankTable) {
 		for id := a.id; strings.HasPrefix(id, "0"); {
 			id = id[1:]
 			bank := a.bank
-			if int(bank) < banks.dealt {
-				bank = banks.dealtBank(id)
+			if int(bank) < banks.numSynthetic {
+				bank = banks.syntheticBank(id)
 			}
 			if t.known.get(key{bank, id}) != 0 {
 				padded.addAt("the form " + ledger.Quote(a.id) + " and " + ledger.Quote(id))
@@ -205,7 +205,7 @@ func (t *accountTable) count(bank uint32, all []payment) (accounts, payments int
 }
 
 // prefetchBatch is the number of payments to prefetch at a time.
-const prefetched = 128
+const prefetchBatch = 128
 
 // prefetch loads the account ids and banks of payments into the CPU cache. They are scattered in
 // memory, and a tight loop lets the cache misses overlap. Returning sum stops the compiler from

@@ -22,7 +22,7 @@ type amountReader struct {
 	findings   *findings
 
 	rates    map[denomination]config.Rate // exchange rate cache; read-only in parser forks
-	lastRate rated                        // most recent cache entry; avoids most map lookups
+	lastRate cachedRate                   // most recent cache entry; avoids most map lookups
 	written  total                        // current row's contribution to totals.control
 }
 
@@ -76,7 +76,7 @@ type denomination struct {
 	cell, sign string // value of the currency column; symbol or code attached to the amount
 }
 
-type rated struct {
+type cachedRate struct {
 	denomination
 	rate config.Rate
 }
@@ -92,7 +92,7 @@ func (r *amountReader) rate(column int, number tabular.Number) config.Rate {
 		return r.lastRate.rate
 	}
 	rate, cached := r.rates[d]
-	r.lastRate = rated{d, rate}
+	r.lastRate = cachedRate{d, rate}
 	if cached || r.row.abortFork() {
 		return rate
 	}
@@ -126,7 +126,7 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 			"but the row's currency is %s (if the amounts are already converted, remove currency from the mapping)",
 			header, name)
 	case name == "" && !r.row.has(columns.Currency):
-		r.notePathCurrency()
+		r.checkPathCurrency()
 		return config.OneRate, nil
 	case r.mapping.Rates == nil:
 		return config.OneRate, r.currencies.checkSingle(cmp.Or(fallback, name), name, cmp.Or(d.sign, name))
@@ -160,7 +160,7 @@ var pathWord = regexp.MustCompile(`[\pL\d]+`)
 
 // checkPathCurrency records a warning if a path such as payments_USD.csv suggests a currency other
 // than the output's. This is not an error, since the amounts may already be converted.
-func (r *amountReader) notePathCurrency() {
+func (r *amountReader) checkPathCurrency() {
 	for _, code := range pathWord.FindAllString(strings.ToUpper(columns.LastElements(r.row.Name, 2)), -1) {
 		if !plainCode.MatchString(code) {
 			continue

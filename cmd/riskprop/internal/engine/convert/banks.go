@@ -97,10 +97,10 @@ const maxBanks = 200_000
 
 // bankTable assigns an index to each bank in the input.
 type bankTable struct {
-	mapping   *config.Map
-	directory directory
-	own       string // bank that exported the tables; empty if they cover several banks
-	dealt     int    // number of synthetic banks, used when the tables name no banks
+	mapping      *config.Map
+	directory    directory
+	own          string // bank that exported the tables; empty if they cover several banks
+	numSynthetic int    // number of synthetic banks, used when the tables name no banks
 
 	names    []string                 // bank names as written to the output
 	byName   map[string]uint32        // bank index by name
@@ -119,18 +119,18 @@ func newBankTable(m *config.Map, own string) *bankTable {
 }
 
 // addSynthetic creates count synthetic banks, for tables that name no banks.
-func (b *bankTable) dealTo(count int) {
-	b.dealt = count
+func (b *bankTable) addSynthetic(count int) {
+	b.numSynthetic = count
 	for i := range count {
 		b.index(fmt.Sprintf("bank-%d", i+1))
 	}
 }
 
 // syntheticBank picks an account's synthetic bank by hashing its id.
-func (b *bankTable) dealtBank(id string) uint32 {
+func (b *bankTable) syntheticBank(id string) uint32 {
 	hash := fnv.New32a()
 	_, _ = hash.Write([]byte(id)) // never fails
-	return hash.Sum32() % uint32(b.dealt)
+	return hash.Sum32() % uint32(b.numSynthetic)
 }
 
 // index returns the index of a bank, and adds the bank if it is new.

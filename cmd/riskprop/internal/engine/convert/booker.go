@@ -26,22 +26,22 @@ func (b *booker) book(r *parsedRow) {
 	p := r.payment
 	b.journal.totals.control.addTotal(r.written)
 	if r.filtered {
-		b.journal.totals.addRow(fateFiltered, p.amount)
-		b.checker.noteFiltered(r)
+		b.journal.totals.addRow(outcomeFiltered, p.amount)
+		b.checker.recordFiltered(r)
 		return
 	}
 	if b.checker.isRepeat(r) {
-		b.journal.totals.addRow(fateRepeated, p.amount)
+		b.journal.totals.addRow(outcomeRepeated, p.amount)
 		return
 	}
 	if b.row.isPositive(columns.Label, r.label) {
 		b.accounts.labelled[p.source], b.accounts.labelled[p.destination] = true, true
 	}
 	if b.journal.countRow(b.row, p, r.paidOut) {
-		b.noteCounted(p)
+		b.recordIncluded(p)
 	}
 	if p.amount == 0 || p.source == p.destination {
-		b.journal.totals.addRow(fateUnused, p.amount)
+		b.journal.totals.addRow(outcomeUnused, p.amount)
 		return
 	}
 	b.checker.addToDay(p)
@@ -49,7 +49,7 @@ func (b *booker) book(r *parsedRow) {
 }
 
 // recordIncluded records the kind and payee of an included payment for later diagnostics.
-func (b *booker) noteCounted(p payment) {
+func (b *booker) recordIncluded(p payment) {
 	if b.kinds.list[p.kind].suspect {
 		b.findings.unmarkedReversals.add(b.row)
 	}
@@ -97,7 +97,7 @@ func (b *booker) bookDraft(d *rowDraft) {
 //go:noinline
 func (b *booker) prefetchSlots(p *piece) (sum uint32) {
 	for i := range p.drafts {
-		if id := &p.drafts[i].identity; id.named {
+		if id := &p.drafts[i].identity; id.hasID {
 			sum += b.checker.seen.versions.shards[id.shard].touch(id.hash)
 		}
 	}

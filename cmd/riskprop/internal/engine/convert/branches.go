@@ -16,7 +16,7 @@ import (
 // accounts are merged, because accounts are identified only by member and number.
 type branchTable struct {
 	banks  *bankTable
-	listed map[memberCodes]int // number of codes in the mapping, per member and form
+	listed map[memberForm]int // number of codes in the mapping, per member and form
 	byText map[branchText]branch
 	byCode map[string]branch // branch by normalized code
 	codes  []branchCode      // indexed by branch
@@ -38,7 +38,7 @@ type branchCode struct {
 }
 
 // memberForm is the key for counting a member's codes of one form.
-type memberCodes struct {
+type memberForm struct {
 	member string
 	form   cell.CodeForm
 }
@@ -52,11 +52,11 @@ type branchText struct {
 }
 
 func newBranchTable(banks *bankTable) *branchTable {
-	t := &branchTable{banks: banks, listed: make(map[memberCodes]int), byText: make(map[branchText]branch),
+	t := &branchTable{banks: banks, listed: make(map[memberForm]int), byText: make(map[branchText]branch),
 		byCode: make(map[string]branch), codes: make([]branchCode, 1)}
 	for text, member := range config.SplitCodes(banks.mapping.Banks) {
 		_, form := cell.NormalBranchCode(text)
-		t.listed[memberCodes{member, form}]++
+		t.listed[memberForm{member, form}]++
 	}
 	return t
 }
@@ -72,7 +72,7 @@ func (t *branchTable) distinguishes(b branchText, form cell.CodeForm) bool {
 		return name == t.banks.own || t.banks.directory.isMember(name)
 	}
 	// A single listed BIC can cover many branches.
-	several := form == cell.BranchBIC || t.listed[memberCodes{name, form}] > 1
+	several := form == cell.BranchBIC || t.listed[memberForm{name, form}] > 1
 	return several && t.banks.directory.byText(t.banks.stripped(b.text)) == name
 }
 

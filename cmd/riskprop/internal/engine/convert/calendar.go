@@ -40,7 +40,7 @@ func (w *window) covers(d cell.Day) bool { return !w.before(d) && !w.after(d) }
 
 // filePeriod returns the period number in a file name, or 0 if the mapping does not take periods
 // from file names.
-func (w *window) ofFile(name string) (cell.Day, error) {
+func (w *window) filePeriod(name string) (cell.Day, error) {
 	if w.InFileName == "" {
 		return 0, nil
 	}

@@ -102,7 +102,7 @@ func Run(ctx context.Context, job Job) (*Result, error) {
 		}
 		n.settle(job.Days, problems)
 	}
-	banks := n.choose(job.Banks, problems)
+	banks := n.chooseBanks(job.Banks, problems)
 	if problems.Count > 0 {
 		return nil, &InputError{problems}
 	}
@@ -120,7 +120,7 @@ func Run(ctx context.Context, job Job) (*Result, error) {
 	}
 	folders := folderWriter{
 		mapping: n.mapping, banks: n.banks, accounts: n.accounts, kinds: n.kinds, sums: sums,
-		withAdjacent: n.journal.totals.fates[fateOutside].rows > 0,
+		withAdjacent: n.journal.totals.outcomes[outcomeOutside].rows > 0,
 		withLabels:   n.layouts.hasColumn(columns.Label) || n.mapping.Accounts.Label != "",
 	}
 	writing := progress{job.Progress, "writing " + job.Out, readingShare, 100}

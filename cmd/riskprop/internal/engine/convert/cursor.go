@@ -126,7 +126,7 @@ func (c *cursor) text(column int) string {
 // lookup is not blank, because it means that a real value was lost.
 func (c *cursor) blank(column int) bool {
 	text := c.text(column)
-	if lists(c.layout.Missing, text) {
+	if containsValue(c.layout.Missing, text) {
 		return true
 	}
 	if text == "" || cell.IsDigit(text[len(text)-1]) {

@@ -62,10 +62,10 @@ func (x *versions) place(v version) string { return x.lines.place(int(v.line)) }
 
 // identity is the hash used to detect duplicates of a row.
 type identity struct {
-	hash  uint64
-	shard uint8
-	named bool // hash covers the transaction id rather than the whole row
-	lost  bool // the id was rounded or replaced by a spreadsheet error
+	hash      uint64
+	shard     uint8
+	hasID     bool // hash covers the transaction id rather than the whole row
+	isCorrupt bool // the id was rounded or replaced by a spreadsheet error
 }
 
 // rowHasher computes the identities of rows.
@@ -80,10 +80,10 @@ func (h *rowHasher) identify(row *cursor) identity {
 	if id := row.paymentID(); id != "" {
 		part := row.text(columns.IDPart)
 		return identity{
-			hash:  maphash.Comparable(h.idSeeds[0], [2]string{cell.NormalPaymentID(part), id}) &^ legBits,
-			shard: uint8(maphash.String(h.idSeeds[1], id)),
-			named: true,
-			lost:  cell.IsLostID(row.text(columns.ID)) || cell.IsLostID(part),
+			hash:      maphash.Comparable(h.idSeeds[0], [2]string{cell.NormalPaymentID(part), id}) &^ legBits,
+			shard:     uint8(maphash.String(h.idSeeds[1], id)),
+			hasID:     true,
+			isCorrupt: cell.IsLostID(row.text(columns.ID)) || cell.IsLostID(part),
 		}
 	}
 	joined := h.joined[:0]
@@ -134,11 +134,11 @@ func (c *duplicateChecker) addVersion(r *parsedRow, leg entryFlags, p payment) (
 	if first != v || (c.row.layout.Only == nil && c.row.layout.Skip == nil) {
 		return v, first
 	}
-	left := s.find(hash | uint64(filteredLeg))
+	filtered := s.find(hash | uint64(filteredLeg))
 	for booked := range filteredLeg {
-		if left.line != 0 && (leg == booked || leg == filteredLeg) {
+		if filtered.line != 0 && (leg == booked || leg == filteredLeg) {
 			if kept := s.find(hash | uint64(booked)); kept.line != 0 {
-				c.seen.partlyFiltered.addAt(x.place(*kept) + ", filtered out in " + x.place(*left))
+				c.seen.partlyFiltered.addAt(x.place(*kept) + ", filtered out in " + x.place(*filtered))
 				c.layouts[c.row.layout.system].shapes.PartlyFiltered = true
 			}
 		}
@@ -149,7 +149,7 @@ func (c *duplicateChecker) addVersion(r *parsedRow, leg entryFlags, p payment) (
 // isRepeat records r and reports whether an earlier row has the same transaction id and leg. It
 // adds a problem if their contents differ.
 func (c *duplicateChecker) isRepeat(r *parsedRow) bool {
-	if !r.identity.named {
+	if !r.identity.hasID {
 		if c.row.has(columns.ID) {
 			c.seen.withoutID.add(c.row)
 		}
@@ -157,7 +157,7 @@ func (c *duplicateChecker) isRepeat(r *parsedRow) bool {
 		return false
 	}
 	for _, column := range []int{columns.ID, columns.IDPart} {
-		if r.identity.lost && cell.IsLostID(c.row.text(column)) {
+		if r.identity.isCorrupt && cell.IsLostID(c.row.text(column)) {
 			c.row.fail(column, "a spreadsheet or data frame has rounded or lost this id (export the ids again as text)")
 			return false
 		}
@@ -174,8 +174,8 @@ func (c *duplicateChecker) isRepeat(r *parsedRow) bool {
 
 // recordFiltered records the id of a filtered row, since the row may cancel a booked one with that
 // id. Pending rows are ignored: they precede the booking and cancel nothing.
-func (c *duplicateChecker) noteFiltered(r *parsedRow) {
-	if r.identity.named && !c.row.isPending() {
+func (c *duplicateChecker) recordFiltered(r *parsedRow) {
+	if r.identity.hasID && !c.row.isPending() {
 		c.addVersion(r, filteredLeg, payment{})
 	}
 }

@@ -15,12 +15,12 @@ func (p *paymentParser) entry(k *kind, marked bool) (m money, f entryFlags) {
 	switch {
 	case p.row.has(columns.Debit):
 		m, f, negative = p.debitOrCredit()
-		reversed = m > 0 && p.againstSign(f, negative)
+		reversed = m > 0 && p.isReversedBySign(f, negative)
 	case p.row.has(columns.Direction):
 		m, negative = p.amounts.read(columns.Amount)
 		if m > 0 {
 			f = p.direction()
-			reversed = f&reverses != 0 || p.againstSign(f, negative)
+			reversed = f&reverses != 0 || p.isReversedBySign(f, negative)
 		}
 	case p.row.hasParties() && (meaning == "" || meaning == config.NegativeReversal):
 		return p.entryByParties(marked)
@@ -77,7 +77,7 @@ func (p *paymentParser) entryByParties(marked bool) (m money, f entryFlags) {
 	case m == 0:
 	case marked: // some systems swap payer and payee in a reversal
 		f |= reverses | eitherWay
-	case p.againstSign(f, negative):
+	case p.isReversedBySign(f, negative):
 		f |= reverses
 	case !known && !negative:
 		p.findings.undirected.add(p.row)
@@ -105,7 +105,7 @@ func (p *paymentParser) debitOrCredit() (m money, f entryFlags, negative bool) {
 // isReversedBySign reports whether the sign of a debit or credit marks it as a reversal. Some banks
 // write all debits as negative, so unless the mapping defines the minus sign, negative credits and
 // mixed-sign debits are rejected as ambiguous.
-func (p *paymentParser) againstSign(f entryFlags, negative bool) bool {
+func (p *paymentParser) isReversedBySign(f entryFlags, negative bool) bool {
 	side := f & debited
 	if meaning := p.layout.Negative; meaning != "" {
 		return negative != ((meaning == config.NegativeDebit && side != 0) ||
@@ -133,9 +133,9 @@ func (p *paymentParser) direction() entryFlags {
 	text := config.FoldValue(p.row.text(columns.Direction))
 	direction, usual := cell.ParseDirection(text)
 	switch {
-	case lists(p.layout.Debits, text):
+	case containsValue(p.layout.Debits, text):
 		return debited
-	case lists(p.layout.Credits, text):
+	case containsValue(p.layout.Credits, text):
 		return 0
 	case !usual:
 		p.row.fail(columns.Direction,

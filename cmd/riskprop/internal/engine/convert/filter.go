@@ -12,7 +12,7 @@ import (
 
 // classify reports whether the current row passes the mapping's "only" and "skip" filters, and
 // whether it matches a "reversals" condition.
-func (p *paymentParser) classify() (counts, reversal bool) {
+func (p *paymentParser) classify() (included, reversal bool) {
 	column := columns.FirstCondition
 	met := func(list []config.Condition) (count int) {
 		for _, c := range list {
@@ -79,7 +79,7 @@ func matches(pattern, text string) bool {
 }
 
 // containsValue reports whether text, once normalized, is in a set of values from the mapping.
-func lists(set map[string]bool, text string) bool {
+func containsValue(set map[string]bool, text string) bool {
 	if len(set) == 0 {
 		return false
 	}

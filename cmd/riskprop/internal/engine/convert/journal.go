@@ -34,7 +34,7 @@ func newJournal(t config.Time) *journal {
 }
 
 // countRow updates the row statistics and reports whether the current row is included in scoring.
-func (j *journal) countRow(row *cursor, p payment, paidOut bool) (counts bool) {
+func (j *journal) countRow(row *cursor, p payment, paidOut bool) (included bool) {
 	j.exported.Add(p.day)
 	if j.window.covers(p.day) {
 		j.totals.source.inPeriod.add(p)
@@ -69,7 +69,7 @@ func (j *journal) countRow(row *cursor, p payment, paidOut bool) (counts bool) {
 
 // add adds the payment of the current row.
 func (j *journal) add(row *cursor, p payment) {
-	j.totals.addRow(fateKept, p.amount)
+	j.totals.addRow(outcomeKept, p.amount)
 	if p.flags&reverses != 0 && j.netter.reversalAt[p.booking] == "" {
 		j.netter.reversalAt[p.booking] = row.place()
 	}
@@ -113,18 +113,18 @@ func (j *journal) net(kinds []kind, keepWithdrawals bool) {
 			}
 		}
 	}
-	j.drop(fateNetted, func(p payment) bool { return p.amount == 0 || p.flags&reverses != 0 })
-	j.drop(fateUnused, func(p payment) bool { return p.source == p.destination })
+	j.drop(outcomeNetted, func(p payment) bool { return p.amount == 0 || p.flags&reverses != 0 })
+	j.drop(outcomeUnused, func(p payment) bool { return p.source == p.destination })
 	for _, p := range j.payments {
 		if k := &kinds[p.kind]; keepWithdrawals && p.destination == 0 && (k.cashIn || k.cashOut) {
 			j.withdrawals = append(j.withdrawals, p)
 		}
 	}
-	j.drop(fateUnused, func(p payment) bool { return p.destination == 0 })
+	j.drop(outcomeUnused, func(p payment) bool { return p.destination == 0 })
 }
 
 // drop removes the payments that satisfy condition, and moves their totals from "kept" to outcome.
-func (j *journal) drop(fate int, condition func(payment) bool) {
+func (j *journal) drop(outcome int, condition func(payment) bool) {
 	dropped := make([]total, len(j.payments)/rangeSize+1)
 	parts := parallel.Map(len(j.payments), rangeSize, func(from, to int) []payment {
 		var sum total
@@ -140,8 +140,8 @@ func (j *journal) drop(fate int, condition func(payment) bool) {
 	})
 	j.payments = closeGaps(j.payments, parts)
 	for _, sum := range dropped {
-		j.totals.fates[fateKept].subtract(sum)
-		j.totals.fates[fate].addTotal(sum)
+		j.totals.outcomes[outcomeKept].subtract(sum)
+		j.totals.outcomes[outcome].addTotal(sum)
 	}
 }
 

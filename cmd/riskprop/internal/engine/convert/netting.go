@@ -154,7 +154,7 @@ func (n *netter) dropMirrored(pair []payment) {
 				if isMirror && (!exact || c.amount == d.amount) {
 					m, count := min(d.amount, c.amount), min(d.count, c.count)
 					n.mirrored += m.float()
-					n.takeOff(d, m, count)
+					n.deduct(d, m, count)
 					c.amount -= m
 					c.count -= count
 				}
@@ -171,17 +171,17 @@ func (n *netter) dropMirrored(pair []payment) {
 
 // deduct reduces p's amount by m and its count by count, and updates the netted totals. p keeps at
 // least one row to account for any remaining amount.
-func (n *netter) takeOff(p *payment, m money, count uint32) {
+func (n *netter) deduct(p *payment, m money, count uint32) {
 	rows := min(count, p.rows-1)
 	p.amount -= m
 	p.count -= count
 	p.rows -= rows
-	n.totals.move(fateNetted, rows, m)
+	n.totals.move(outcomeNetted, rows, m)
 }
 
 // matchScore rates p as a candidate for the payment that r reverses, returning 0 if it cannot be.
 // The criteria, most important first, are a sufficient amount, the same kind and an equal amount.
-func fit(r, p *payment) int {
+func matchScore(r, p *payment) int {
 	if p.amount == 0 || p.flags&reverses != 0 || (p.source != r.source && r.flags&eitherWay == 0) {
 		return 0
 	}
@@ -204,7 +204,7 @@ func (n *netter) reverse(r *payment, earlier []payment) {
 		rating, bothWays := 0, false
 		for i := range slices.Backward(earlier) {
 			p := &earlier[i]
-			if f := fit(r, p); f > rating {
+			if f := matchScore(r, p); f > rating {
 				best = p
 				rating = f
 				bothWays = false
@@ -230,7 +230,7 @@ func (n *netter) reverse(r *payment, earlier []payment) {
 		r.destination = best.destination
 		r.flags &^= eitherWay | orSwapped
 		m, count := min(r.amount, best.amount), min(r.count, best.count)
-		n.takeOff(r, m, count)
-		n.takeOff(best, m, count)
+		n.deduct(r, m, count)
+		n.deduct(best, m, count)
 	}
 }

@@ -44,7 +44,7 @@ func newNetwork(job Job) *network {
 	}
 	n.branches = newBranchTable(n.banks)
 	if job.Bank == "" && !n.layouts.hasColumn(columns.SourceBank) {
-		n.banks.dealTo(job.Banks)
+		n.banks.addSynthetic(job.Banks)
 	}
 	return n
 }
@@ -99,7 +99,7 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 	unmatched := n.journal.netter.unmatched
 	signUnexplained := func(l *layout) bool { return l.used && l.Negative == "" && l.Reversals == nil }
 	if slices.ContainsFunc(n.layouts, signUnexplained) && unmatched.count > 0 &&
-		(!n.journal.counted.Set || unmatched.count > max(2, n.journal.totals.fates[fateRead].rows/10)) {
+		(!n.journal.counted.Set || unmatched.count > max(2, n.journal.totals.outcomes[outcomeRead].rows/10)) {
 		problems.Addf("%s: negative amounts that reverse no payment: %d; if this is a statement, "+
 			"map account and counterparty; if a minus marks outgoing payments, set negative: debit; "+
 			"otherwise set negative: reversal",
@@ -123,7 +123,7 @@ func (n *network) calendar() calendar {
 
 // chooseBanks returns the banks to write folders for, and drops payments that involve none of them.
 // Problems that prevent writing are added to p.
-func (n *network) choose(count int, p *ledger.Problems) []uint32 {
+func (n *network) chooseBanks(count int, p *ledger.Problems) []uint32 {
 	if p.Count > 0 {
 		return nil // earlier problems left the data incomplete
 	}
@@ -156,7 +156,7 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	banks := n.banks.largest(count, n.accounts)
 	if len(banks) == 0 {
 		p.Addf("no account is at a known bank: list the codes %s under banks",
-			ledger.QuoteAll(n.banks.names[n.banks.dealt:]))
+			ledger.QuoteAll(n.banks.names[n.banks.numSynthetic:]))
 	}
 	chosen := make([]bool, len(n.banks.names))
 	for _, bank := range banks {
@@ -201,7 +201,7 @@ func (n *network) checkSpan(p *ledger.Problems) {
 func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 	j := n.journal
 	before := len(j.payments)
-	j.drop(fateUnused, func(p payment) bool {
+	j.drop(outcomeUnused, func(p payment) bool {
 		return !chosen[n.accounts.bankAt[p.destination]] && (p.source == 0 || !chosen[n.accounts.bankAt[p.source]])
 	})
 	if n.banks.own != "" {
@@ -214,7 +214,7 @@ func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 	}
 	for _, p := range j.payments {
 		if !j.window.covers(p.day) { // these payments are retained to compute the margin
-			j.totals.move(fateOutside, p.rows, p.amount)
+			j.totals.move(outcomeOutside, p.rows, p.amount)
 		}
 	}
 }

@@ -121,7 +121,7 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 	if f.mapping.Accounts.OwnFunds != "" {
 		header = append(header, "own_funds")
 	}
-	usual := f.medianRatios(bank)
+	medians := f.medianRatios(bank)
 	return writeTable(to, header, len(f.accounts.list), nil, func(w *tabular.Writer, from, to int) {
 		for i, a := range f.accounts.list[from:to] {
 			if a.id == "" || a.bank != bank {
@@ -130,7 +130,7 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 			l, known := f.accounts.listed[uint32(from+i)]
 			if f.mapping.Accounts.Score == "" {
 				score := 0.0
-				if m := usual[l.business]; m < 1 { // the median can be 1 if ScoreConstant is negligible
+				if m := medians[l.business]; m < 1 { // the median can be 1 if ScoreConstant is negligible
 					score = max(0, (f.cashRatio(a)-m)/(1-m))
 				}
 				l.score = strconv.FormatFloat(score, 'f', 6, 64)
@@ -203,8 +203,8 @@ func (f *folderWriter) formatPayments(w *tabular.Writer, bank uint32, payments [
 	var number []byte
 	var period, offset, date string
 	for i, p := range payments {
-		if i%prefetched == 0 {
-			f.accounts.prefetch(payments[i:min(i+prefetched, len(payments))])
+		if i%prefetchBatch == 0 {
+			f.accounts.prefetch(payments[i:min(i+prefetchBatch, len(payments))])
 		}
 		if i == 0 || p.day != payments[i-1].day { // the payments are sorted by day
 			period = strconv.Itoa(int(p.day))

@@ -43,8 +43,8 @@ func (p *paymentParser) parse() {
 	p.amounts.written = total{}
 	p.parsed = parsedRow{identity: p.hasher.identify(p.row)}
 	r := &p.parsed
-	counts, marked := p.classify()
-	if !counts {
+	included, marked := p.classify()
+	if !included {
 		r.filtered = true
 		r.amount = p.amounts.readFiltered()
 		r.written = p.amounts.written
@@ -158,7 +158,7 @@ func (p *paymentParser) kind() uint16 {
 	}
 	k := kind{
 		name: text, suspect: p.layout.Reversals == nil && cell.IsReversal(text),
-		cashIn: p.layout.AllCash || lists(p.layout.CashIn, text), cashOut: lists(p.layout.CashOut, text),
+		cashIn: p.layout.AllCash || containsValue(p.layout.CashIn, text), cashOut: containsValue(p.layout.CashOut, text),
 	}
 	index := p.kinds.index(k)
 	p.layout.kindOf[text] = index

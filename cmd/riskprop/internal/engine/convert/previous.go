@@ -100,7 +100,7 @@ func differ(a, b Figure, factor float64) bool {
 }
 
 func (r *Record) raise(name string, was, is float64, what, cause string) {
-	text := fmt.Sprintf("%s: %s, against %s last month; likely cause: %s", what, short(is), short(was), cause)
+	text := fmt.Sprintf("%s: %s, against %s last month; likely cause: %s", what, formatFigure(is), formatFigure(was), cause)
 	r.Alarms = append(r.Alarms, Alarm{name, was, is, text})
 }
 
@@ -152,7 +152,7 @@ func (r *Record) compare(before *Record) {
 }
 
 // formatFigure formats x with three significant digits, or as an integer if it is at least 100.
-func short(x float64) string {
+func formatFigure(x float64) string {
 	if x >= 100 {
 		return fmt.Sprintf("%.0f", x)
 	}
@@ -188,15 +188,15 @@ func isTrend(before, now []float64) bool {
 func (r *Record) causeOfRows(before *Record) (cause string) {
 	largest := -1.0
 	for fate, text := range []string{
-		fateRead:     "a file, sheet or partition is missing, or is there twice",
-		fateNetted:   "signs or reversals are written in another way",
-		fateFiltered: "a value under only or skip has changed",
-		fateOutside:  "time.start and time.end are not those of the export, or dates are misread",
-		fateUnused:   "accounts or amounts are empty, or their placeholders have changed",
-		fateRepeated: "an extract is there twice in place of another, or transactions.id has changed",
+		outcomeRead:     "a file, sheet or partition is missing, or is there twice",
+		outcomeNetted:   "signs or reversals are written in another way",
+		outcomeFiltered: "a value under only or skip has changed",
+		outcomeOutside:  "time.start and time.end are not those of the export, or dates are misread",
+		outcomeUnused:   "accounts or amounts are empty, or their placeholders have changed",
+		outcomeRepeated: "an extract is there twice in place of another, or transactions.id has changed",
 	} {
-		change := math.Abs(float64(r.Rows[fateNames[fate]] - before.Rows[fateNames[fate]]))
-		if fate != fateKept && change > largest {
+		change := math.Abs(float64(r.Rows[outcomeNames[fate]] - before.Rows[outcomeNames[fate]]))
+		if fate != outcomeKept && change > largest {
 			cause, largest = text, change
 		}
 	}

@@ -46,7 +46,7 @@ func (n *network) read(ctx context.Context, job Job, path string, problems *ledg
 // does not match the preset.
 func checkTable(row *cursor, banks *bankTable, log Logger) error {
 	l := row.layout
-	bankless := !row.has(columns.SourceBank) && banks.dealt == 0 // also covers ListBank, which equals SourceBank
+	bankless := !row.has(columns.SourceBank) && banks.numSynthetic == 0 // also covers ListBank, which equals SourceBank
 	if banks.own == "" && (bankless || l.Transactions.Account != "") {
 		remedy := "run prepare separately for each bank, with --bank"
 		if bankless && row.IsList && l.preset == "" {
@@ -86,7 +86,7 @@ func (n *network) readList(ctx context.Context, s *scanner) error {
 // readPayments reads a table of transactions.
 func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) error {
 	row := s.row
-	fileDay, err := n.journal.window.ofFile(filepath.Base(row.Name))
+	fileDay, err := n.journal.window.filePeriod(filepath.Base(row.Name))
 	if err != nil {
 		row.problems.Add(err)
 		return nil

@@ -61,10 +61,10 @@ type Folder struct {
 // result builds the Result after the folders have been written.
 func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *Result {
 	j := n.journal
-	fates := &j.totals.fates
+	fates := &j.totals.outcomes
 	r := &Result{
-		Read:          fates[fateRead].rows,
-		Kept:          fates[fateKept].rows,
+		Read:          fates[outcomeRead].rows,
+		Kept:          fates[outcomeKept].rows,
 		FirstDay:      j.window.format(j.counted.First),
 		LastDay:       j.window.format(j.counted.Last),
 		HasDays:       j.window.hasDays(),
@@ -72,26 +72,26 @@ func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *R
 		LeftOut:       j.leftOut,
 		Reversals:     j.reversals,
 		Mirrored:      j.netter.mirrored,
-		ExportedTwice: n.duplicates.exportedTwice(fates[fateRead].rows),
+		ExportedTwice: n.duplicates.exportedTwice(fates[outcomeRead].rows),
 		Notes:         n.review(banks, sums),
 		ControlSum:    j.totals.control.amount(),
 	}
 	if count := len(sums.payments); count > 0 {
 		r.Periods = sums.periodOf(sums.payments[count-1]) + 1
 	}
-	r.LeftOut.Filtered = fates[fateFiltered].rows
-	r.LeftOut.Repeated = fates[fateRepeated].rows
+	r.LeftOut.Filtered = fates[outcomeFiltered].rows
+	r.LeftOut.Repeated = fates[outcomeRepeated].rows
 	for fate, name := range j.totals.names() {
 		r.Totals = append(r.Totals, Total{name, fates[fate].rows, fates[fate].amount()})
 	}
 	if n.mapping.Sources != nil {
-		r.Sources = j.totals.delivered(n.mapping.Sources)
+		r.Sources = j.totals.sourceList(n.mapping.Sources)
 		r.SourceWarnings = n.sourceWarnings()
 	}
 	used := make(map[uint32]bool)
 	for i, bank := range banks {
 		used[bank] = true
-		r.Dealt = r.Dealt || int(bank) < n.banks.dealt
+		r.Dealt = r.Dealt || int(bank) < n.banks.numSynthetic
 		accounts, payments := n.accounts.count(bank, sums.payments)
 		r.Folders = append(r.Folders, Folder{n.banks.names[bank], accounts, payments, records[i]})
 	}

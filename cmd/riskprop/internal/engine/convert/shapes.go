@@ -18,7 +18,7 @@ func (n *network) watch(row *cursor) {
 	}
 	missing := row.layout.Missing
 	row.shapes = n.layouts[row.layout.system].shapes.For(row.Header, row.Fields, func(text string) bool {
-		return text == "" || lists(missing, text) || tabular.IsPlaceholder(text)
+		return text == "" || containsValue(missing, text) || tabular.IsPlaceholder(text)
 	})
 	fields := append(row.watchCodes(columns.Accounts...), row.shapes.Fields()...)
 	for _, flag := range cell.StatusFlags(row.Header) {

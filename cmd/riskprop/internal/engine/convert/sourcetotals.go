@@ -87,7 +87,7 @@ func (r *Record) compareSources(before *Record) {
 
 // sourceList returns each source's totals, sorted by name, including declared sources without
 // files.
-func (t *totals) delivered(declared []config.Source) (list []Source) {
+func (t *totals) sourceList(declared []config.Source) (list []Source) {
 	all := make(map[string]*sourceTotal)
 	for _, s := range declared {
 		all[s.Name] = new(sourceTotal)

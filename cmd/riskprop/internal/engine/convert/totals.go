@@ -39,20 +39,20 @@ func (t *total) amount() *big.Rat {
 
 // Possible outcomes of a transaction row. The total for outcomeRead is the sum of the others.
 const (
-	fateRead     = iota
-	fateKept     // contributes to the scores
-	fateNetted   // a reversal, a reversed payment, or a second statement's copy of a payment
-	fateFiltered // excluded by the "only" or "skip" filter
-	fateOutside  // dated outside the period
-	fateUnused   // cannot affect any score, such as a cash withdrawal
-	fateRepeated // an earlier row has the same id
+	outcomeRead     = iota
+	outcomeKept     // contributes to the scores
+	outcomeNetted   // a reversal, a reversed payment, or a second statement's copy of a payment
+	outcomeFiltered // excluded by the "only" or "skip" filter
+	outcomeOutside  // dated outside the period
+	outcomeUnused   // cannot affect any score, such as a cash withdrawal
+	outcomeRepeated // an earlier row has the same id
 )
 
-var fateNames = [...]string{"read", "kept", "netted", "filtered", "outside", "unused", "repeated"}
+var outcomeNames = [...]string{"read", "kept", "netted", "filtered", "outside", "unused", "repeated"}
 
 // totals sums the transaction rows by outcome and by source.
 type totals struct {
-	fates [len(fateNames)]total
+	outcomes [len(outcomeNames)]total
 	// control sums the amounts as exported: signed and without currency conversion. control.rows
 	// counts the amounts that had to be rounded.
 	control total
@@ -75,21 +75,21 @@ func (t *total) addWritten(number tabular.Number) {
 }
 
 // addRow records one row with amount m under outcome.
-func (t *totals) addRow(fate int, m money) {
-	t.fates[fateRead].add(1, int64(m))
-	t.fates[fate].add(1, int64(m))
+func (t *totals) addRow(outcome int, m money) {
+	t.outcomes[outcomeRead].add(1, int64(m))
+	t.outcomes[outcome].add(1, int64(m))
 	t.source.add(1, int64(m))
 }
 
 // move transfers a row count and an amount from outcomeKept to outcome.
-func (t *totals) move(fate int, rows uint32, m money) {
-	t.fates[fateKept].add(-int(rows), -int64(m))
-	t.fates[fate].add(int(rows), int64(m))
+func (t *totals) move(outcome int, rows uint32, m money) {
+	t.outcomes[outcomeKept].add(-int(rows), -int64(m))
+	t.outcomes[outcome].add(int(rows), int64(m))
 }
 
 // check compares the totals with the expected row count and sum. A nil argument is not checked.
 func (t *totals) check(rows, sum *big.Rat) error {
-	if read := t.fates[fateRead].rows; rows != nil && rows.RatString() != strconv.Itoa(read) {
+	if read := t.outcomes[outcomeRead].rows; rows != nil && rows.RatString() != strconv.Itoa(read) {
 		return fmt.Errorf("--control-rows is %s, but the tables have %d: look for a missing, "+
 			"truncated or duplicated file or sheet; nothing was written", rows.RatString(), read)
 	}
@@ -110,10 +110,10 @@ func (t *totals) check(rows, sum *big.Rat) error {
 // names returns the outcome names to report. It omits "repeated" if there are no such rows, so that
 // totals still compare equal to those of release 0.3.0, which lacks that outcome.
 func (t *totals) names() []string {
-	if t.fates[fateRepeated].rows == 0 {
-		return fateNames[:fateRepeated]
+	if t.outcomes[outcomeRepeated].rows == 0 {
+		return outcomeNames[:outcomeRepeated]
 	}
-	return fateNames[:]
+	return outcomeNames[:]
 }
 
 // Record is the content of the totals file in a bank's folder. Next month's export is compared with
@@ -151,9 +151,9 @@ func (t *totals) record() *Record {
 		Version: 1, Rows: make(map[string]int), Money: make(map[string]json.Number),
 		Figures: make(map[string]Figure), ControlSum: json.Number(t.control.amount().FloatString(4)),
 	}
-	for fate, name := range t.names() {
-		r.Rows[name] = t.fates[fate].rows
-		r.Money[name] = json.Number(t.fates[fate].amount().FloatString(4))
+	for outcome, name := range t.names() {
+		r.Rows[name] = t.outcomes[outcome].rows
+		r.Money[name] = json.Number(t.outcomes[outcome].amount().FloatString(4))
 	}
 	return r
 }

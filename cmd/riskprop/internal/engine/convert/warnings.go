@@ -145,7 +145,7 @@ func (out *notes) reportMargin(j *journal, c calendar) {
 // has a payment, or there is a gap of more than a year.
 func (out *notes) warnOfPeriods(n *network, sums *periodSums) {
 	j, c := n.journal, sums.calendar
-	if rows := j.totals.fates[fateRead].rows - j.totals.fates[fateFiltered].rows; 2*j.beyondMargin > rows {
+	if rows := j.totals.outcomes[outcomeRead].rows - j.totals.outcomes[outcomeFiltered].rows; 2*j.beyondMargin > rows {
 		out.warn("%d of %d rows are neither %s nor in the margin: check that the export is for this period",
 			j.beyondMargin, rows, n.describeWindow())
 	}

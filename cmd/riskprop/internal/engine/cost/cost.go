@@ -15,7 +15,7 @@ const (
 	rowBytes, accountBytes = 115, 250
 	// When memory peaks in a score round, each edge still occupies flowBytes, and garbage adds 10%
 	// to the live heap. Check both with --key-bits 2048.
-	flowBytes, garbage = 25, 1.1
+	flowBytes, gcOverhead = 25, 1.1
 )
 
 // Parameters of message transfer in bus/jet and party/node when GOMEMLIMIT is unset.
@@ -50,7 +50,7 @@ const Kept = 0.19
 func Party(accounts, edges, sent, received, keyBits int) int64 {
 	ciphertext := float64(keyBits / 4)
 	sources, outgoing := float64(accounts+received)*ciphertext, float64(min(accounts, sent))*ciphertext
-	scores := flowBytes*float64(edges) + garbage*(sources+outgoing+min(sources, ReadAhead))
+	scores := flowBytes*float64(edges) + gcOverhead*(sources+outgoing+min(sources, ReadAhead))
 	return baseBytes + accountBytes*int64(accounts) + max(rowBytes*int64(edges), int64(scores))
 }
 

@@ -49,12 +49,12 @@ type head struct {
 // round holds the heads, votes and aborts of one round. Heads are identified by their index in
 // Order.heads.
 type round struct {
-	heads map[string]signed // regular heads by sender
-	votes []vote            // votes in the order added
-	left  []string          // members that aborted
+	heads   map[string]regularHead // regular heads by sender
+	votes   []vote                 // votes in the order added
+	aborted []string               // members that aborted
 }
 
-type signed struct {
+type regularHead struct {
 	head   int
 	number int // round number
 	digest [32]byte
@@ -89,7 +89,7 @@ func (o *Order) Add(r bus.Record) bool {
 	}
 	if event, err := schema.OpenAny(r.Subject, r.Data, o.rosters); err == nil {
 		h.id = roundID{schema.Prefix(event.Slot.Session, event.Slot.Proto), event.Head.Transcript}
-		o.join(h.id, event)
+		o.classify(h.id, event)
 	}
 	o.heads = append(o.heads, h)
 	return true
@@ -97,20 +97,20 @@ func (o *Order) Add(r bus.Record) bool {
 
 // classify records the head that Add is about to append as a proposal, or as an abort, vote or
 // regular head of round id.
-func (o *Order) join(id roundID, event schema.Event) {
+func (o *Order) classify(id roundID, event schema.Event) {
 	if o.rounds[id] == nil {
-		o.rounds[id] = &round{heads: make(map[string]signed)}
+		o.rounds[id] = &round{heads: make(map[string]regularHead)}
 	}
 	r, sender := o.rounds[id], event.Slot.From
 	switch _, twice := r.heads[sender]; {
 	case event.Head.Month != nil:
 		o.propose(sender, event.Head.Month)
 	case event.Head.Abort != nil:
-		r.left = append(r.left, sender)
+		r.aborted = append(r.aborted, sender)
 	case event.Head.Kind == schema.Vote:
 		r.votes = append(r.votes, vote{len(o.heads), event.Head.Absent})
 	case event.Head.Kind == schema.Regular && !twice:
-		r.heads[sender] = signed{len(o.heads), event.Slot.Round, sha256.Sum256(event.Raw)}
+		r.heads[sender] = regularHead{len(o.heads), event.Slot.Round, sha256.Sum256(event.Raw)}
 		if event.Slot.Round == 0 {
 			o.members[id.session] = append(o.members[id.session], sender)
 			slices.Sort(o.members[id.session])
@@ -120,7 +120,7 @@ func (o *Order) join(id roundID, event schema.Event) {
 
 // headsWithout returns the heads of round id, omitting the members in absent, and the next round's
 // id as derived from those heads.
-func (o *Order) without(id roundID, absent []string) (heads []int, next roundID) {
+func (o *Order) headsWithout(id roundID, absent []string) (heads []int, next roundID) {
 	r, members := o.rounds[id], o.members[id.session]
 	digests := make([][32]byte, len(members))
 	number := 0
@@ -140,21 +140,21 @@ func (o *Order) without(id roundID, absent []string) (heads []int, next roundID)
 //   - for a vote, the heads of members that neither aborted nor are listed as absent
 //   - for a first-round head of an attempt that excludes members, the proposals that fixed its
 //     roster
-func (o *Order) needs() [][]int {
-	needs, before := make([][]int, len(o.heads)), o.narrow()
+func (o *Order) dependencies() [][]int {
+	needs, before := make([][]int, len(o.heads)), o.excludeAbsent()
 	for id, r := range o.rounds {
-		heads, next := o.without(id, nil)
+		heads, next := o.headsWithout(id, nil)
 		before[next] = heads
 		agreeing := make(map[string][]int) // votes grouped by their list of absent members
 		for _, v := range r.votes {
 			if o.isLeftOut(v.head) {
 				continue
 			}
-			needs[v.head], _ = o.without(id, slices.Concat(v.absent, r.left))
+			needs[v.head], _ = o.headsWithout(id, slices.Concat(v.absent, r.aborted))
 			list := strings.Join(v.absent, ",")
 			agreeing[list] = append(agreeing[list], v.head)
 			if len(agreeing[list]) == len(o.members[id.session])/2+1 {
-				heads, next := o.without(id, v.absent)
+				heads, next := o.headsWithout(id, v.absent)
 				before[next] = append(heads, agreeing[list]...)
 			}
 		}
@@ -174,7 +174,7 @@ func (o *Order) needs() [][]int {
 // firstEarly finds the first head that comes before one of its dependencies, and returns the
 // subjects of both. They are empty if the order is causal.
 func (o *Order) firstEarly() (early, needed string) {
-	for i, all := range o.needs() {
+	for i, all := range o.dependencies() {
 		if len(all) > 0 && all[len(all)-1] > i {
 			return o.heads[i].subject, o.heads[all[len(all)-1]].subject
 		}

@@ -15,7 +15,7 @@ import (
 // races, such as between an abort and a vote. The remaining heads follow in timestamp order, except
 // where a dependency proves a server's clock wrong.
 func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Record) []bus.Record {
-	stored, found := byTime(members), New(rosters...)
+	stored, found := mergeByTime(members), New(rosters...)
 	for _, r := range slices.Concat(common, stored) {
 		found.Add(r)
 	}
@@ -42,7 +42,7 @@ func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Reco
 	}
 	placed = append(placed, make([]bool, len(heads)-len(placed))...)
 
-	rebuilt, needs := slices.Clone(kept), order.needs()
+	rebuilt, needs := slices.Clone(kept), order.dependencies()
 	var place func(i int)
 	place = func(i int) {
 		if placed[i] {
@@ -60,13 +60,13 @@ func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Reco
 	if len(kept) < len(common) { // refilling the common stream gave the heads later timestamps
 		backdate(rebuilt, stored)
 	}
-	return ascending(rebuilt)
+	return makeMonotonic(rebuilt)
 }
 
 // mergeByTime merges streams by timestamp, preserving the order within each stream.
-func byTime(streams [][]bus.Record) (merged []bus.Record) {
+func mergeByTime(streams [][]bus.Record) (merged []bus.Record) {
 	for _, records := range streams {
-		merged = append(merged, ascending(slices.Clone(records))...)
+		merged = append(merged, makeMonotonic(slices.Clone(records))...)
 	}
 	slices.SortStableFunc(merged, func(a, b bus.Record) int { return a.Time.Compare(b.Time) })
 	return merged
@@ -74,7 +74,7 @@ func byTime(streams [][]bus.Record) (merged []bus.Record) {
 
 // makeMonotonic raises timestamps in place so that they never decrease, since clocks within a
 // cluster may differ.
-func ascending(records []bus.Record) []bus.Record {
+func makeMonotonic(records []bus.Record) []bus.Record {
 	for i := 1; i < len(records); i++ {
 		if records[i].Time.Before(records[i-1].Time) {
 			records[i].Time = records[i-1].Time

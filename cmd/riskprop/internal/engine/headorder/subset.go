@@ -30,7 +30,7 @@ func (o *Order) propose(sender string, e *schema.MonthEvent) {
 // excludeAbsent finds attempts that a majority began without some members, and removes those
 // members from o.members, since an excluded bank can still write heads. It returns the proposal
 // heads that must precede each such attempt's first round.
-func (o *Order) narrow() map[roundID][]int {
+func (o *Order) excludeAbsent() map[roundID][]int {
 	before := make(map[roundID][]int)
 	o.absent = make(map[string][]string)
 	for p, signers := range o.proposals {
@@ -65,7 +65,7 @@ func (o *Order) begunBy(session string, members []schema.Member) (roundID, []str
 	}
 	id := roundID{schema.Prefix(session, schema.Propagate), schema.InitialTranscript(schema.Propagate, session, roster)}
 	for _, member := range members {
-		if r := o.rounds[id]; r == nil || r.heads[member.Name] == (signed{}) {
+		if r := o.rounds[id]; r == nil || r.heads[member.Name] == (regularHead{}) {
 			return roundID{}, nil
 		}
 	}

@@ -21,11 +21,11 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 		return nil
 	}
 	if o.Bounds != nil {
-		guesses = v.informed(o, suspected)
+		guesses = v.guessesWithPrior(o, suspected)
 	}
 	o.Bounds = nil // a rough model of the foreign values can do better without bounds
 	if slices.Contains(o.Closed, true) {
-		guesses = append(guesses, v.informed(o, suspected)...)
+		guesses = append(guesses, v.guessesWithPrior(o, suspected)...)
 	}
 	effect, steady := v.effect(), v.steady()
 	solve := func(a operator, damping float64, iterations int) []float64 {
@@ -33,7 +33,7 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	}
 	damped := solve(steady, 0.3, 40)
 	guesses = append(guesses, solve(steady, 0.03, 80), damped)
-	if v.again { // also try without the estimated degrees, which may be inaccurate
+	if v.isNeighbourhood { // also try without the estimated degrees, which may be inaccurate
 		undone := slices.Clone(damped)
 		floats.Div(undone, v.Guessed)
 		return append(guesses, undone)
@@ -43,7 +43,7 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 }
 
 // guessesWithPrior returns guesses that use suspected as the prior.
-func (v *View) informed(o Opened, suspected []float64) [][]float64 {
+func (v *View) guessesWithPrior(o Opened, suspected []float64) [][]float64 {
 	prior := func(weight float64) []float64 { // scaled to weight times the bank's mean score
 		half := weight * mean(v.initial) / 2
 		x := filled(len(v.Foreign), half)

@@ -34,17 +34,17 @@ type View struct {
 	// Foreign. With the flow method, all divisors are 1.
 	Roots, Guessed []float64
 
-	inner, outer sparse
-	initial      []float64 // initial scores of the bank's accounts
-	again        bool      // neighbourhood method: the first iteration re-adds the initial scores
-	mix          []float64 // weight of each iteration in the sent score; see Sent
-	senders      []int     // indexes of own accounts that send to other banks
+	inner, outer    sparse
+	initial         []float64 // initial scores of the bank's accounts
+	isNeighbourhood bool      // neighbourhood method: the first iteration re-adds the initial scores
+	mix             []float64 // weight of each iteration in the sent score; see Sent
+	senders         []int     // indexes of own accounts that send to other banks
 }
 
 // NewView returns the view of the bank with ledger l and matching m. delta and iterations configure
 // the flow method; the neighbourhood method ignores them.
 func NewView(l *ledger.Ledger, m ledger.Matching, delta float64, iterations int) *View {
-	v := &View{again: l.Rules.Neighbourhood}
+	v := &View{isNeighbourhood: l.Rules.Neighbourhood}
 	totals := v.collect(l, m)
 	v.Roots, v.Guessed = filled(len(totals), 1), filled(len(v.Foreign), 1)
 	if l.Rules.Neighbourhood {
@@ -181,7 +181,7 @@ func (v *View) iterate(initial []float64, foreign func(t int, own []float64) []f
 	own := initial
 	for t := range v.mix {
 		next := make([]float64, len(own))
-		if v.again && t == 0 {
+		if v.isNeighbourhood && t == 0 {
 			copy(next, initial)
 		}
 		v.inner.addTo(next, own)

@@ -50,7 +50,7 @@ func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map
 	}
 	for _, log := range logs {
 		series := seriesOf(log.Name)
-		if isPeriod(log) && clashes[log.Name] == nil && foreignSeries[series] != nil && !ownSeries[series] {
+		if isPeriodic(log) && clashes[log.Name] == nil && foreignSeries[series] != nil && !ownSeries[series] {
 			clashes[log.Name] = foreignSeries[series]
 		}
 	}

@@ -15,11 +15,11 @@ const dialPause = 200 * time.Millisecond
 
 // Dial connects to servers as the operator, retrying for up to timeout while they are unreachable.
 func Dial(
-	ctx context.Context, servers []string, c jet.Credentials, patience time.Duration, logger zerolog.Logger,
+	ctx context.Context, servers []string, c jet.Credentials, timeout time.Duration, logger zerolog.Logger,
 ) (*jet.Conn, error) {
 	for begun := time.Now(); ; {
 		connection, err := jet.Dial(ctx, servers, c, func(err error) { logger.Debug().Err(err).Msg("nats") })
-		if !errors.Is(err, jet.ErrUnreachable) || time.Since(begun) >= patience {
+		if !errors.Is(err, jet.ErrUnreachable) || time.Since(begun) >= timeout {
 			return connection, err
 		}
 		select {

@@ -13,12 +13,12 @@ import (
 
 const (
 	// leadTime is how long before its period starts a log must exist.
-	lead = 3 * 24 * time.Hour
+	leadTime = 3 * 24 * time.Hour
 	// backlog is the maximum number of unused past logs to provision after the latest used log.
 	backlog = 3
 	// quietPeriod is how long a replaced log must go without writes before it becomes Finished. A
 	// bank that has not joined the new edition may still run a session there.
-	quiet = 24 * time.Hour
+	quietPeriod = 24 * time.Hour
 	// lookBack is how many of a log's final months are checked for unfinished runs. Repeated months
 	// are checked regardless of age.
 	lookBack = 60
@@ -94,7 +94,7 @@ func (f facts) exists(log config.Log) bool {
 
 // decide returns v's logs with their states, oldest first. It has no side effects.
 func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
-	logs := v.Logs(now.Add(lead))
+	logs := v.Logs(now.Add(leadTime))
 	current := dates.Month(now)
 	old := func(log config.Log) bool { return endsBefore(log, dates.LastMonth(now)) }
 	previous, quota := inherited(logs, f.stored)
@@ -118,7 +118,7 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 		case f.retired[log.Name]:
 			l.State = Retired
 		case f.exists(log) && log.Replaced:
-			if l.Shrunk() || now.Sub(l.Stored.LastWrite()) >= quiet {
+			if l.Shrunk() || now.Sub(l.Stored.LastWrite()) >= quietPeriod {
 				l.State = Finished
 			}
 		case f.exists(log):
@@ -126,7 +126,7 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 			if l.Past && (len(open) == 0 || (unknown && l.Shrunk())) {
 				l.State = Finished
 			}
-		case log.Replaced, log.From > dates.Month(now.Add(lead)) && isPeriod(log) && i > 0:
+		case log.Replaced, log.From > dates.Month(now.Add(leadTime)) && isPeriodic(log) && i > 0:
 			l.State = Unneeded
 		case !old(log), slices.ContainsFunc(open, func(m string) bool { return slices.Contains(repeated, m) }):
 			l.MaybeLost = slices.ContainsFunc(later, func(l config.Log) bool {
@@ -220,7 +220,7 @@ func describe(v *config.Invitation, log config.Log, current string) jet.LogConfi
 	if auditor := v.Consortium().Auditor; auditor != nil {
 		described.Auditors = append(described.Auditors, auditor.Name)
 	}
-	described.Members = only(log.Members, recent)
+	described.Members = intersect(log.Members, recent)
 	return withWriters(described, described.Members)
 }
 
@@ -228,7 +228,7 @@ func describe(v *config.Invitation, log config.Log, current string) jet.LogConfi
 func withWriters(log jet.LogConfig, writers []string) jet.LogConfig {
 	readers := slices.Concat(log.Members, log.Auditors)
 	slices.Sort(readers)
-	log.Members = only(log.Members, writers)
+	log.Members = intersect(log.Members, writers)
 	log.Auditors = slices.DeleteFunc(slices.Compact(readers), func(name string) bool {
 		return slices.Contains(log.Members, name)
 	})
@@ -236,12 +236,12 @@ func withWriters(log jet.LogConfig, writers []string) jet.LogConfig {
 }
 
 // intersect returns the names that are also in allowed.
-func only(names, allowed []string) []string {
+func intersect(names, allowed []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(allowed, name) })
 }
 
 // isPeriodic reports whether log is named after its month or year.
-func isPeriod(log config.Log) bool {
+func isPeriodic(log config.Log) bool {
 	year, _, _ := strings.Cut(log.From, "-")
 	return log.Until != "" && (strings.HasSuffix(log.Name, "-"+log.From) || strings.HasSuffix(log.Name, "-"+year))
 }

@@ -101,7 +101,7 @@ func TestDecide(t *testing.T) {
 func TestReplacedLogFinishesWhenQuiet(t *testing.T) {
 	v := amended(t, testbed.NewSessions(t).Invite(""), config.Amendment{From: "2020-01", Log: "NEXT"})
 	now := time.Date(2020, 8, 1, 0, 0, 0, 0, time.UTC)
-	for idle, want := range map[time.Duration]string{time.Hour: "dd", quiet: "fd"} {
+	for idle, want := range map[time.Duration]string{time.Hour: "dd", quietPeriod: "fd"} {
 		stored := jet.Stored{Members: []string{"bob"}, Streams: []jet.StreamState{{Messages: 1, Last: now.Add(-idle)}}}
 		plan := decide(v, now, facts{stored: map[string]jet.Stored{"RISK": stored}})
 		got := fmt.Sprint(lettersOf(plan), plan[0].Members, plan[0].Auditors)

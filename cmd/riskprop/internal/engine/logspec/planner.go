@@ -16,7 +16,7 @@ import (
 // invitation changes. It is not safe for concurrent use.
 type Planner struct {
 	handle *jet.Log
-	read   map[revision]map[string]progress
+	cache  map[revision]map[string]progress
 }
 
 // revision is a cache key that identifies a log's contents and the invitation used to read them.
@@ -47,7 +47,7 @@ func Offline(p *config.Party, c *config.Consortium, now time.Time) ([]Log, error
 
 func retiredLogs(p *config.Party, now time.Time) (retired map[string]bool, err error) {
 	retired = make(map[string]bool)
-	for _, log := range p.Logs(now.Add(lead)) {
+	for _, log := range p.Logs(now.Add(leadTime)) {
 		retired[log.Name], err = p.HasHeads(log.Name)
 		if err != nil {
 			return nil, err
@@ -67,7 +67,7 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	if err != nil {
 		return nil, err
 	}
-	clashes := r.findClashes(ctx, p.Logs(now.Add(lead)), stored)
+	clashes := r.findClashes(ctx, p.Logs(now.Add(leadTime)), stored)
 	for name := range clashes {
 		delete(stored, name)
 	}
@@ -81,19 +81,19 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	v := p.Invitation
 	digest, repeated := v.Digest(), v.Repeated()
 	read := make(map[revision]map[string]progress)
-	for _, log := range v.Logs(now.Add(lead)) {
+	for _, log := range v.Logs(now.Add(leadTime)) {
 		if !f.exists(log) || f.retired[log.Name] || stored[log.Name].Err != nil || !log.Over(now) {
 			continue
 		}
 		common := stored[log.Name].Stream(log.Name)
 		at := revision{log.Name, digest, common.Messages, common.Last.UnixNano()}
-		read[at] = r.read[at]
+		read[at] = r.cache[at]
 		if read[at] == nil {
 			read[at] = readMonths(ctx, client.Reader(r.handle.Sibling(log.Name)), runnable(v, log, now, repeated), now)
 		}
 		f.months[log.Name] = read[at]
 	}
-	r.read = read
+	r.cache = read
 	plan := decide(v, now, f)
 	for i, log := range plan {
 		plan[i].Clash = clashes[log.Name]
@@ -116,7 +116,7 @@ func (r *Planner) single(ctx context.Context, p *config.Party, c *config.Consort
 	if err != nil || p.Invitation == nil {
 		return log, err
 	}
-	logs := p.Invitation.Logs(now.Add(lead))
+	logs := p.Invitation.Logs(now.Add(leadTime))
 	for _, named := range logs {
 		if named.Name == p.Log && !named.Replaced && len(logs) > 1 {
 			stored, err := r.handle.Logs(ctx)

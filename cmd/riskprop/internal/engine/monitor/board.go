@@ -67,17 +67,17 @@ func Views(months []Month) (views []month.View) {
 // The caller must call Close.
 type Board struct {
 	log        bus.Log
-	only       string // if set, months assigned to other logs are skipped
+	logName    string // if set, months assigned to other logs are skipped
 	invitation *config.Invitation
-	after      uint64            // sequence number of the last head scanned
-	latest     map[string]uint64 // sequence number of the last head naming each month (unverified)
-	editions   map[string]int    // highest edition claimed for each month (unverified)
-	entries    map[string]*entry // keyed by month
+	after      uint64                 // sequence number of the last head scanned
+	latest     map[string]uint64      // sequence number of the last head naming each month (unverified)
+	editions   map[string]int         // highest edition claimed for each month (unverified)
+	entries    map[string]*monthState // keyed by month
 }
 
 // monthState is a Board's cached state for one month.
-type entry struct {
-	fold   *client.MonthReader
+type monthState struct {
+	reader *client.MonthReader
 	latest uint64
 	replay *replay // replay of the current attempt, or nil
 }
@@ -85,7 +85,7 @@ type entry struct {
 // NewBoard returns a Board that reads log from the beginning.
 func NewBoard(log bus.Log) *Board {
 	return &Board{
-		log: log, latest: make(map[string]uint64), editions: make(map[string]int), entries: make(map[string]*entry),
+		log: log, latest: make(map[string]uint64), editions: make(map[string]int), entries: make(map[string]*monthState),
 	}
 }
 
@@ -136,7 +136,7 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 		if err != nil || terms.Consortium == nil || name > dates.Month(now) { // month names from heads are untrusted
 			continue
 		}
-		if b.only != "" && terms.Excerpt().Log != b.only {
+		if b.logName != "" && terms.Excerpt().Log != b.logName {
 			continue
 		}
 		expired := name != last && !terms.Session.Deadline.IsZero() && now.After(terms.Session.Deadline)
@@ -144,7 +144,7 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 			b.drop(name)
 			continue
 		}
-		m, err := b.month(ctx, terms, now)
+		m, err := b.updateMonth(ctx, terms, now)
 		if err != nil {
 			return nil, fmt.Errorf("read the month %s: %w", name, err)
 		}
@@ -162,7 +162,7 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 func (b *Board) hasUnknownRepeat(terms config.Terms) bool {
 	t, claims := client.MonthTerms(terms), 0
 	for _, bank := range t.Members {
-		if last := b.entries[t.Month].fold.Last(bank); last.Edition > t.Edition && !t.Owns(last.Session) {
+		if last := b.entries[t.Month].reader.Last(bank); last.Edition > t.Edition && !t.Owns(last.Session) {
 			claims++
 		}
 	}
@@ -198,21 +198,21 @@ func (b *Board) scan(head bus.Record) error {
 
 // updateMonth reads any new records for terms.Month and returns its state. It skips the replay if
 // the banks have already announced the result.
-func (b *Board) month(ctx context.Context, terms config.Terms, now time.Time) (Month, error) {
+func (b *Board) updateMonth(ctx context.Context, terms config.Terms, now time.Time) (Month, error) {
 	e := b.entries[terms.Month]
 	if e == nil {
-		e = &entry{fold: client.NewMonthReader(terms)}
+		e = &monthState{reader: client.NewMonthReader(terms)}
 		b.entries[terms.Month] = e
 	}
 	changed := e.latest != b.latest[terms.Month]
 	if changed {
-		if err := e.fold.Read(ctx, b.log); err != nil {
+		if err := e.reader.Read(ctx, b.log); err != nil {
 			return Month{}, err
 		}
 		e.latest = b.latest[terms.Month]
 	}
-	v := e.fold.View(now.Unix())
-	begun := slices.ContainsFunc(v.Banks, func(b month.Bank) bool { return e.fold.Seat(v.Session, b.Name).Heads > 0 })
+	v := e.reader.View(now.Unix())
+	begun := slices.ContainsFunc(v.Banks, func(b month.Bank) bool { return e.reader.Seat(v.Session, b.Name).Heads > 0 })
 	if !begun || v.Phase == month.PhaseDone {
 		e.stopReplay()
 		return Month{View: v}, nil
@@ -231,7 +231,7 @@ func (b *Board) month(ctx context.Context, terms config.Terms, now time.Time) (M
 	return Combine(v, status), nil
 }
 
-func (e *entry) stopReplay() {
+func (e *monthState) stopReplay() {
 	if e.replay != nil {
 		e.replay.stop()
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // idlePollInterval is the minimum time between polls of an old log with no open month.
-const idleEvery = time.Minute
+const idlePollInterval = time.Minute
 
 // maxReaders limits how many logs are read concurrently. Each needs a subscription, and a generated
 // NATS account allows 16.
@@ -33,28 +33,28 @@ type Overview struct {
 // Boards tracks the open months on all of a party's logs. The caller must call Close.
 type Boards struct {
 	handle *jet.Log
-	logs   map[string]*followed
+	logs   map[string]*followedLog
 }
 
 // followedLog holds a log and the result of its last poll.
-type followed struct {
-	log    *jet.Log
-	board  *Board
-	digest string // invitation digest at the last poll
-	looked time.Time
-	exists bool
-	months []Month
-	err    error
+type followedLog struct {
+	log      *jet.Log
+	board    *Board
+	digest   string // invitation digest at the last poll
+	polledAt time.Time
+	exists   bool
+	months   []Month
+	err      error
 }
 
 // NewBoards returns a Boards whose logs share handle's connection. name is the name of handle's
 // log.
 func NewBoards(handle *jet.Log, name string) *Boards {
-	return &Boards{handle: handle, logs: map[string]*followed{name: newFollowed(handle)}}
+	return &Boards{handle: handle, logs: map[string]*followedLog{name: newFollowed(handle)}}
 }
 
-func newFollowed(log *jet.Log) *followed {
-	return &followed{log: log, board: NewBoard(client.Reader(log))}
+func newFollowed(log *jet.Log) *followedLog {
+	return &followedLog{log: log, board: NewBoard(client.Reader(log))}
 }
 
 // Close stops all replays.
@@ -67,7 +67,7 @@ func (b *Boards) Close() {
 // Log returns the named log's handle, which caches the heads already read.
 func (b *Boards) Log(name string) *jet.Log { return b.follow(name).log }
 
-func (b *Boards) follow(name string) *followed {
+func (b *Boards) follow(name string) *followedLog {
 	if b.logs[name] == nil {
 		b.logs[name] = newFollowed(b.handle.Sibling(name))
 	}
@@ -92,11 +92,11 @@ func (b *Boards) Read(ctx context.Context, p *config.Party, v *config.Invitation
 	running.SetLimit(maxReaders)
 	for _, log := range logs {
 		f := b.follow(log.Name)
-		idle := (f.digest == digest && now.Sub(f.looked) < idleEvery) || released(p, log.Name)
+		idle := (f.digest == digest && now.Sub(f.polledAt) < idlePollInterval) || hasSavedHeads(p, log.Name)
 		if !idle || needed[log.Name] || len(f.months) > 0 || f.err != nil {
-			f.digest, f.looked = digest, now
+			f.digest, f.polledAt = digest, now
 			running.Go(func() error {
-				f.err = f.look(ctx, v, log, now)
+				f.err = f.poll(ctx, v, log, now)
 				return nil
 			})
 		}
@@ -110,7 +110,7 @@ func (b *Boards) Read(ctx context.Context, p *config.Party, v *config.Invitation
 			errs = append(errs, fmt.Errorf("%s: %w", log.Name, f.err))
 		case f.exists || !needed[log.Name]:
 			all.Months = append(all.Months, f.months...)
-		case released(p, log.Name):
+		case hasSavedHeads(p, log.Name):
 			all.Retired = append(all.Retired, log.Name)
 		default:
 			all.Missing = append(all.Missing, log.Name)
@@ -120,27 +120,27 @@ func (b *Boards) Read(ctx context.Context, p *config.Party, v *config.Invitation
 	return all, errors.Join(errs...)
 }
 
-func (f *followed) look(ctx context.Context, v *config.Invitation, log config.Log, now time.Time) (err error) {
+func (f *followedLog) poll(ctx context.Context, v *config.Invitation, log config.Log, now time.Time) (err error) {
 	f.months = nil
 	f.exists, err = f.log.Answers(ctx, log.Members)
 	if !f.exists {
 		f.board.Close()
 		return err
 	}
-	f.board.only = log.Name
+	f.board.logName = log.Name
 	f.months, err = f.board.Read(ctx, v, now)
 	return err
 }
 
 // hasSavedHeads reports whether p has saved log's heads, which allows the log to be retired.
-func released(p *config.Party, log string) bool {
+func hasSavedHeads(p *config.Party, log string) bool {
 	saved, _ := p.HasHeads(log) // on error, assume the log is not retired
 	return saved
 }
 
 // Absence returns an error explaining why p cannot find log on the servers.
 func Absence(p *config.Party, log string) error {
-	if released(p, log) {
+	if hasSavedHeads(p, log) {
 		return fmt.Errorf("the log %s is retired: riskprop audit sessions shows its months from %s",
 			log, p.HeadsFile(log))
 	}

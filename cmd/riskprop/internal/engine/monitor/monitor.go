@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-const maxAnswer = 1 << 20
+const maxResponseBytes = 1 << 20
 
 // Remedy is the advice for a server that refuses writes.
 const Remedy = "free space on its disk or repair the disk, then restart the server: it does not recover by itself"
@@ -65,7 +65,7 @@ func getJSON(ctx context.Context, url string, into any) error {
 		return err
 	}
 	defer answer.Body.Close()
-	if json.NewDecoder(io.LimitReader(answer.Body, maxAnswer)).Decode(into) != nil {
+	if json.NewDecoder(io.LimitReader(answer.Body, maxResponseBytes)).Decode(into) != nil {
 		return fmt.Errorf("%s is not the monitoring endpoint of a NATS server: it answers %s", url, answer.Status)
 	}
 	return nil

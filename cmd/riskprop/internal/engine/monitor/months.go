@@ -12,7 +12,7 @@ func Months(party string, views func() []month.View) prometheus.Collector {
 	describe := func(name, help string, labels ...string) *prometheus.Desc {
 		return prometheus.NewDesc(name, help, labels, prometheus.Labels{"party": party})
 	}
-	return &months{
+	return &monthCollector{
 		views:   views,
 		phase:   describe("riskprop_month_phase", "1 for the phase of a month.", "month", "phase"),
 		state:   describe("riskprop_month_bank_state", "1 for a bank's state in a month.", "month", "bank", "state"),
@@ -20,20 +20,20 @@ func Months(party string, views func() []month.View) prometheus.Collector {
 	}
 }
 
-type months struct {
+type monthCollector struct {
 	views                 func() []month.View
 	phase, state, awaited *prometheus.Desc
 }
 
 // Describe implements prometheus.Collector.
-func (m *months) Describe(out chan<- *prometheus.Desc) {
+func (m *monthCollector) Describe(out chan<- *prometheus.Desc) {
 	out <- m.phase
 	out <- m.state
 	out <- m.awaited
 }
 
 // Collect implements prometheus.Collector.
-func (m *months) Collect(out chan<- prometheus.Metric) {
+func (m *monthCollector) Collect(out chan<- prometheus.Metric) {
 	gauge := func(series *prometheus.Desc, value float64, labels ...string) {
 		out <- prometheus.MustNewConstMetric(series, prometheus.GaugeValue, value, labels...)
 	}

@@ -21,17 +21,17 @@ var ErrPartials = errors.New("the partial decryptions are inconsistent")
 
 // Key is a public key. It is safe for concurrent use.
 type Key struct {
-	n, square *big.Int
-	factorial *big.Int // Δ = n!, for n parties
-	unit      *big.Int // Δ^-1 mod N
+	n, square    *big.Int
+	factorial    *big.Int // Δ = n!, for n parties
+	factorialInv *big.Int // Δ^-1 mod N
 }
 
 // NewKey returns the key with modulus n. It returns an error if n has a prime factor no larger than
 // parties.
 func NewKey(n *big.Int, parties int) (*Key, error) {
 	k := &Key{n: n, square: new(big.Int).Mul(n, n), factorial: new(big.Int).MulRange(1, int64(parties))}
-	k.unit = new(big.Int).ModInverse(k.factorial, n)
-	if k.unit == nil {
+	k.factorialInv = new(big.Int).ModInverse(k.factorial, n)
+	if k.factorialInv == nil {
 		return nil, errors.New("naive: the modulus has a prime factor no larger than the number of parties")
 	}
 	return k, nil
@@ -72,7 +72,7 @@ func (k *Key) WeightedSum(ciphertexts []*big.Int, weights []uint64) *big.Int {
 // multiple of φ(N) that is congruent to Δ^-1 modulo N.
 func (k *Key) Partial(c, share *big.Int) *big.Int {
 	exponent := new(big.Int).Mul(share, k.n)
-	return new(big.Int).Exp(c, exponent.Add(exponent, k.unit), k.square)
+	return new(big.Int).Exp(c, exponent.Add(exponent, k.factorialInv), k.square)
 }
 
 // Combine returns the plaintext, in [0, N), from the partial decryptions of parties 1, 2, …, t+1:

@@ -22,14 +22,14 @@ import (
 
 // parquetFile reads a Parquet file as records: first the column names, then the rows.
 type parquetFile struct {
-	file    *parquet.File
-	data    *io.SectionReader
-	uses    func(field int) bool
-	columns []parquetColumn
-	fields  []int // indexes of the columns to decode
-	group   int   // index of the next row group
-	left    int64 // unread rows in the current row group
-	record  tabular.Record
+	file     *parquet.File
+	data     *io.SectionReader
+	uses     func(field int) bool
+	columns  []parquetColumn
+	fields   []int // indexes of the columns to decode
+	group    int   // index of the next row group
+	rowsLeft int64 // unread rows in the current row group
+	record   tabular.Record
 }
 
 // parquetColumn reads the values of a column, a page at a time.
@@ -61,8 +61,8 @@ func (p *parquetFile) open() (err error) {
 		return err
 	}
 	p.file, err = parquet.OpenFile(p.data, p.data.Size(), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true),
-		parquet.FileCompressionCodecs(sized{&parquet.Snappy}, sized{&parquet.Gzip}, sized{&parquet.Brotli},
-			sized{&parquet.Zstd}, sized{&parquet.Lz4Raw}))
+		parquet.FileCompressionCodecs(truncatingCodec{&parquet.Snappy}, truncatingCodec{&parquet.Gzip}, truncatingCodec{&parquet.Brotli},
+			truncatingCodec{&parquet.Zstd}, truncatingCodec{&parquet.Lz4Raw}))
 	if err != nil {
 		return damaged(err)
 	}
@@ -73,9 +73,9 @@ func (p *parquetFile) open() (err error) {
 // truncatingCodec truncates a decompressed page to the size in its header, which parquet-go passes
 // as len(dst). It also accepts empty input, which Spark writes for a version 2 page whose values
 // are all null.
-type sized struct{ compress.Codec }
+type truncatingCodec struct{ compress.Codec }
 
-func (c sized) Decode(dst, src []byte) ([]byte, error) {
+func (c truncatingCodec) Decode(dst, src []byte) ([]byte, error) {
 	if len(src) == 0 {
 		return dst[:0], nil
 	}
@@ -84,15 +84,15 @@ func (c sized) Decode(dst, src []byte) ([]byte, error) {
 }
 
 // unpaddedChunk is a column chunk whose pages were rewritten by [pageCheck.unpad].
-type unpadded struct {
+type unpaddedChunk struct {
 	*parquet.FileColumnChunk
 	pages io.Reader
 }
 
-func (u unpadded) Pages() parquet.Pages { return u.PagesFrom(u) }
+func (u unpaddedChunk) Pages() parquet.Pages { return u.PagesFrom(u) }
 
 // ReadAt ignores the offset, as the library reads the pages of a chunk once and in order.
-func (u unpadded) ReadAt(p []byte, _ int64) (int, error) { return u.pages.Read(p) }
+func (u unpaddedChunk) ReadAt(p []byte, _ int64) (int, error) { return u.pages.Read(p) }
 
 // addColumns adds group's columns, flattening structs into dotted names such as debtor.iban.
 func (p *parquetFile) addColumns(group *parquet.Column) {
@@ -122,12 +122,12 @@ func (p *parquetFile) next() (tabular.Record, error) {
 
 func (p *parquetFile) readRow() (err error) {
 	defer recoverDamage(&err)
-	for p.left <= 0 {
+	for p.rowsLeft <= 0 {
 		if err := p.nextGroup(); err != nil {
 			return err
 		}
 	}
-	p.left--
+	p.rowsLeft--
 	p.record.Faults = nil
 	for _, field := range p.fields {
 		c := &p.columns[field]
@@ -176,21 +176,21 @@ func (p *parquetFile) nextGroup() error {
 	}
 	group, chunks := p.file.RowGroups()[p.group], p.file.Metadata().RowGroups[p.group].Columns
 	p.group++
-	p.left = group.NumRows()
-	check := pageCheck{data: p.data, budget: max(maxPages, 4*p.data.Size()),
+	p.rowsLeft = group.NumRows()
+	check := pageCheck{data: p.data, budget: max(maxPageBytes, 4*p.data.Size()),
 		padded: strings.HasPrefix(p.file.Metadata().CreatedBy, "fastparquet")}
 	for _, field := range p.fields {
 		c := &p.columns[field]
-		if c.format == nil || p.left == 0 {
+		if c.format == nil || p.rowsLeft == 0 {
 			continue
 		}
 		chunk, meta := group.ColumnChunks()[c.leaf.Index()], &chunks[c.leaf.Index()].MetaData
-		if err := check.chunk(meta, c.leaf, p.left); err != nil {
+		if err := check.checkChunk(meta, c.leaf, p.rowsLeft); err != nil {
 			return err
 		}
 		if check.padded {
 			meta.TotalCompressedSize = math.MaxInt64 // the re-encoded page headers may be longer
-			chunk = unpadded{chunk.(*parquet.FileColumnChunk), io.MultiReader(check.pages...)}
+			chunk = unpaddedChunk{chunk.(*parquet.FileColumnChunk), io.MultiReader(check.pages...)}
 		}
 		if c.values != nil {
 			_ = c.values.Close() // only releases buffers

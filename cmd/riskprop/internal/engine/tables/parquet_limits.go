@@ -26,12 +26,12 @@ import (
 )
 
 const (
-	maxFooter = 16 << 20
-	maxPages  = 64 << 20 // memory budget in bytes for pages open at once; raised for large files
+	maxFooter    = 16 << 20
+	maxPageBytes = 64 << 20 // memory budget in bytes for pages open at once; raised for large files
 )
 
 var errPages = fmt.Errorf("the pages of a row group unpack to more than %d MB: write the file with smaller row groups",
-	maxPages>>20)
+	maxPageBytes>>20)
 
 func checkFooter(data *io.SectionReader) error {
 	var tail [8]byte
@@ -84,7 +84,7 @@ type pageCheck struct {
 
 // checkChunk validates a column chunk's pages and deducts its dictionary and largest page from the
 // memory budget.
-func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, rows int64) error {
+func (p *pageCheck) checkChunk(meta *format.ColumnMetaData, leaf *parquet.Column, rows int64) error {
 	start := cmp.Or(meta.DictionaryPageOffset, meta.DataPageOffset)
 	section := io.NewSectionReader(p.data, start, meta.TotalCompressedSize)
 	in := bufio.NewReader(section)
@@ -103,14 +103,14 @@ func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, row
 			size = max(size, values*int64(leaf.Type().Length()))
 		}
 		total += int64(h.UncompressedPageSize)
-		if size > p.budget || total > 4*maxPages+100*meta.TotalCompressedSize {
+		if size > p.budget || total > 4*maxPageBytes+100*meta.TotalCompressedSize {
 			return errPages
 		}
 		p.packed = slices.Grow(p.packed[:0], int(h.CompressedPageSize))[:h.CompressedPageSize]
 		if _, err := io.ReadFull(in, p.packed); err != nil {
 			return damaged(err)
 		}
-		prefixes, err := p.page(&h, meta.Codec, uint64(bits.Len(uint(leaf.MaxDefinitionLevel()))), uint64(values))
+		prefixes, err := p.checkPage(&h, meta.Codec, uint64(bits.Len(uint(leaf.MaxDefinitionLevel()))), uint64(values))
 		if err != nil {
 			return err
 		}
@@ -150,7 +150,7 @@ func (p *pageCheck) unpad(h format.PageHeader, offset int64, codec format.Compre
 
 // checkPage verifies that a page encodes no more values than its header declares. It returns the
 // extra bytes needed to expand shared prefixes. Like parquet-go, it may panic on truncated data.
-func (p *pageCheck) page(h *format.PageHeader, codec format.CompressionCodec, levelBits, values uint64) (int64, error) {
+func (p *pageCheck) checkPage(h *format.PageHeader, codec format.CompressionCodec, levelBits, values uint64) (int64, error) {
 	c := cursor{rest: p.packed}
 	encoding := h.DataPageHeader.V.Encoding
 	size := int(h.UncompressedPageSize)
@@ -282,12 +282,12 @@ func (c *cursor) uvarint() uint64 {
 
 // skipDeltas skips a sequence of DELTA_BINARY_PACKED integers. It returns false if the header is
 // invalid or declares more than limit values.
-func (c *cursor) skipDeltas(most uint64) bool {
+func (c *cursor) skipDeltas(limit uint64) bool {
 	block := c.uvarint()
 	miniBlocks := c.uvarint()
 	count := c.uvarint()
 	c.uvarint() // the first value
-	if count > most || miniBlocks == 0 || block > 1<<16 {
+	if count > limit || miniBlocks == 0 || block > 1<<16 {
 		return false
 	}
 	for done := uint64(1); done < count; {

@@ -212,7 +212,7 @@ func (t *Table) unpack(file io.Reader) (content io.Reader, start []byte, err err
 	if err != nil {
 		return nil, nil, damaged(err)
 	}
-	return peek(unpacked{content})
+	return peek(damageReader{content})
 }
 
 func peek(r io.Reader) (io.Reader, []byte, error) {
@@ -225,9 +225,9 @@ func peek(r io.Reader) (io.Reader, []byte, error) {
 }
 
 // damageReader wraps a decompressor and reports its errors as file damage.
-type unpacked struct{ io.Reader }
+type damageReader struct{ io.Reader }
 
-func (u unpacked) Read(p []byte) (int, error) {
+func (u damageReader) Read(p []byte) (int, error) {
 	n, err := u.Reader.Read(p)
 	if err != nil && err != io.EOF {
 		err = damaged(err)

@@ -442,10 +442,10 @@ func TestDamagedWorksheets(t *testing.T) {
 func FuzzWorksheet(f *testing.F) {
 	f.Add(sheetStart + `<row r="3"><c r="A3" s="3"><v>4.5</v></c><c t="s"><v>0</v></c></row><mergeCell ref="A3:A4"/>`)
 	f.Fuzz(func(t *testing.T, text string) {
-		p := &part{text: io.LimitedReader{R: strings.NewReader(text)}}
+		p := &xmlPart{text: io.LimitedReader{R: strings.NewReader(text)}}
 		p.decoder = xml.NewDecoder(&p.text)
 		book := &workbook{offsets: []uint32{0, 0}, formats: []numberFormat{{digits: 6}, 3: {date: true}}}
-		w := &worksheet{part: p, book: book, merged: make(map[int]int)}
+		w := &worksheet{xmlPart: p, book: book, merged: make(map[int]int)}
 		r, err := tabular.FromRecords("t", w.next, tabular.Options{})
 		for err == nil {
 			if err = r.Next(); err == nil && len(r.Row) != len(r.Header) {

@@ -17,16 +17,16 @@ import (
 )
 
 // xmlPart streams one of a workbook's XML files in bounded memory.
-type part struct {
+type xmlPart struct {
 	text    io.LimitedReader // limits the size of each element
 	decoder *xml.Decoder
 	depth   int
 	size    int
 }
 
-func (p *part) progress() (done, all int) { return int(p.decoder.InputOffset()), p.size }
+func (p *xmlPart) progress() (done, all int) { return int(p.decoder.InputOffset()), p.size }
 
-func (p *part) token() (xml.Token, error) {
+func (p *xmlPart) token() (xml.Token, error) {
 	token, err := p.decoder.RawToken()
 	switch token.(type) {
 	case xml.StartElement:
@@ -44,7 +44,7 @@ func (p *part) token() (xml.Token, error) {
 }
 
 // nextElement resets the size limit and returns the next start tag at any depth.
-func (p *part) nextElement() (xml.StartElement, error) {
+func (p *xmlPart) nextElement() (xml.StartElement, error) {
 	p.text.N = tabular.MaxRow
 	for {
 		token, err := p.token()
@@ -55,11 +55,11 @@ func (p *part) nextElement() (xml.StartElement, error) {
 }
 
 // charEscape matches the xlsx escape for characters that XML cannot represent.
-var escaped = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
+var charEscape = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
 
 // content reads the rest of a cell or shared string and returns its value (<v>) or text (<t>),
 // omitting phonetic hints. If both are present, it prefers the text only if inline is set.
-func (p *part) content(inline bool) (text string, formula bool, err error) {
+func (p *xmlPart) content(inline bool) (text string, formula bool, err error) {
 	var value, runs []byte
 	element, phonetic := "", false
 	for depth := p.depth; p.depth >= depth && err == nil; {
@@ -83,7 +83,7 @@ func (p *part) content(inline bool) (text string, formula bool, err error) {
 	}
 	text = string(value)
 	if strings.Contains(text, "_x") {
-		text = escaped.ReplaceAllStringFunc(text, func(code string) string {
+		text = charEscape.ReplaceAllStringFunc(text, func(code string) string {
 			c, _ := strconv.ParseUint(code[2:6], 16, 16) // the pattern guarantees four hex digits
 			return string(rune(c))
 		})
@@ -102,7 +102,7 @@ func attribute(element xml.StartElement, name string) string {
 
 // worksheet streams the rows of a sheet.
 type worksheet struct {
-	*part
+	*xmlPart
 	book   *workbook
 	reader *tabular.Reader // nil until the header is known
 	record tabular.Record

@@ -65,7 +65,7 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 			continue
 		}
 		p, err := b.openPart(s.part, maxWorkbook)
-		w := &worksheet{part: p, book: b, merged: make(map[int]int)}
+		w := &worksheet{xmlPart: p, book: b, merged: make(map[int]int)}
 		if err != nil {
 			err = fmt.Errorf("%s: %w", name, err)
 		} else {
@@ -118,7 +118,7 @@ func (b *workbook) open(data *io.SectionReader) (err error) {
 	for _, f := range archive.File {
 		b.parts[partName(f.Name)] = f
 	}
-	root, _ := b.related("") // on error, fall back to the default workbook path
+	root, _ := b.relationships("") // on error, fall back to the default workbook path
 	main := cmp.Or(root["officeDocument"], "xl/workbook.xml")
 	switch {
 	case b.parts["xl/workbook.bin"] != nil:
@@ -154,7 +154,7 @@ func (b *workbook) metadata(name string) ([]byte, error) {
 
 // relationships returns the parts referenced by the named part, or by the archive root if name is
 // empty. Each is keyed both by type ("styles") and by type plus id ("worksheetrId1").
-func (b *workbook) related(name string) (map[string]string, error) {
+func (b *workbook) relationships(name string) (map[string]string, error) {
 	folder, base := path.Split(name)
 	text, err := b.metadata(folder + "_rels/" + base + ".rels")
 	if text == nil {
@@ -186,7 +186,7 @@ func partName(name string) string { return strings.ToLower(strings.ReplaceAll(na
 // readMetadata loads the shared strings, sheet list and number formats. It passes excelize a copy
 // of the workbook without cells, with the styles at the fixed path that excelize expects.
 func (b *workbook) readMetadata(main string) error {
-	related, err := b.related(main)
+	related, err := b.relationships(main)
 	book, bookErr := b.metadata(main)
 	styles, stylesErr := b.metadata(cmp.Or(related["styles"], "xl/styles.xml"))
 	if err := cmp.Or(err, bookErr, stylesErr, b.readStrings(related["sharedStrings"])); err != nil {
@@ -251,19 +251,19 @@ func (b *workbook) readFormats(f *excelize.File) {
 
 var (
 	// currencyTag matches a currency in a format code, such as [$€-407] or [$HUF].
-	tagged = regexp.MustCompile(`^[^;]*\[\$([^\]-]*[^\]. -])`)
+	currencyTag = regexp.MustCompile(`^[^;]*\[\$([^\]-]*[^\]. -])`)
 	// formatSyntax matches everything in a format code except the words and symbols displayed
 	// beside a positive number.
-	unworded = regexp.MustCompile(`;.*|\[[^\]]*\]|[_*].|(?i:general)|[\\"#0?,.()+-]`)
+	formatSyntax = regexp.MustCompile(`;.*|\[[^\]]*\]|[_*].|(?i:general)|[\\"#0?,.()+-]`)
 )
 
 // currencyOf returns the currency that a format code shows, or "".
 func currencyOf(code string) string {
-	if match := tagged.FindStringSubmatch(code); match != nil {
+	if match := currencyTag.FindStringSubmatch(code); match != nil {
 		return match[1]
 	}
 	// Text that is not a currency leaves n.Currency empty.
-	n, _ := tabular.ParseNumber("1 "+unworded.ReplaceAllString(code, ""), '.')
+	n, _ := tabular.ParseNumber("1 "+formatSyntax.ReplaceAllString(code, ""), '.')
 	return n.Currency
 }
 
@@ -289,7 +289,7 @@ func (b *workbook) readStrings(name string) error {
 
 // openPart opens the named part, failing if it exceeds limit bytes uncompressed. Package zip
 // enforces the declared size.
-func (b *workbook) openPart(name string, limit uint64) (*part, error) {
+func (b *workbook) openPart(name string, limit uint64) (*xmlPart, error) {
 	f := b.parts[name]
 	if f == nil {
 		return nil, damaged(errors.New("no part " + name))
@@ -307,7 +307,7 @@ func (b *workbook) openPart(name string, limit uint64) (*part, error) {
 	if err != nil {
 		return nil, damaged(err)
 	}
-	p := &part{text: io.LimitedReader{R: text}, size: int(size)}
+	p := &xmlPart{text: io.LimitedReader{R: text}, size: int(size)}
 	p.decoder = xml.NewDecoder(&p.text)
 	return p, nil
 }

@@ -50,7 +50,7 @@ func (o *Options) run(ctx context.Context, u *ui.UI, logger zerolog.Logger) (*be
 	if err != nil {
 		return nil, err
 	}
-	dir, remove, err := o.folder()
+	dir, remove, err := o.makeDir()
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (o *Options) run(ctx context.Context, u *ui.UI, logger zerolog.Logger) (*be
 
 // makeDir creates the working directory, or returns "" if none is needed. remove deletes the
 // directory if it is temporary.
-func (o *Options) folder() (dir string, remove func() error, err error) {
+func (o *Options) makeDir() (dir string, remove func() error, err error) {
 	remove = func() error { return nil }
 	switch {
 	case o.Keep != "":
@@ -88,7 +88,7 @@ func (b *bench) measure(ctx context.Context, logger zerolog.Logger) (err error) 
 		explain := folders.WarnOfLogSpace(b.ui, int64(len(b.banks))*b.plan.quota)
 		defer func() { err = explain(err) }()
 	}
-	r, err := b.runner(ctx, logger)
+	r, err := b.newRunner(ctx, logger)
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (b *bench) measure(ctx context.Context, logger zerolog.Logger) (err error) 
 }
 
 // newRunner starts a server and returns a runner that uses it.
-func (b *bench) runner(ctx context.Context, logger zerolog.Logger) (runner, error) {
+func (b *bench) newRunner(ctx context.Context, logger zerolog.Logger) (runner, error) {
 	if !b.Processes {
 		return newInProcess(ctx, b.ui, logger, b.plan)
 	}

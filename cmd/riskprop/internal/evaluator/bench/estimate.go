@@ -56,7 +56,7 @@ type estimateReport struct {
 
 	Month *monthEstimate `json:"month"`
 
-	around float64 // portion of CPU spent before and after the rounds
+	overheadCPU float64 // portion of CPU spent before and after the rounds
 }
 
 // estimate measures small sample runs and prints the extrapolated cost of a propagation and a
@@ -147,26 +147,26 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 		e.Key = int64(bytes)
 	}
 	data := w[propagate.Setup]
-	e.around = e.Growth * at(small.Around.CPU, large.Around.CPU) / parties
-	data.cpu = e.Growth*data.cpu + e.around
+	e.overheadCPU = e.Growth * at(small.Around.CPU, large.Around.CPU) / parties
+	data.cpu = e.Growth*data.cpu + e.overheadCPU
 	w[propagate.Setup] = data
 	e.Serial = data.cpu * memory.SerialData
 	total := w.total()
 	e.CPU = total.cpu
 	e.Log = int64(total.up * parties)
 	e.Read = int64(total.down)
-	e.Alone = e.computing(e.CPU, e.Serial)
+	e.Alone = e.computeSeconds(e.CPU, e.Serial)
 	server, here := measured.Server.CPU*float64(e.Log)/float64(sampled.Bytes), float64(measured.Processors)
 	e.Seconds = e.Serial*max(1, parties/here) + (parties*(e.CPU-e.Serial)+server)/here
 	e.Transfer = (total.up + total.down) / e.rate()
-	e.Session, e.Overlapped = e.session(w, memory.ReadAhead), e.session(w, math.Inf(1))
+	e.Session, e.Overlapped = e.sessionSeconds(w, memory.ReadAhead), e.sessionSeconds(w, math.Inf(1))
 	e.Limit = e.Memory + 2*int64(w.largestDownload(e.Iterations))
 	return e
 }
 
 // computeSeconds converts cpu seconds of work, of which serial seconds are single-threaded, to
 // wall-clock time on a bank's machine.
-func (e *estimateReport) computing(cpu, serial float64) float64 {
+func (e *estimateReport) computeSeconds(cpu, serial float64) float64 {
 	return serial + (cpu-serial)/float64(e.Processors)
 }
 

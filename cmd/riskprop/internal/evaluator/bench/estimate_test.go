@@ -47,7 +47,7 @@ func TestExtrapolate(t *testing.T) {
 	e := o.extrapolate(measuredSamples(), 0)
 	near(t, "CPU", e.CPU, 851)
 	near(t, "serial", e.Serial, sampleSerial)
-	near(t, "around the rounds", e.around, 26)
+	near(t, "around the rounds", e.overheadCPU, 26)
 	near(t, "alone", e.Alone, sampleSerial+(851-sampleSerial)/10)
 	near(t, "on this machine", e.Seconds, (4*851+100)/2)
 	near(t, "log", float64(e.Log), 4*3650e6)
@@ -116,7 +116,7 @@ func TestEstimateOfAMonth(t *testing.T) {
 		local[i] = 5 + 0.001*float64(accounts)
 	}
 	o := &Options{Banks: 4, Accounts: 4_000_000, Transactions: 16_000_000}
-	e := &estimateReport{Processors: 10, Session: 500, CPU: 4000, Serial: 60, around: 140}
+	e := &estimateReport{Processors: 10, Session: 500, CPU: 4000, Serial: 60, overheadCPU: 140}
 	const aroundSerial = 140 * memory.SerialData
 	const pace = memory.SerialLocal + (1-memory.SerialLocal)/10 // seconds for each of CPU time
 	m := o.extrapolateMonth(e, local, 0)

@@ -16,7 +16,7 @@ const (
 	// minMonthAccounts is large enough that no account is reported twice across all months.
 	minMonthAccounts = (maxHistory + 3) * reportsPerMonth
 
-	outside = 99 // index of the non-member bank
+	outsideBank = 99 // index of the non-member bank
 
 	mapping = `version: 1
 transactions:
@@ -62,7 +62,7 @@ func (o *Options) writeExport(file io.Writer, bank, month int) error {
 			if i >= o.Accounts {
 				own.number = r.IntN(o.Accounts)
 			}
-			other := account{outside, r.IntN(3 * o.Accounts)}
+			other := account{outsideBank, r.IntN(3 * o.Accounts)}
 			if r.IntN(4) == 0 {
 				other = account{0, r.IntN(o.Accounts)}
 			}

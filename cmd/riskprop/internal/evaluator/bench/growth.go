@@ -33,7 +33,7 @@ func (o *Options) rowExponent(ctx context.Context) (float64, error) {
 		banks[times] = all[0]
 	}
 	for _, times := range []int{probeRatio, 1, 1, probeRatio} { // symmetric order cancels drift in machine speed
-		seconds, err := o.reading(ctx, banks[times], times)
+		seconds, err := o.readCPU(ctx, banks[times], times)
 		if err != nil {
 			return 0, err
 		}
@@ -47,7 +47,7 @@ func (o *Options) rowExponent(ctx context.Context) (float64, error) {
 }
 
 // readCPU reads bank's data the given number of times and returns the total CPU seconds.
-func (o *Options) reading(ctx context.Context, bank exampledata.Folder, times int) (float64, error) {
+func (o *Options) readCPU(ctx context.Context, bank exampledata.Folder, times int) (float64, error) {
 	files := ledger.Files{Accounts: ledger.File{Name: config.AccountsFile, Data: bank.Accounts},
 		Transactions: ledger.File{Name: config.TransactionsFile, Data: bank.Transactions}}
 	spent := 0.0

@@ -17,12 +17,12 @@ import (
 
 // inProcess runs all parties and the server in this process.
 type inProcess struct {
-	ui      *ui.UI
-	terms   *terms
-	parties *local.Consortium
-	keys    []*keygen.Done
-	rounds  *rounds // completed rounds of the current session
-	start   float64 // process CPU time when the current session started
+	ui       *ui.UI
+	terms    *terms
+	parties  *local.Consortium
+	keys     []*keygen.Done
+	rounds   *rounds // completed rounds of the current session
+	startCPU float64 // process CPU time when the current session started
 }
 
 // newInProcess starts a server, and gives every bank an identity.
@@ -43,7 +43,7 @@ func newInProcess(ctx context.Context, u *ui.UI, logger zerolog.Logger, p *plan)
 // Write parses a party's log line and records the completed round, if any.
 func (r *inProcess) Write(line []byte) (int, error) {
 	if round, ok := cluster.ParseRound(line); ok {
-		round.CPU = usage.CPU() - r.start
+		round.CPU = usage.CPU() - r.startCPU
 		r.rounds.add("", round)
 	}
 	return len(line), nil
@@ -57,7 +57,7 @@ func (r *inProcess) generateKey(ctx context.Context, session string) (*measureme
 		return err
 	})
 	if err == nil {
-		m.search = r.keys[0].Stats
+		m.keyStats = r.keys[0].Stats
 	}
 	return m, err
 }
@@ -77,7 +77,7 @@ func (r *inProcess) propagate(ctx context.Context, session string, in *folders.I
 		m.results = append(m.results, plain.Result{Bank: in.Ledgers[i].Bank, Scores: final.Scores})
 	}
 	if manifest.OwnKey() {
-		m.search = finals[0].Key.Stats
+		m.keyStats = finals[0].Key.Stats
 	}
 	return m, nil
 }
@@ -85,7 +85,7 @@ func (r *inProcess) propagate(ctx context.Context, session string, in *folders.I
 // run calls session and measures its cost.
 func (r *inProcess) run(session func() error) (*measurement, error) {
 	usage.ResetPeak()
-	r.rounds, r.start = new(rounds), usage.CPU()
+	r.rounds, r.startCPU = new(rounds), usage.CPU()
 	if err := session(); err != nil {
 		return nil, err
 	}

@@ -35,7 +35,7 @@ type monthReport struct {
 
 // monthRunner runs riskprop monthly at every bank and measures the first bank. The others are tiny,
 // so that it has the machine to itself outside the rounds.
-type months struct {
+type monthRunner struct {
 	*bench
 	cluster  *cluster.Cluster
 	exported int // number of months exported so far
@@ -49,7 +49,7 @@ func (b *bench) measureMonth(ctx context.Context) error {
 		return err
 	}
 	defer c.Stop()
-	m := &months{bench: b, cluster: c}
+	m := &monthRunner{bench: b, cluster: c}
 	if err := m.invite(ctx); err != nil {
 		return err
 	}
@@ -65,11 +65,11 @@ func (b *bench) measureMonth(ctx context.Context) error {
 	if b.Estimate {
 		return nil
 	}
-	return m.commands(ctx, month, r)
+	return m.measureCommands(ctx, month, r)
 }
 
 // invite gives every bank its mapping, and the terms of the monthly session.
-func (m *months) invite(ctx context.Context) error {
+func (m *monthRunner) invite(ctx context.Context) error {
 	codes := "version: 1\nzone: UTC\nbanks:\n"
 	for i, bank := range m.banks {
 		codes += fmt.Sprintf("  %s: %s\n", bankCode(i), bank)
@@ -83,11 +83,11 @@ func (m *months) invite(ctx context.Context) error {
 }
 
 // path joins parts to the measured bank's home directory.
-func (m *months) path(parts ...string) string { return m.cluster.Home(m.banks[0], parts...) }
+func (m *monthRunner) path(parts ...string) string { return m.cluster.Home(m.banks[0], parts...) }
 
 // writeInputs writes any missing exports up to and including month, and the labels known when month
 // starts.
-func (m *months) deliver(ctx context.Context, month int) error {
+func (m *monthRunner) writeInputs(ctx context.Context, month int) error {
 	for ; m.exported <= month; m.exported++ {
 		m.ui.Show("  generating the exports of %s …", monthName(m.exported))
 		for i, bank := range m.banks {
@@ -104,8 +104,8 @@ func (m *months) deliver(ctx context.Context, month int) error {
 }
 
 // monthly runs riskprop monthly at every bank and returns the measured bank's costs.
-func (m *months) monthly(ctx context.Context, month int) (all commandCost, rounds cost, err error) {
-	if err := m.deliver(ctx, month); err != nil {
+func (m *monthRunner) monthly(ctx context.Context, month int) (all commandCost, rounds cost, err error) {
+	if err := m.writeInputs(ctx, month); err != nil {
 		return all, rounds, err
 	}
 	name := monthName(month)
@@ -124,7 +124,7 @@ func (m *months) monthly(ctx context.Context, month int) (all commandCost, round
 		}
 	}
 	m.ui.Show("  running monthly for %s …", name)
-	if all, err = timed(ctx, m.cluster, calls...); err != nil {
+	if all, err = runTimed(ctx, m.cluster, calls...); err != nil {
 		return all, rounds, err
 	}
 	if outcome.State != "done" || len(outcome.Trained) != m.history() {
@@ -137,10 +137,10 @@ func (m *months) monthly(ctx context.Context, month int) (all commandCost, round
 
 // measureCommands measures three commands on a finished month: prepare, monthly with one new label,
 // and explain.
-func (m *months) commands(ctx context.Context, month int, r *monthReport) (err error) {
+func (m *monthRunner) measureCommands(ctx context.Context, month int, r *monthReport) (err error) {
 	run := func(args ...string) (commandCost, error) {
 		m.ui.Show("  running %s …", args[0])
-		return timed(ctx, m.cluster, m.cluster.Command(m.banks[0], append(args, "--month", monthName(month))...))
+		return runTimed(ctx, m.cluster, m.cluster.Command(m.banks[0], append(args, "--month", monthName(month))...))
 	}
 	r.Prepare, err = run("prepare", m.path("exports", monthName(month)), "--days", "--map", m.path("mapping.yaml"),
 		"--invitation", m.path("accepted-invitation.txt"), "--bank", m.banks[0], "--out", m.path("prepared"))

@@ -62,14 +62,14 @@ func (o *Options) extrapolateMonth(e *estimateReport, local [2]float64, exponent
 	growth := math.Pow(size/float64(monthSamples[1]), exponent)
 	steps := (growth*size - float64(monthSamples[1])) / float64(monthSamples[1]-monthSamples[0])
 	// Local work includes the session's startup and shutdown, so their cost is a lower bound.
-	cpu := max(e.around, large+steps*max(0, large-small))
+	cpu := max(e.overheadCPU, large+steps*max(0, large-small))
 	m := &monthEstimate{Transactions: transactions, History: o.history(), Samples: monthSamples,
 		Memory: max(e.Memory, memory.Month(accounts, transactions))}
-	aroundSerial := e.around * memory.SerialData
+	aroundSerial := e.overheadCPU * memory.SerialData
 	m.LocalSerial = max(aroundSerial, cpu*memory.SerialLocal)
-	m.Local = e.computing(cpu, m.LocalSerial)
-	m.Seconds = m.Local + e.Session - e.computing(e.around, aroundSerial)
-	m.CPU = cpu + e.CPU - e.around
+	m.Local = e.computeSeconds(cpu, m.LocalSerial)
+	m.Seconds = m.Local + e.Session - e.computeSeconds(e.overheadCPU, aroundSerial)
+	m.CPU = cpu + e.CPU - e.overheadCPU
 	m.Serial = m.LocalSerial + e.Serial - aroundSerial
 	return m
 }

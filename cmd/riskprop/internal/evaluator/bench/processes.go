@@ -22,19 +22,19 @@ const grace = 24 * time.Hour // long enough that slow parties do not time out
 // processes runs a server and every party as processes of the riskprop binary.
 type processes struct {
 	*bench
-	logger  zerolog.Logger
-	cluster *cluster.Cluster
-	key     string // ID of the latest key generation session
+	logger     zerolog.Logger
+	cluster    *cluster.Cluster
+	keySession string // ID of the latest key generation session
 }
 
 func (r *processes) generateKey(ctx context.Context, session string) (*measurement, error) {
-	r.key = session
+	r.keySession = session
 	m, _, err := r.run(ctx, cluster.SessionConfig{ID: session})
 	return m, err
 }
 
 func (r *processes) propagate(ctx context.Context, session string, _ *folders.Input) (*measurement, error) {
-	m, outcomes, err := r.run(ctx, cluster.SessionConfig{ID: session, KeySession: r.key, AlertShare: r.terms.AlertShare,
+	m, outcomes, err := r.run(ctx, cluster.SessionConfig{ID: session, KeySession: r.keySession, AlertShare: r.terms.AlertShare,
 		Periods: int(r.terms.Propagate.Periods), Iterations: len(r.terms.Delta), Delta: delta})
 	if err != nil {
 		return nil, err
@@ -85,11 +85,11 @@ func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*mea
 		m.cpu += o.CPU
 		m.peaks = append(m.peaks, o.Peak)
 		if o.Keygen != nil {
-			m.search = *o.Keygen
+			m.keyStats = *o.Keygen
 		}
 	}
 	sum := m.rounds()
-	m.around = cost{Seconds: time.Since(start).Seconds() - sum.Seconds, CPU: m.cpu - sum.CPU}
+	m.overhead = cost{Seconds: time.Since(start).Seconds() - sum.Seconds, CPU: m.cpu - sum.CPU}
 	return m, outcomes, nil
 }
 
@@ -101,7 +101,7 @@ type commandCost struct {
 }
 
 // runTimed runs the processes concurrently and returns the cost of the first.
-func timed(ctx context.Context, c *cluster.Cluster, all ...*cluster.Process) (commandCost, error) {
+func runTimed(ctx context.Context, c *cluster.Cluster, all ...*cluster.Process) (commandCost, error) {
 	if err := c.RunAll(ctx, all...); err != nil {
 		return commandCost{}, err
 	}
@@ -113,11 +113,11 @@ func timed(ctx context.Context, c *cluster.Cluster, all ...*cluster.Process) (co
 func (r *processes) sharedKey(ctx context.Context) (*sharedKey, error) {
 	key := new(sharedKey)
 	for _, bank := range r.cluster.Banks {
-		c, err := client.Load(ctx, r.cluster.Path(r.key, bank+".yaml"), client.Hooks{Logger: r.logger})
+		c, err := client.Load(ctx, r.cluster.Path(r.keySession, bank+".yaml"), client.Hooks{Logger: r.logger})
 		if err != nil {
 			return nil, err
 		}
-		share, err := c.ReadKeyShare(ctx, r.key)
+		share, err := c.ReadKeyShare(ctx, r.keySession)
 		c.Wipe()
 		if err != nil {
 			return nil, err

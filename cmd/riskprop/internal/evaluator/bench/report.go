@@ -113,7 +113,7 @@ func (r *Report) addKey(m *measurement) *keygenRun {
 	}
 	k := r.Keygen
 	k.Runs = append(k.Runs,
-		keygenRun{cost: m.rounds(), Stats: m.search, Around: r.around(m), CPUAll: m.cpu, Peaks: m.peaks})
+		keygenRun{cost: m.rounds(), Stats: m.keyStats, Around: r.overhead(m), CPUAll: m.cpu, Peaks: m.peaks})
 	if len(k.Runs) > 1 {
 		var seconds []float64
 		for _, run := range k.Runs {
@@ -125,17 +125,17 @@ func (r *Report) addKey(m *measurement) *keygenRun {
 }
 
 // overhead returns m's cost outside the rounds, or nil for an in-process benchmark.
-func (r *Report) around(m *measurement) *cost {
+func (r *Report) overhead(m *measurement) *cost {
 	if !r.Processes {
 		return nil
 	}
-	return &m.around
+	return &m.overhead
 }
 
 // addRun records a propagation and returns its entry.
 func (r *Report) addRun(m *measurement, in *folders.Input, manifest schema.PropagateManifest) *runReport {
 	run := runReport{Accounts: in.Accounts(), Edges: in.Edges(),
-		Rounds: m.rounds(), Around: r.around(m), CPUAll: m.cpu, Peaks: m.peaks}
+		Rounds: m.rounds(), Around: r.overhead(m), CPUAll: m.cpu, Peaks: m.peaks}
 	for _, name := range propagate.Phases(manifest) {
 		if spent, ok := m.phases[name]; ok {
 			p := phases(manifest.Iterations())[name]

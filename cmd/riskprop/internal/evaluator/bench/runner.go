@@ -24,13 +24,13 @@ type runner interface {
 
 // measurement holds a session's cost and result.
 type measurement struct {
-	phases map[string]cost
-	around cost    // process startup and shutdown, outside the rounds
-	cpu    float64 // total CPU seconds, including overhead
-	peaks  []int64 // peak resident bytes of each process that runs parties
+	phases   map[string]cost
+	overhead cost    // process startup and shutdown, outside the rounds
+	cpu      float64 // total CPU seconds, including overhead
+	peaks    []int64 // peak resident bytes of each process that runs parties
 
-	search  keygen.Stats   // set if the session generated a key
-	results []plain.Result // propagated scores, sorted by bank
+	keyStats keygen.Stats   // set if the session generated a key
+	results  []plain.Result // propagated scores, sorted by bank
 }
 
 // rounds returns the total cost of all rounds.
@@ -48,7 +48,7 @@ func (m *measurement) takeKey() *measurement {
 	key := m.phases[schema.Keygen]
 	delete(m.phases, schema.Keygen)
 	m.cpu -= key.CPU
-	return &measurement{phases: map[string]cost{schema.Keygen: key}, cpu: key.CPU, peaks: m.peaks, search: m.search}
+	return &measurement{phases: map[string]cost{schema.Keygen: key}, cpu: key.CPU, peaks: m.peaks, keyStats: m.keyStats}
 }
 
 // serverUsage is a server's resource usage over its lifetime.

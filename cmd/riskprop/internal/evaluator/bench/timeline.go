@@ -40,11 +40,11 @@ func (e *estimateReport) rate() float64 { return min(e.Line*1e6/8, memory.Window
 
 // sessionSeconds estimates a session's duration if parties prefetch up to readAhead bytes per
 // round.
-func (e *estimateReport) session(w work, ahead float64) float64 {
+func (e *estimateReport) sessionSeconds(w work, readAhead float64) float64 {
 	processors := float64(e.Processors)
 	rate := e.rate()
 	largest := w.largestDownload(e.Iterations)
-	early := min(memory.Hidden, ahead/largest) // fraction of a download that overlaps other work
+	early := min(memory.Hidden, readAhead/largest) // fraction of a download that overlaps other work
 	if largest < float64(e.Parties)*memory.LeastAhead {
 		early = 0
 	}
@@ -64,7 +64,7 @@ func (e *estimateReport) session(w work, ahead float64) float64 {
 		rounds += memory.AlertRounds
 	}
 	rest := w[propagate.Opening].plus(1, w[propagate.Comparison]).plus(1, w[schema.Keygen]) // not offloaded to workers
-	return e.computing(data.cpu, e.Serial) + (data.up+data.down)/rate +
+	return e.computeSeconds(data.cpu, e.Serial) + (data.up+data.down)/rate +
 		(1+later)*seconds(encryption, e.Workers) + seconds(sums, e.Workers) + seconds(w[propagate.Packing], e.Workers) +
 		seconds(rest, 0) + rounds*memory.RoundTrips*e.RoundTrip
 }

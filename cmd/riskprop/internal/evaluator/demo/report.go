@@ -88,7 +88,7 @@ func risesTable(banks []string, results map[string]*analysis.Result) *human.Tabl
 // topUnreportedTable lists each bank's highest-ranked unreported accounts. It replaces risesTable
 // for the neighbourhood method, where rises say little because the initial score is a factor in the
 // priority.
-func findsTable(banks []string, results map[string]*analysis.Result) *human.Table {
+func topUnreportedTable(banks []string, results map[string]*analysis.Result) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "top unreported", "rank", "alone", "initial", "g", "priority")
 	for _, bank := range banks {
@@ -159,7 +159,7 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 	run := outcome.Results[banks[0]].Run
 	table := risesTable
 	if run.Rules.Neighbourhood {
-		table = findsTable
+		table = topUnreportedTable
 	}
 	if opened != nil {
 		u.Say("Joint scores released: %s. Other accounts are ranked by their score alone.\n",

@@ -55,7 +55,7 @@ func (d *data) train(ctx context.Context, seed uint64) (l learned, err error) {
 
 // measureNewMonth scores a month with the models in past, ignoring the month's own reports. It
 // returns the average precision after each step.
-func (o Options) ahead(t trial, now []*learn.Features, past learned) (ap []float64, err error) {
+func (o Options) measureNewMonth(t trial, now []*learn.Features, past learned) (ap []float64, err error) {
 	random := rand.New(rand.NewPCG(t.seed, 0))
 	seeded := func(sum, sensitivity int64) (int64, error) {
 		sigma := noise.SigmaForGaussian(1, float64(sensitivity), learn.Epsilon, learn.Delta)
@@ -82,7 +82,7 @@ func (o Options) ahead(t trial, now []*learn.Features, past learned) (ap []float
 		}
 		ap = append(ap, t.measure(Row{Method: localModel})[alone])
 	}
-	t.undisclosed = true
+	t.skipDisclosure = true
 	row := Row{Method: neighbourhood, Scores: modelScores}
 	exact := t.measure(row)
 	ap = append(ap, exact[alone], exact[joint])
@@ -95,7 +95,7 @@ func (o Options) ahead(t trial, now []*learn.Features, past learned) (ap []float
 
 // summarizeNewMonth fills in r.NewMonth, averaging each step over the networks on which it was
 // measured.
-func (r *report) summarizeAhead(results []result) {
+func (r *report) summarizeNewMonth(results []result) {
 	for i, name := range stepNames {
 		var samples []float64
 		for _, one := range results {
@@ -109,7 +109,7 @@ func (r *report) summarizeAhead(results []result) {
 	}
 }
 
-func (r display) showAhead() {
+func (r display) showNewMonth() {
 	r.Say("A new month, with no reports yet:")
 	t := &human.Table{Left: []int{0}}
 	t.Add("step", "average precision", "change")

@@ -30,7 +30,7 @@ func TestNewMonthKnowsNoReport(t *testing.T) {
 	}
 	o := Options{History: "earlier", AlertShare: 0.1, OpenShare: 1}
 	earlier, now := reported(120, 0), reported(150, 20)
-	got, err := o.try(t.Context(), now, earlier, 1, nil)
+	got, err := o.measureNetwork(t.Context(), now, earlier, 1, nil)
 	if err != nil || len(got.ahead) != len(stepNames) || got.noModel != nil {
 		t.Fatalf("%v, %v, %v", got.ahead, got.noModel, err)
 	}
@@ -50,7 +50,7 @@ func TestNewMonthKnowsNoReport(t *testing.T) {
 	}
 	tr := newTrial(blind, 1)
 	tr.labels = now.labels
-	if want, err := o.ahead(*tr, own.features, past); err != nil || !slices.Equal(got.ahead, want) {
+	if want, err := o.measureNewMonth(*tr, own.features, past); err != nil || !slices.Equal(got.ahead, want) {
 		t.Errorf("%v with reports, and %v without; %v", got.ahead, want, err)
 	}
 	local := tr.precision(func(bank int) []float64 {
@@ -68,7 +68,7 @@ func TestNewMonthKnowsNoReport(t *testing.T) {
 // Networks without a model, and steps that were not measured, are left out.
 func TestSummarizeAhead(t *testing.T) {
 	var r report
-	r.summarizeAhead([]result{{ahead: []float64{0.1, 0.5}}, {}, {ahead: []float64{0.3, 0.7}}})
+	r.summarizeNewMonth([]result{{ahead: []float64{0.1, 0.5}}, {}, {ahead: []float64{0.3, 0.7}}})
 	var got []string
 	for _, s := range r.NewMonth {
 		got = append(got, fmt.Sprintf("%s %.0f", s.Name, s.Mean))

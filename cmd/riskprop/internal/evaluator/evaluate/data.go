@@ -57,7 +57,7 @@ func (d *data) mark(ledgers []*ledger.Ledger) {
 }
 
 // hasScores reports whether any account has a positive initial score.
-func (d *data) scored() bool {
+func (d *data) hasScores() bool {
 	return slices.ContainsFunc(d.Ledgers, func(l *ledger.Ledger) bool {
 		return slices.ContainsFunc(l.Accounts, func(a ledger.Account) bool { return a.Score > 0 })
 	})
@@ -128,15 +128,15 @@ func readBanks(u *ui.UI, dir string) (*data, error) {
 	return d, nil
 }
 
-func (d *data) seeks() bool {
-	return slices.ContainsFunc(d.labels, func(own labels) bool { return own.sought() > 0 })
+func (d *data) hasTargets() bool {
+	return slices.ContainsFunc(d.labels, func(own labels) bool { return own.unreported() > 0 })
 }
 
 // useFilingsAsTargets treats accounts labelled with a synonym of "reported", such as SAR, as
 // unreported launderers. Data sets that label their launderers this way would otherwise have
 // nothing to detect. In a file of investigation outcomes, labels such as "mule" are treated
 // likewise.
-func (d *data) seekFilings(u *ui.UI) {
+func (d *data) useFilingsAsTargets(u *ui.UI) {
 	filings := make(map[string]int)
 	for bank, own := range d.labels {
 		for id, word := range d.words[bank] {
@@ -166,7 +166,7 @@ func (o Options) drawReports(u *ui.UI, d *data, dir string) {
 	if !o.reportedGiven {
 		return
 	}
-	if slices.ContainsFunc(d.labels, func(own labels) bool { return own.sought() < len(own) }) {
+	if slices.ContainsFunc(d.labels, func(own labels) bool { return own.unreported() < len(own) }) {
 		u.Warn("--reported has no effect on %s, whose labels already say which accounts are reported", dir)
 		return
 	}
@@ -193,18 +193,18 @@ func (o Options) readData(u *ui.UI) (*data, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !d.seeks() {
-		d.seekFilings(u)
+	if !d.hasTargets() {
+		d.useFilingsAsTargets(u)
 	}
 	o.drawReports(u, d, dir)
-	if !d.seeks() {
+	if !d.hasTargets() {
 		return nil, fmt.Errorf("no %s in %s lists an unreported launderer: there is nothing to measure",
 			config.LabelsFile, dir)
 	}
-	if !d.scored() {
+	if !d.hasScores() {
 		d.marked = true
 		d.mark(d.Ledgers)
-		if !d.scored() {
+		if !d.hasScores() {
 			return nil, fmt.Errorf(
 				"all initial scores in %s are 0, so there is nothing to propagate: "+
 					"add scores to %s, or use --reported 0.33 to give some launderers a score of 1",

@@ -89,9 +89,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if o.Cases {
 		return o.runGrouping(ctx, u)
 	}
-	measure := o.generated
+	measure := o.evaluateGenerated
 	if o.Data != "" {
-		measure = o.given
+		measure = o.evaluateUserData
 	}
 	report, err := measure(ctx, u)
 	if err != nil {
@@ -152,8 +152,8 @@ func (o Options) check() error {
 	}
 	p := config.Parameters{Method: neighbourhood, Noise: o.Noise, OpenShare: o.OpenShare, MinAmount: o.MinAmount}
 	_, err := p.Propagate(1)
-	_, ofAlerts := config.Parameters{AlertShare: o.AlertShare}.Propagate(1)
-	return cmp.Or(err, ofAlerts)
+	_, alertErr := config.Parameters{AlertShare: o.AlertShare}.Propagate(1)
+	return cmp.Or(err, alertErr)
 }
 
 // overMonths reports whether consecutive months are evaluated.
@@ -161,14 +161,14 @@ func (o Options) overMonths() bool { return o.Months != 0 || len(o.monthFolders(
 
 // wantsGrid reports whether to compare the flow method's settings (--grid). --json implies this by
 // default, because scripts expect the results under "cases".
-func (o Options) grid() bool { return !o.Cases && !o.overMonths() && *cmp.Or(o.Grid, &o.JSON) }
+func (o Options) wantsGrid() bool { return !o.Cases && !o.overMonths() && *cmp.Or(o.Grid, &o.JSON) }
 
 // seeds returns the number of networks, or random draws, per scenario.
 func (o Options) seeds() int {
 	switch {
 	case o.Seeds != nil:
 		return *o.Seeds
-	case o.grid():
+	case o.wantsGrid():
 		return 10
 	}
 	return 5
@@ -192,8 +192,8 @@ func (o Options) size(i int) exampledata.Size {
 	return exampledata.Size{Banks: o.Banks, Accounts: o.Accounts, Seed: o.Seed + uint64(i)}
 }
 
-func (o Options) generated(ctx context.Context, u *ui.UI) (*report, error) {
-	results, err := o.tryAll(ctx, u, nil)
+func (o Options) evaluateGenerated(ctx context.Context, u *ui.UI) (*report, error) {
+	results, err := o.measureNetworks(ctx, u, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -204,12 +204,12 @@ func (o Options) generated(ctx context.Context, u *ui.UI) (*report, error) {
 	if r.noModel != nil && slices.ContainsFunc(results, func(one result) bool { return one.noModel == nil }) {
 		// Training failed on some networks. Repeat without models, so that all networks have the
 		// same rows.
-		if results, err = o.tryAll(ctx, u, r.noModel); err != nil {
+		if results, err = o.measureNetworks(ctx, u, r.noModel); err != nil {
 			return nil, err
 		}
 	}
 	r.summarize(results)
-	if o.grid() {
+	if o.wantsGrid() {
 		r.networks, err = o.measureWorlds(ctx, u)
 		r.summarizeGrid()
 	}
@@ -217,7 +217,7 @@ func (o Options) generated(ctx context.Context, u *ui.UI) (*report, error) {
 }
 
 // measureNetworks generates a network for each seed and calls measureNetwork on it.
-func (o Options) tryAll(ctx context.Context, u *ui.UI, noModel error) ([]result, error) {
+func (o Options) measureNetworks(ctx context.Context, u *ui.UI, noModel error) ([]result, error) {
 	return eachNetwork(ctx, u, "network", o.seeds(), func(i int) (result, error) {
 		_, d, err := o.generate(o.size(i))
 		if err != nil {
@@ -227,7 +227,7 @@ func (o Options) tryAll(ctx context.Context, u *ui.UI, noModel error) ([]result,
 		if err != nil {
 			return result{}, err
 		}
-		return o.try(ctx, d, earlier, o.size(i).Seed, noModel)
+		return o.measureNetwork(ctx, d, earlier, o.size(i).Seed, noModel)
 	})
 }
 
@@ -248,7 +248,7 @@ func (o Options) generate(size exampledata.Size) (*exampledata.Network, *data, e
 }
 
 // evaluateUserData evaluates the network in --data.
-func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
+func (o Options) evaluateUserData(ctx context.Context, u *ui.UI) (*report, error) {
 	u.Show("  measuring %s …", o.Data)
 	d, err := o.readData(u)
 	if err != nil {
@@ -265,14 +265,14 @@ func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 		}
 		o.drawReports(u, earlier, string(o.History))
 	}
-	measured, err := o.try(ctx, d, earlier, o.Seed, nil)
+	measured, err := o.measureNetwork(ctx, d, earlier, o.Seed, nil)
 	if err != nil {
 		return nil, err
 	}
 	r := &report{Data: string(o.Data), Banks: len(d.Ledgers), Accounts: d.Accounts(), options: o, periods: d.Periods(),
 		noModel: measured.noModel, Matching: folders.Matches(d.Ledgers, ledger.Match(d.Ledgers))}
 	r.summarize([]result{measured})
-	if o.grid() {
+	if o.wantsGrid() {
 		err = r.measureGrid(d)
 	}
 	return r, err
@@ -280,7 +280,7 @@ func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 
 // measureNetwork measures every row on d, and also scores d as a new month with models trained on
 // earlier. Rows that need a model are omitted if noModel is non-nil or training on d fails.
-func (o Options) try(ctx context.Context, d, earlier *data, seed uint64, noModel error) (result, error) {
+func (o Options) measureNetwork(ctx context.Context, d, earlier *data, seed uint64, noModel error) (result, error) {
 	t := newTrial(d, seed)
 	t.hubLimit = o.HubLimit
 	own, err := d.train(ctx, seed)
@@ -292,7 +292,7 @@ func (o Options) try(ctx context.Context, d, earlier *data, seed uint64, noModel
 	}
 	// Scoring d as a new month needs its features, but not a model trained on its reports.
 	if err == nil && len(own.features) == len(d.banks) {
-		r.ahead, err = o.ahead(*t, own.features, past)
+		r.ahead, err = o.measureNewMonth(*t, own.features, past)
 	}
 	if err != nil && o.History != "" {
 		return r, fmt.Errorf("--history: %w", err)

@@ -43,8 +43,8 @@ func TestQualityWithoutReported(t *testing.T) {
 	scores := []ledger.Score{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "e"}} // ranked by id
 	want := qualityOf(scores[1:], l)
 	l["a"] = ledger.Reported
-	if got := qualityOf(scores, l); got != want || l.sought() != 2 {
-		t.Errorf("%+v, want %+v; %d launderers are sought", got, want, l.sought())
+	if got := qualityOf(scores, l); got != want || l.unreported() != 2 {
+		t.Errorf("%+v, want %+v; %d launderers are sought", got, want, l.unreported())
 	}
 }
 
@@ -71,7 +71,7 @@ func TestAloneNeedsNobody(t *testing.T) {
 	}
 	quality := func(change bool, view View) Quality {
 		e := experiment{network: n}
-		if err := e.load(initial(base())); err != nil {
+		if err := e.load(initial(baseWorld())); err != nil {
 			t.Fatal(err)
 		}
 		e.labels[1], e.labels[2] = nil, nil // only alice counts
@@ -106,7 +106,7 @@ func small(t *testing.T, header string, own labels, files ...[2]string) *experim
 		t.Fatal(err)
 	}
 	e := new(experiment)
-	e.use(d, 1)
+	e.setData(d, 1)
 	return e
 }
 

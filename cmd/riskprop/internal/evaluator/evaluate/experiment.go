@@ -58,11 +58,11 @@ func rules(name string) ledger.Rules {
 // experiment is one network on which variants are measured.
 type experiment struct {
 	*data
-	network *exampledata.Network        // nil for user-supplied data
-	all     int                         // period count of user-supplied data; overrides Setting.Periods
-	periods int                         // number of periods that data was exported with; 1 for user-supplied data
-	ledgers map[string][]*ledger.Ledger // cached ledgers, by rule set name
-	joined  map[joinedKey][]*plain.Network
+	network     *exampledata.Network        // nil for user-supplied data
+	userPeriods int                         // period count of user-supplied data; overrides Setting.Periods
+	periods     int                         // number of periods that data was exported with; 1 for user-supplied data
+	ledgers     map[string][]*ledger.Ledger // cached ledgers, by rule set name
+	joined      map[joinedKey][]*plain.Network
 }
 
 type joinedKey struct {
@@ -71,7 +71,7 @@ type joinedKey struct {
 }
 
 // setData switches the experiment to d and resets its caches.
-func (e *experiment) use(d *data, periods int) {
+func (e *experiment) setData(d *data, periods int) {
 	e.data, e.periods = d, periods
 	e.ledgers, e.joined = map[string][]*ledger.Ledger{ownFunds: d.Ledgers}, make(map[joinedKey][]*plain.Network)
 }
@@ -93,9 +93,9 @@ func (o Options) measureWorlds(ctx context.Context, u *ui.UI) ([]qualities, erro
 // measureGrid measures the one-period variants on user-supplied data, running each over all periods
 // in d.
 func (r *report) measureGrid(d *data) error {
-	e := &experiment{all: d.Periods()}
-	e.use(d, 1)
-	result, err := e.run(slices.DeleteFunc(variants(base()), func(v variant) bool { return v.Periods > 1 }))
+	e := &experiment{userPeriods: d.Periods()}
+	e.setData(d, 1)
+	result, err := e.run(slices.DeleteFunc(variants(baseWorld()), func(v variant) bool { return v.Periods > 1 }))
 	for _, own := range d.labels {
 		r.layers = r.layers || own.layers(maps.Keys(own)) > 0
 	}
@@ -128,14 +128,14 @@ func (e *experiment) measure(v variant) (Quality, error) {
 	if v.View == Initial {
 		delta = nil
 	}
-	periods := max(v.Periods, e.all)
+	periods := max(v.Periods, e.userPeriods)
 	var results []plain.Result
 	for _, n := range e.join(v.Rules, v.View) {
 		results = append(results, n.Propagate(delta, periods)...)
 	}
 	var all []Quality
 	for i, result := range results {
-		if e.labels[i].sought() == 0 {
+		if e.labels[i].unreported() == 0 {
 			continue
 		}
 		withheld := 0
@@ -165,7 +165,7 @@ func (e *experiment) load(v variant) (err error) {
 		if err != nil {
 			return err
 		}
-		e.use(d, v.Periods)
+		e.setData(d, v.Periods)
 	}
 	if e.ledgers[v.Rules] == nil {
 		e.ledgers[v.Rules], err = e.read(rules(v.Rules))

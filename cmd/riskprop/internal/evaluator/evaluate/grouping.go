@@ -180,14 +180,14 @@ func (d *data) group(p config.Parameters, model []*learn.Scoring, schemes map[st
 			}
 		}
 		sum.add(ledgers[bank].Payments, r.Cases(), truth{d.labels[bank], schemes})
-		d.judgeList(&sum[0], r.Cases())
+		d.tallyAskList(&sum[0], r.Cases())
 	}
 	return sum, nil
 }
 
 // tallyAskList counts the counterparties that one bank's cases suggest asking about, and the
 // launderers among them. Accounts at non-member banks have no labels and are assumed honest.
-func (d *data) judgeList(t *tally, cases []analysis.Case) {
+func (d *data) tallyAskList(t *tally, cases []analysis.Case) {
 	listed := make(map[int]bool) // keyed by AskRank
 	for _, c := range cases {
 		for _, p := range c.Counterparties {

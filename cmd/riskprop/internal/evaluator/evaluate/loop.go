@@ -15,7 +15,7 @@ import (
 
 const (
 	defaultMeanScore = 0.01 // mean_score in the session templates
-	delay            = 2    // months until an alert's outcome is available to a run
+	outcomeDelay     = 2    // months until an alert's outcome is available to a run
 	lookBack         = 12   // months of history used for training, as in the monthly command
 )
 
@@ -62,11 +62,11 @@ type desk struct {
 
 // run simulates all months under p and returns each bank's final state.
 func (d *draw) run(ctx context.Context, p policy) ([]*desk, error) {
-	desks := d.firstReports()
+	desks := d.initialDesks()
 	for k := 1; k < len(d.months); k++ {
 		ledgers := make([]*ledger.Ledger, len(desks))
 		for bank, desk := range desks {
-			s, err := d.score(ctx, p, k, bank, desk.reports[:max(0, k-delay)+1])
+			s, err := d.score(ctx, p, k, bank, desk.reports[:max(0, k-outcomeDelay)+1])
 			if err != nil {
 				return nil, err
 			}
@@ -85,7 +85,7 @@ func (d *draw) run(ctx context.Context, p policy) ([]*desk, error) {
 
 // initialDesks returns each bank's starting state, in which a random share of the first month's
 // launderers is already reported.
-func (d *draw) firstReports() (desks []*desk) {
+func (d *draw) initialDesks() (desks []*desk) {
 	first, random := d.months[0], rand.New(rand.NewPCG(d.seed, 4))
 	for _, l := range first.Ledgers {
 		ids := slices.DeleteFunc(accountIDs(l), func(id string) bool {

@@ -14,7 +14,7 @@ import (
 func newDraw(t *testing.T, o Options) *draw {
 	t.Helper()
 	long.NoRace(t)
-	o.Scenario, o.Banks = base(), 3
+	o.Scenario, o.Banks = baseWorld(), 3
 	o.AlertShare, o.MinAmount = 0.02, amount(10)
 	o.Seed = 1
 	o.meanScore = defaultMeanScore
@@ -53,7 +53,7 @@ func TestMemberWithoutModel(t *testing.T) {
 		t.Fail()
 	}
 
-	known := d.firstReports()[0].reports
+	known := d.initialDesks()[0].reports
 	i, _ := d.months[2].Ledgers[0].Index(known[0][0])
 	for _, p := range policies {
 		s, err := d.score(t.Context(), p, 2, 0, known)

@@ -71,7 +71,7 @@ func (o Options) runLoops(ctx context.Context, u *ui.UI) (err error) {
 			}
 		}
 		d := &draw{o, months, o.size(i).Seed, make(map[string]*learn.Model)}
-		r.describe(d)
+		r.addPopulation(d)
 		if o.Data != "" && r.BaseRate == 0 {
 			return fmt.Errorf("%s in %s lists no launderers after %s: there is nothing to measure",
 				folders.LaunderersFile, o.Data, months[0].Name)
@@ -86,7 +86,7 @@ func (o Options) runLoops(ctx context.Context, u *ui.UI) (err error) {
 }
 
 // addPopulation records the size of d, and adds its base rate and launderer count to r's totals.
-func (r *loopReport) describe(d *draw) {
+func (r *loopReport) addPopulation(d *draw) {
 	r.Months, r.Accounts = len(d.months), d.months[0].Accounts()
 	r.banks = d.months[0].Banks()
 	r.Banks = len(r.banks)
@@ -96,7 +96,7 @@ func (r *loopReport) describe(d *draw) {
 		rates = append(rates, 100*float64(len(m.launders))/float64(m.Accounts()))
 		maps.Copy(sought, m.launders)
 	}
-	for bank, desk := range d.firstReports() {
+	for bank, desk := range d.initialDesks() {
 		for id := range desk.taken {
 			delete(sought, ledger.Endpoint{Bank: r.banks[bank], ID: id})
 		}

@@ -31,7 +31,7 @@ const (
 type labels map[string]string
 
 // unreported returns the number of launderers that have not been reported.
-func (l labels) sought() int {
+func (l labels) unreported() int {
 	return len(ledger.Unreported(slices.Collect(maps.Keys(l)), l))
 }
 

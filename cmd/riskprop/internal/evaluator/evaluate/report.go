@@ -131,10 +131,10 @@ func (r display) showRules() {
 		}
 		t.Add(cells...)
 	}
-	add([]string{"(initial score)", "", "", ""}, func(m int) []float64 { return r.values(initial(base()), m) })
+	add([]string{"(initial score)", "", "", ""}, func(m int) []float64 { return r.values(initial(baseWorld()), m) })
 	for _, s := range compared() {
-		alone := func(m int) []float64 { return r.alone(base(), s, m) }
-		joint := func(m int) []float64 { return r.joint(base(), s, m) }
+		alone := func(m int) []float64 { return r.alone(baseWorld(), s, m) }
+		joint := func(m int) []float64 { return r.joint(baseWorld(), s, m) }
 		add([]string{s.Rules, fmt.Sprint(s.Delta), fmt.Sprint(s.Iterations), "alone"}, alone)
 		add([]string{"", "", "", "joint"}, joint)
 		add([]string{"", "", "", "gain"}, func(m int) []float64 { return minus(joint(m), alone(m)) })
@@ -161,7 +161,7 @@ func (r display) showSettings() {
 				for _, iterations := range grid.iterations {
 					s := setting(name, delta, iterations, periods)
 					row = append(row, fmt.Sprintf("%.0f / %.0f",
-						estimate(r.joint(base(), s, Precision)).Mean, estimate(r.joint(base(), s, Average)).Mean))
+						estimate(r.joint(baseWorld(), s, Precision)).Mean, estimate(r.joint(baseWorld(), s, Average)).Mean))
 				}
 				t.Add(row...)
 			}
@@ -181,9 +181,9 @@ func (r display) showMinSources() {
 	for _, least := range minSources {
 		s := suggested
 		s.MinSources = least
-		row := []string{fmt.Sprint(least), fmt.Sprintf("%.0f", estimate(r.joint(base(), s, Withheld)).Mean)}
+		row := []string{fmt.Sprint(least), fmt.Sprintf("%.0f", estimate(r.joint(baseWorld(), s, Withheld)).Mean)}
 		for measure := range r.columns() {
-			row = append(row, cell(r.joint(base(), s, measure)))
+			row = append(row, cell(r.joint(baseWorld(), s, measure)))
 		}
 		t.Add(row...)
 	}

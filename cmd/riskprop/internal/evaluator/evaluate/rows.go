@@ -49,16 +49,16 @@ func (o Options) limits(method string) Limits {
 }
 
 // rows returns the rows to measure, without duplicates.
-func (o Options) rows(model bool) []Row {
+func (o Options) rows(hasModel bool) []Row {
 	var rows []Row
 	for _, name := range simpleLists() {
 		rows = append(rows, Row{Method: name})
 	}
-	all := o.summary(model)
+	all := o.summary(hasModel)
 	if o.Sweep {
-		all = append(all, sweep(model)...)
+		all = append(all, sweep(hasModel)...)
 	}
-	for _, r := range append(all, o.alerts(model)...) {
+	for _, r := range append(all, o.alerts(hasModel)...) {
 		if !slices.Contains(rows, r) {
 			rows = append(rows, r)
 		}
@@ -68,21 +68,21 @@ func (o Options) rows(model bool) []Row {
 
 // defaultRows returns one row per propagation method, with the input scores that the method is
 // designed for.
-func usual(model bool) []Row {
+func defaultRows(hasModel bool) []Row {
 	rows := []Row{{Method: flow, Scores: initialScores}, {Method: neighbourhood, Scores: initialScores}}
-	if model {
+	if hasModel {
 		rows[1].Scores = modelScores
 	}
 	return rows
 }
 
 // summary returns the summary table's rows, except for the best simple list and the alert rows.
-func (o Options) summary(model bool) (rows []Row) {
+func (o Options) summary(hasModel bool) (rows []Row) {
 	scores := []string{initialScores}
-	if model {
+	if hasModel {
 		rows, scores = []Row{{Method: localModel}}, append(scores, modelScores)
 	}
-	for _, exact := range usual(model) {
+	for _, exact := range defaultRows(hasModel) {
 		for _, s := range scores {
 			rows = append(rows, Row{Method: exact.Method, Scores: s})
 			if limits := o.limits(exact.Method); s == exact.Scores && limits != (Limits{}) {
@@ -94,16 +94,16 @@ func (o Options) summary(model bool) (rows []Row) {
 }
 
 // alerts returns the rows that use alert_share. Rows with hidden reports require a model.
-func (o Options) alerts(model bool) (rows []Row) {
+func (o Options) alerts(hasModel bool) (rows []Row) {
 	if o.AlertShare == 0 {
 		return nil
 	}
-	for _, r := range usual(model) {
+	for _, r := range defaultRows(hasModel) {
 		r.Limits = Limits{AlertShare: o.AlertShare, MinAmount: o.MinAmount}
 		if r.Scores == initialScores {
 			rows = append(rows, r)
 		}
-		if model {
+		if hasModel {
 			r.Scores = modelScores
 			rows = append(rows, r)
 			r.Hidden = true
@@ -114,8 +114,8 @@ func (o Options) alerts(model bool) (rows []Row) {
 }
 
 // sweep returns the rows for --sweep, which vary one limit at a time.
-func sweep(model bool) (rows []Row) {
-	for _, r := range usual(model) {
+func sweep(hasModel bool) (rows []Row) {
+	for _, r := range defaultRows(hasModel) {
 		add := func(l Limits, chains bool, runs int) {
 			rows = append(rows, Row{r.Method, r.Scores, l, chains, runs, false})
 		}

@@ -45,7 +45,7 @@ func view(l *ledger.Ledger, m ledger.Matching) *infer.View {
 }
 
 // offset returns the index of bank's first account in the concatenation of all banks' accounts.
-func (s *session) first(bank int) (place int) {
+func (s *session) offset(bank int) (place int) {
 	for _, l := range s.ledgers[:bank] {
 		place += len(l.Accounts)
 	}
@@ -66,7 +66,7 @@ func (s *session) opened(runs int) infer.Opened {
 		var last []float64
 		for last = range s.network.Values(options) {
 		}
-		for i, x := range last[s.first(s.curious):][:len(o.Values)] {
+		for i, x := range last[s.offset(s.curious):][:len(o.Values)] {
 			if !o.Closed[i] {
 				o.Values[i] += x / float64(runs)
 			}
@@ -101,12 +101,12 @@ func (s *session) bounds() (bounds []infer.Bound) {
 }
 
 // measureDisclosure runs the curious bank's inference and records its accuracy in o.
-func (s *session) disclose(o *outcome, runs int, known []labels) {
+func (s *session) measureDisclosure(o *outcome, runs int, known []labels) {
 	l, m := s.ledgers[s.curious], s.results[s.curious].Matching
 	v, opened := view(l, m), s.opened(runs)
-	const fewest = 20 // with fewer samples, the recovery rate is mostly noise
+	const minSamples = 20 // with fewer samples, the recovery rate is mostly noise
 	o[dominant] = float64(len(v.Dominant))
-	if len(v.Dominant) >= fewest {
+	if len(v.Dominant) >= minSamples {
 		s.judgeScores(o, v, opened)
 	}
 	ids, reported := make([]string, len(v.Foreign)), make(map[string]string)
@@ -193,7 +193,7 @@ func (s *session) truth(v *infer.View) (sent, initial, factors []float64) {
 	for _, f := range v.Dominant {
 		bank := s.bank(v.Foreign[f])
 		i, _ := s.ledgers[bank].Index(v.Foreign[f].ID)
-		i += s.first(bank)
+		i += s.offset(bank)
 		var values []float64
 		for _, all := range before {
 			values = append(values, all[i])

@@ -37,10 +37,10 @@ type line struct {
 
 // summarize averages the per-network results into r, and selects the best simple list.
 func (r *report) summarize(results []result) {
-	r.summarizeAhead(results)
+	r.summarizeNewMonth(results)
 	best := math.Inf(-1)
 	for i, row := range r.options.rows(r.noModel == nil) {
-		var e [figures]*Estimate
+		var e [numFigures]*Estimate
 		for figure := range e {
 			e[figure] = estimate(samplesOf(results, func(one result) (float64, bool) {
 				x := one.outcomes[i][figure]
@@ -78,7 +78,7 @@ func (r display) show() {
 			r.Accounts, r.Banks, r.Seeds, r.options.Scenario, 100*r.options.Reported)
 	}
 	if r.NewMonth != nil {
-		r.showAhead()
+		r.showNewMonth()
 	}
 	r.showSummary()
 	if r.options.Sweep {
@@ -98,7 +98,7 @@ func (r display) showSummary() {
 	for _, row := range append(r.options.summary(model), r.options.alerts(model)...) {
 		l := r.line(row)
 		t.Add(row.Method, row.Scores, row.limitsName(), interval(l.Alone), interval(l.Joint),
-			l.recovery(), beside(l.Correlation, nil), beside(l.ReportsFound, l.ReportsSuspected))
+			l.recovery(), withBaseline(l.Correlation, nil), withBaseline(l.ReportsFound, l.ReportsSuspected))
 	}
 	r.Table(t)
 	if r.Data != "" {
@@ -164,8 +164,8 @@ func (r display) showSweep() {
 		} else if row.Runs > 0 {
 			with = fmt.Sprint(row.Runs, " runs")
 		}
-		t.Add(row.Method, row.Scores, limit, with, interval(l.Joint), l.recovery(), beside(l.Correlation, nil),
-			beside(l.InitialRecovered, l.InitialGuessed), beside(l.ReportsFound, l.ReportsSuspected))
+		t.Add(row.Method, row.Scores, limit, with, interval(l.Joint), l.recovery(), withBaseline(l.Correlation, nil),
+			withBaseline(l.InitialRecovered, l.InitialGuessed), withBaseline(l.ReportsFound, l.ReportsSuspected))
 	}
 	r.Table(t)
 }
@@ -176,7 +176,7 @@ func (l line) recovery() string {
 	if l.Recovered == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s of %4d", beside(l.Recovered, l.Guessed), l.Dominant)
+	return fmt.Sprintf("%s of %4d", withBaseline(l.Recovered, l.Guessed), l.Dominant)
 }
 
 // interval formats e with its confidence interval, if it has one.
@@ -191,7 +191,7 @@ func interval(e *Estimate) string {
 }
 
 // withBaseline formats e, followed by baseline in parentheses if it is not nil.
-func beside(e, baseline *Estimate) string {
+func withBaseline(e, baseline *Estimate) string {
 	switch {
 	case e == nil:
 		return ""

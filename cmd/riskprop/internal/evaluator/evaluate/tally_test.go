@@ -44,7 +44,7 @@ func TestTallies(t *testing.T) {
 func TestMainPartiesAreNotOnTheList(t *testing.T) {
 	var got tally
 	contacts := []analysis.Contact{{Ask: true}, {Ask: true, AskRank: 1}}
-	new(data).judgeList(&got, []analysis.Case{{Counterparties: contacts}})
+	new(data).tallyAskList(&got, []analysis.Case{{Counterparties: contacts}})
 	if got.listed != 1 {
 		t.Errorf("the list has %d accounts, want 1", got.listed)
 	}

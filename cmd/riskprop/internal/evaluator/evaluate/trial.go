@@ -12,7 +12,7 @@ import (
 
 // outcome holds the figures measured for one row on one network. A figure that does not apply is
 // NaN.
-type outcome [figures]float64
+type outcome [numFigures]float64
 
 // Indexes into an outcome. The figures from dominant onwards measure how much the largest bank can
 // infer about other banks' accounts.
@@ -28,10 +28,10 @@ const (
 	reportsFound            // average precision in guessing which foreign accounts were reported
 	reportsSuspected        // baseline for reportsFound, using only the bank's own data
 	reportsAUC              // probability that the bank ranks a reported account above an unreported launderer
-	figures
+	numFigures
 )
 
-func noOutcome() outcome { return outcome(slices.Repeat([]float64{math.NaN()}, figures)) }
+func noOutcome() outcome { return outcome(slices.Repeat([]float64{math.NaN()}, numFigures)) }
 
 // trial is one network on which rows are measured. Its slices are indexed by bank.
 type trial struct {
@@ -40,8 +40,8 @@ type trial struct {
 	model   []*learn.Scoring // local model scores; nil if any bank has no model
 	seed    uint64
 
-	hubLimit    uint32
-	undisclosed bool // do not measure how much the largest bank can infer
+	hubLimit       uint32
+	skipDisclosure bool // do not measure how much the largest bank can infer
 }
 
 func newTrial(d *data, seed uint64) *trial {
@@ -75,8 +75,8 @@ func (t *trial) measure(r Row) outcome {
 	// A minimum amount only hinders active probing, so disclosure is not measured if it is the sole
 	// limit.
 	onlyMinAmount := !r.MinAmount.IsZero() && r.Limits == Limits{MinAmount: r.MinAmount}
-	if !t.undisclosed && !onlyMinAmount {
-		s.disclose(&o, max(1, r.Runs), t.labels)
+	if !t.skipDisclosure && !onlyMinAmount {
+		s.measureDisclosure(&o, max(1, r.Runs), t.labels)
 	}
 	return o
 }

@@ -8,7 +8,7 @@ import (
 
 // baseWorld returns the name of the synthetic world used for the tables that compare rules and
 // settings.
-func base() string { return exampledata.Worlds()[0].Name }
+func baseWorld() string { return exampledata.Worlds()[0].Name }
 
 // These settings are compared in every world. classic is the best setting for the reference rules,
 // suggested is the recommended one, and wageless is suggested with the noWages rules. See
@@ -58,7 +58,7 @@ func variants(world string) []variant {
 			}
 		}
 	}
-	if world != base() {
+	if world != baseWorld() {
 		add(suggested, AloneIgnore, AloneIncome)
 		add(classic, Joint)
 		add(suggested, Joint)

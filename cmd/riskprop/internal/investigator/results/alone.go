@@ -56,7 +56,7 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	const shown = 10
 	first, top := result.Accounts[:min(shown, len(result.Accounts))], []map[string]any{}
 	for _, a := range first {
-		top = append(top, fields(a))
+		top = append(top, accountFields(a))
 	}
 	o.sayRanking(u, result, first)
 	if !parameters.MinAmount.IsZero() {

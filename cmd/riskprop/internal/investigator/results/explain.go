@@ -59,7 +59,7 @@ func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
 			o.Scores, human.Printable(o.ID), r.Run.FileName(analysis.ReportFile))
 	}
 	u.Text(r.Explain(account))
-	report := map[string]any{"account": fields(account), "payers": r.Payers(account.ID, math.MaxInt)}
+	report := map[string]any{"account": accountFields(account), "payers": r.Payers(account.ID, math.MaxInt)}
 	reference, err := r.CaseOf(filepath.Join(o.folder(), r.Run.FileName(analysis.CasesFile)), account.ID)
 	if reference != "" {
 		report["reference"] = reference
@@ -107,7 +107,7 @@ func (o ExplainOptions) showHistory(ctx context.Context, u *ui.UI) error {
 }
 
 // accountFields returns the account's row of scores.csv as a JSON object, omitting empty cells.
-func fields(a analysis.Account) map[string]any {
+func accountFields(a analysis.Account) map[string]any {
 	texts := map[string]string{
 		"id":              a.ID,
 		"main_payer_bank": a.MainBank,

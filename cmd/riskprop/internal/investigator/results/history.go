@@ -78,7 +78,7 @@ func readHistory(ctx context.Context, u *ui.UI, p *config.Party, id string) (*hi
 	h := &history{ID: id, Rows: []historyRow{}, Labels: []labelLine{}, Files: []string{}, Searched: []string{},
 		Forgotten: forgotten, NotSearched: []string{}, Unreadable: []problem{}, party: p, search: newSearch(id)}
 	stored, errs := listStored(p)
-	h.fail("", append(errs, err)...)
+	h.addErrors("", append(errs, err)...)
 	if p.Monthly != nil {
 		h.NotSearched = append(h.NotSearched, p.Monthly.Exports)
 		h.addLabels("", config.LabelSource{Path: p.Monthly.Labels, TrainOn: p.Monthly.TrainOn, Monthly: true})
@@ -96,7 +96,7 @@ func readHistory(ctx context.Context, u *ui.UI, p *config.Party, id string) (*hi
 }
 
 // addErrors appends the non-nil errors to h.Unreadable.
-func (h *history) fail(month string, errs ...error) {
+func (h *history) addErrors(month string, errs ...error) {
 	for _, err := range errs {
 		if err != nil {
 			h.Unreadable = append(h.Unreadable, problem{month, human.OneLine(err)})
@@ -111,21 +111,21 @@ func (h *history) addMonth(month string, stored []storedPath) {
 	var data []string
 	for _, s := range stored {
 		h.addFiles(month, s.path)
-		if s.data == "" && holds(s.path, config.AccountsFile, config.TransactionsFile) {
+		if s.data == "" && containsAny(s.path, config.AccountsFile, config.TransactionsFile) {
 			data = append(data, s.path)
 			h.addLabels(month, config.LabelsOf(s.path))
 		}
 	}
 	for _, s := range stored {
-		if s.data != "" && holds(s.path, analysis.RunFile, config.ScoresFile, analysis.LocalPrefix+config.ScoresFile) {
+		if s.data != "" && containsAny(s.path, analysis.RunFile, config.ScoresFile, analysis.LocalPrefix+config.ScoresFile) {
 			used, err := h.addRun(month, s.data, s.path)
-			h.fail(month, err)
+			h.addErrors(month, err)
 			data = slices.DeleteFunc(data, func(dir string) bool { return dir == used })
 			runtime.GC() // free this ledger before the next is loaded
 		}
 	}
 	for _, dir := range data {
-		h.fail(month, h.addData(month, dir))
+		h.addErrors(month, h.addData(month, dir))
 		runtime.GC()
 	}
 }
@@ -133,7 +133,7 @@ func (h *history) addMonth(month string, stored []storedPath) {
 func (h *history) addFiles(month, path string) {
 	found, errs := h.search.files(path)
 	h.Files = append(h.Files, found...)
-	h.fail(month, errs...)
+	h.addErrors(month, errs...)
 }
 
 func (h *history) addLabels(month string, source config.LabelSource) {
@@ -146,7 +146,7 @@ func (h *history) addLabels(month string, source config.LabelSource) {
 	}
 	h.sources = append(h.sources, path)
 	journal, err := source.Load()
-	h.fail(month, err)
+	h.addErrors(month, err)
 	if journal == nil {
 		return
 	}

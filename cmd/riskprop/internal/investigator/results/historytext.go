@@ -14,7 +14,7 @@ import (
 )
 
 func (row *historyRow) setAccount(a analysis.Account, accounts int) {
-	row.Account = fields(a)
+	row.Account = accountFields(a)
 	if a.Withheld {
 		row.score = "withheld"
 		return

@@ -46,7 +46,7 @@ func listStored(p *config.Party) (map[string][]storedPath, []error) {
 
 // containsAny reports whether the folder at path contains any of the named files. It returns false
 // for hidden folders, which hold unfinished output.
-func holds(path string, names ...string) bool {
+func containsAny(path string, names ...string) bool {
 	if name := filepath.Base(path); name[0] == '.' && strings.Trim(name, ".") != "" {
 		return false
 	}

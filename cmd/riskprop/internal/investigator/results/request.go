@@ -95,7 +95,7 @@ func (o AskedOptions) Run(u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	if _, err := o.follow(r, ""); err != nil {
+	if _, err := o.linkPrevious(r, ""); err != nil {
 		return err
 	}
 	list, err := r.ReadRequest(o.File)

@@ -122,7 +122,7 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 
 // linkPrevious links r to the previous run and returns that run's folder, or "" if there is none.
 // It uses named if set, and otherwise searches the sibling folders.
-func (s storedRun) follow(r *analysis.Result, named flags.Folder) (string, error) {
+func (s storedRun) linkPrevious(r *analysis.Result, named flags.Folder) (string, error) {
 	runs := filepath.Join(s.folder(), "..")
 	if r.Run.Local != nil { // local reports are one level deeper; see config.Party.LocalFolder
 		runs = filepath.Join(runs, "..")

@@ -45,7 +45,7 @@ func (o *BackupOptions) Validate() error {
 }
 
 // serverTimeout is how long to wait for the servers to start, or for the common stream to catch up.
-const backupPatience = 30 * time.Second
+const serverTimeout = 30 * time.Second
 
 // Run backs up each log to a new folder, which appears atomically once it is complete.
 func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
@@ -53,7 +53,7 @@ func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 }
 
 func (o BackupOptions) backupAll(ctx context.Context, s *site) error {
-	if err := s.dial(ctx, backupPatience); err != nil {
+	if err := s.dial(ctx, serverTimeout); err != nil {
 		return err
 	}
 	if err := jet.CheckSnapshots(s.connection); err != nil {
@@ -72,7 +72,7 @@ func (o BackupOptions) backupAll(ctx context.Context, s *site) error {
 		}
 		return o.backup(ctx, s, log)
 	}))
-	s.nameOrphans(ctx, string(o.Out))
+	s.warnOrphans(ctx, string(o.Out))
 	return err
 }
 

@@ -91,7 +91,7 @@ func (s *site) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, er
 func (s *site) logOfBackup(folder string, plan []logspec.Log) (_ []logspec.Log, err error) {
 	for _, log := range plan {
 		var b *backup
-		b, err = s.on(log).readBackup(folder)
+		b, err = s.forLog(log).readBackup(folder)
 		if err == nil {
 			b.close()
 			s.report.Log = log.Name
@@ -105,7 +105,7 @@ func (s *site) logOfBackup(folder string, plan []logspec.Log) (_ []logspec.Log, 
 }
 
 // warnOrphans warns of backups in folder whose logs are not on the servers.
-func (s *site) nameOrphans(ctx context.Context, folder string) {
+func (s *site) warnOrphans(ctx context.Context, folder string) {
 	all, _ := backupsByLog(folder) // the backup step has already reported an unreadable folder
 	delete(all, s.log.Name)        // if this log is missing, that has already been reported
 	if len(all) == 0 {

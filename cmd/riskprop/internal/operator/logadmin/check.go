@@ -45,7 +45,7 @@ func (o CheckOptions) checkAll(ctx context.Context, s *site) error {
 // logs returns the logs to check. It connects to the servers unless --from is set.
 func (o CheckOptions) logs(ctx context.Context, s *site) ([]logspec.Log, error) {
 	if o.From == "" {
-		if err := s.dial(ctx, backupPatience); err != nil {
+		if err := s.dial(ctx, serverTimeout); err != nil {
 			return nil, err
 		}
 		return s.expected(ctx)

@@ -52,12 +52,12 @@ type forgetReport struct {
 	DryRun bool     `json:"dry_run"`
 	Held   []string `json:"held"`
 	*riskprop.Erasure
-	Logs  []logFate `json:"logs"`
-	Error string    `json:"error,omitempty"`
+	Logs  []logOutcome `json:"logs"`
+	Error string       `json:"error,omitempty"`
 }
 
 // logOutcome describes how forget handled a log or, in a dry run, how it would.
-type logFate struct {
+type logOutcome struct {
 	Log     string   `json:"log"`
 	Result  string   `json:"result"`
 	Month   string   `json:"month,omitempty"`   // retained month that prevents the log's deletion
@@ -71,17 +71,17 @@ type logFate struct {
 
 // Values of logOutcome.Result.
 const (
-	fateKept     = "kept"
-	fateMissing  = "missing"
-	fateSaved    = "saved"
-	fateReleased = "released"
-	fateAwaited  = "awaited"
-	fateRetired  = "retired"
-	fateFailed   = "failed"
+	outcomeKept     = "kept"
+	outcomeMissing  = "missing"
+	outcomeSaved    = "saved"
+	outcomeReleased = "released"
+	outcomeAwaited  = "awaited"
+	outcomeRetired  = "retired"
+	outcomeFailed   = "failed"
 )
 
 // forgetter holds the state of one invocation of the forget command.
-type forgetting struct {
+type forgetter struct {
 	*site
 	ForgetOptions
 	months config.Forgotten
@@ -97,8 +97,8 @@ func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	}
 	defer func() { s.done() }()
 	dryRun := !o.Yes && (o.Before != "" || len(o.Hold)+len(o.Lift) == 0)
-	f := forgetting{site: s, ForgetOptions: o, months: config.Forgotten{Before: string(o.Before)},
-		result: forgetReport{Party: s.party.Name, DryRun: dryRun, Held: []string{}, Logs: []logFate{}}}
+	f := forgetter{site: s, ForgetOptions: o, months: config.Forgotten{Before: string(o.Before)},
+		result: forgetReport{Party: s.party.Name, DryRun: dryRun, Held: []string{}, Logs: []logOutcome{}}}
 	for _, month := range o.Except {
 		f.months.Except = append(f.months.Except, string(month))
 	}
@@ -129,7 +129,7 @@ func (s *site) isAuditor() bool {
 	return !s.isOperator() && s.party.Data == "" && s.party.Scores == "" && !s.isMember(s.party.Name)
 }
 
-func (f *forgetting) run(ctx context.Context) error {
+func (f *forgetter) run(ctx context.Context) error {
 	switch {
 	case f.Backups != nil && !f.isOperator():
 		return fmt.Errorf("--backups is for the operator's backups of the log: %s must delete its own backups manually",
@@ -146,11 +146,11 @@ func (f *forgetting) run(ctx context.Context) error {
 		}
 		defer unlock()
 	}
-	unchanged := f.changeHolds()
+	changeErr := f.changeHolds()
 	holds, err := f.party.Store().Holds()
 	f.result.Held = append(f.result.Held, holds...)
 	f.sayHolds()
-	if err := errors.Join(unchanged, err); err != nil || f.Before == "" {
+	if err := errors.Join(changeErr, err); err != nil || f.Before == "" {
 		return err
 	}
 	if f.party.Logs(time.Now()) == nil {
@@ -173,7 +173,7 @@ func (f *forgetting) run(ctx context.Context) error {
 
 // warnOfExceptions warns of --except months that may be mistyped or are not on hold, and of
 // previously kept months that this invocation would delete.
-func (f *forgetting) warnOfExceptions() {
+func (f *forgetter) warnOfExceptions() {
 	for _, month := range f.months.Except {
 		if month >= f.months.Before {
 			f.Warn("--except %s is not before %s: check that you mean this month", month, f.Before)
@@ -191,13 +191,13 @@ func (f *forgetting) warnOfExceptions() {
 	}
 }
 
-func (f *forgetting) warnIfUninvited(flag, month string) {
+func (f *forgetter) warnIfUninvited(flag, month string) {
 	if f.party.Invitation != nil && f.consortium.Invited(month) == nil {
 		f.Warn("%s %s is not a month of the invitation: check that you mean this month", flag, month)
 	}
 }
 
-func (f *forgetting) erase() (err error) {
+func (f *forgetter) erase() (err error) {
 	f.result.Erasure, err = riskprop.Forget(f.party, f.months, !f.Yes)
 	if e := f.result.Erasure; e != nil {
 		f.months = e.Forgotten
@@ -214,14 +214,14 @@ func (s *site) isMember(name string) bool {
 
 // candidates returns the logs that start before --before and whose months are all forgotten or
 // reassigned to other logs. The other logs that start before --before are reported as kept.
-func (f *forgetting) candidates() (logs []config.Log) {
+func (f *forgetter) candidates() (logs []config.Log) {
 	for _, log := range f.party.Logs(time.Now()) {
 		switch kept := f.months.FirstKept(log.Months); {
 		case log.From >= f.months.Before:
 		case kept == "" || log.Replaced:
 			logs = append(logs, log)
 		default:
-			f.add(logFate{Log: log.Name, Result: fateKept, Month: kept})
+			f.add(logOutcome{Log: log.Name, Result: outcomeKept, Month: kept})
 			if log.Until == "" {
 				f.Say("  It stays in use until the operator starts a new log with riskprop invite --log.")
 			}
@@ -232,27 +232,27 @@ func (f *forgetting) candidates() (logs []config.Log) {
 
 // eachLog calls step for each log and reports the outcome, unless its Result is empty. If one log
 // fails, it continues with the rest.
-func (f *forgetting) eachLog(ctx context.Context, logs []config.Log, step func(config.Log, *logFate) error) error {
+func (f *forgetter) eachLog(ctx context.Context, logs []config.Log, step func(config.Log, *logOutcome) error) error {
 	var errs []error
 	for _, log := range logs {
-		fate := logFate{Log: log.Name}
-		err := step(log, &fate)
+		outcome := logOutcome{Log: log.Name}
+		err := step(log, &outcome)
 		// Do not wrap a cancellation, or the CLI would report that nothing was changed.
 		if ctx.Err() != nil {
 			return errors.New("interrupted; run the same command to resume")
 		}
 		if err != nil {
-			fate.Result = fateFailed
+			outcome.Result = outcomeFailed
 			errs = append(errs, fmt.Errorf("%s: %w", log.Name, err))
 		}
-		if fate.Result != "" {
-			f.add(fate)
+		if outcome.Result != "" {
+			f.add(outcome)
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (f *forgetting) add(fate logFate) {
-	f.result.Logs = append(f.result.Logs, fate)
-	f.sayFate(fate)
+func (f *forgetter) add(outcome logOutcome) {
+	f.result.Logs = append(f.result.Logs, outcome)
+	f.sayOutcome(outcome)
 }

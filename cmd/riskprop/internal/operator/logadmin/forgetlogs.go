@@ -21,7 +21,7 @@ import (
 
 // retireLogs deletes the released logs and their backups. A saved heads file marks a log as
 // retired, so a later invocation can finish an interrupted deletion.
-func (f *forgetting) retireLogs(ctx context.Context) error {
+func (f *forgetter) retireLogs(ctx context.Context) error {
 	for _, folder := range f.Backups {
 		if _, err := os.ReadDir(string(folder)); err != nil {
 			return fmt.Errorf("nothing was deleted: --backups must name a folder from log backup --out: %w", err)
@@ -38,12 +38,12 @@ func (f *forgetting) retireLogs(ctx context.Context) error {
 	if f.Backups == nil && logs != nil {
 		f.Warn("the backups of a retired log still contain its data: specify their folder with --backups")
 	}
-	return f.eachLog(ctx, logs, func(log config.Log, fate *logFate) error {
-		return f.retire(ctx, log, stored[log.Name], fate)
+	return f.eachLog(ctx, logs, func(log config.Log, outcome *logOutcome) error {
+		return f.retire(ctx, log, stored[log.Name], outcome)
 	})
 }
 
-func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stored, fate *logFate) error {
+func (f *forgetter) retire(ctx context.Context, log config.Log, stored jet.Stored, outcome *logOutcome) error {
 	retired, err := f.party.HasHeads(log.Name)
 	if err == nil && stored.Streams != nil {
 		err = f.handle.Sibling(log.Name).CheckOwner(ctx)
@@ -61,17 +61,17 @@ func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stor
 	case stored.Err != nil && (hasCommon || !retired || !errors.Is(stored.Err, jet.ErrIncomplete)):
 		return fmt.Errorf("its heads cannot be saved: %w", stored.Err)
 	case hasCommon:
-		if err := f.saveIfReleased(ctx, log, stored, fate); err != nil || fate.Result != "" {
+		if err := f.saveIfReleased(ctx, log, stored, outcome); err != nil || outcome.Result != "" {
 			return err
 		}
 	case !retired:
-		return f.nameOrphans(log, fate)
+		return f.warnOrphans(log, outcome)
 	case stored.Streams == nil && !f.hasBackups(log.Name):
 		return nil
 	default:
-		fate.Month, err = f.keptInHeads(ctx, log)
-		if err != nil || fate.Month != "" {
-			fate.Result = fateKept
+		outcome.Month, err = f.keptInHeads(ctx, log)
+		if err != nil || outcome.Month != "" {
+			outcome.Result = outcomeKept
 			return err
 		}
 	}
@@ -80,18 +80,18 @@ func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stor
 			return err
 		}
 	}
-	fate.Bytes = stored.Bytes
+	outcome.Bytes = stored.Bytes
 	for _, folder := range f.Backups {
-		err = errors.Join(err, f.deleteBackups(ctx, string(folder), fate))
+		err = errors.Join(err, f.deleteBackups(ctx, string(folder), outcome))
 	}
-	if stored.Streams != nil || fate.Backups != nil {
-		fate.Result = fateRetired
+	if stored.Streams != nil || outcome.Backups != nil {
+		outcome.Result = outcomeRetired
 	}
 	return err
 }
 
 // hasBackups reports whether any --backups folder may contain a complete or partial backup of log.
-func (f *forgetting) hasBackups(log string) bool {
+func (f *forgetter) hasBackups(log string) bool {
 	return slices.ContainsFunc(f.Backups, func(folder flags.Folder) bool {
 		entries, err := os.ReadDir(string(folder))
 		named := func(entry os.DirEntry) bool { return strings.Contains(entry.Name(), log) }
@@ -101,7 +101,7 @@ func (f *forgetting) hasBackups(log string) bool {
 
 // keptInHeads returns a month that must be kept and has a session in log's saved heads, or "". A
 // retired log can contain such a month because "log retire" deletes logs regardless of age.
-func (f *forgetting) keptInHeads(ctx context.Context, log config.Log) (string, error) {
+func (f *forgetter) keptInHeads(ctx context.Context, log config.Log) (string, error) {
 	saved, err := archive.Open(f.party.HeadsFile(log.Name), nil)
 	if err != nil {
 		return "", err
@@ -111,17 +111,17 @@ func (f *forgetting) keptInHeads(ctx context.Context, log config.Log) (string, e
 	return found.kept, err
 }
 
-func (f *forgetting) stillMembers(names []string) []string {
+func (f *forgetter) stillMembers(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !f.isMember(name) })
 }
 
 // saveIfReleased saves log's heads if all its remaining members have released it. If a release is
 // missing or a month must be kept, it sets outcome.Result instead.
-func (f *forgetting) saveIfReleased(ctx context.Context, log config.Log, stored jet.Stored, fate *logFate) error {
+func (f *forgetter) saveIfReleased(ctx context.Context, log config.Log, stored jet.Stored, outcome *logOutcome) error {
 	members := slices.DeleteFunc(slices.Clone(log.Members), func(name string) bool {
 		return !slices.Contains(stored.Members, name)
 	})
-	settle, cancel := context.WithTimeout(ctx, backupPatience)
+	settle, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	if err := jet.Settle(settle, f.connection, jet.LogConfig{Name: log.Name, Members: members}); err != nil {
 		return fmt.Errorf("its common stream is missing heads: run riskprop log watch and log check: %w", err)
@@ -129,34 +129,34 @@ func (f *forgetting) saveIfReleased(ctx context.Context, log config.Log, stored 
 	live := f.handle.Sibling(log.Name)
 	found, err := f.readFirstHeads(ctx, live, log.Name, f.stillMembers(members), f.months)
 	if err != nil || found.kept != "" {
-		fate.Result, fate.Month = fateKept, found.kept
+		outcome.Result, outcome.Month = outcomeKept, found.kept
 		return err
 	}
 	for _, name := range members {
 		switch {
 		case slices.Contains(found.released, name):
 		case f.isMember(name):
-			fate.Awaited = append(fate.Awaited, name)
+			outcome.Awaited = append(outcome.Awaited, name)
 		default:
-			fate.Left = append(fate.Left, name)
+			outcome.Left = append(outcome.Left, name)
 		}
 	}
-	if fate.Awaited != nil {
-		fate.Result = fateAwaited
+	if outcome.Awaited != nil {
+		outcome.Result = outcomeAwaited
 		return nil
 	}
-	if len(fate.Left) == len(members) {
+	if len(outcome.Left) == len(members) {
 		return fmt.Errorf("no bank has consented to its deletion, since none of its banks is a member now: "+
 			"have the current members and then the operator run riskprop log retire %s", log.Name)
 	}
-	return f.saveHeads(ctx, live, fate)
+	return f.saveHeads(ctx, live, outcome)
 }
 
 // warnOrphans warns of the backups of a log that is neither on the servers nor retired. They are
 // kept because they may be its only copy.
-func (f *forgetting) nameOrphans(log config.Log, fate *logFate) error {
+func (f *forgetter) warnOrphans(log config.Log, outcome *logOutcome) error {
 	if !log.Replaced {
-		fate.Result = fateMissing
+		outcome.Result = outcomeMissing
 	}
 	for _, folder := range f.Backups {
 		list, err := backups(string(folder), log.Name)
@@ -164,7 +164,7 @@ func (f *forgetting) nameOrphans(log config.Log, fate *logFate) error {
 			return err
 		}
 		for _, backup := range list {
-			fate.Result = fateMissing
+			outcome.Result = outcomeMissing
 			f.Warn("keeping %s, since no consent to its deletion is on record: restore its log so that the members "+
 				"can release it, or delete the backup yourself if they have agreed", backup)
 		}
@@ -174,21 +174,21 @@ func (f *forgetting) nameOrphans(log config.Log, fate *logFate) error {
 
 // deleteBackups deletes a retired log's backups in folder, including any partial one. A dry run
 // only lists them.
-func (f *forgetting) deleteBackups(ctx context.Context, folder string, fate *logFate) error {
-	s := f.on(logspec.Log{LogConfig: jet.LogConfig{Name: fate.Log}})
-	s.nameCopies(folder)
+func (f *forgetter) deleteBackups(ctx context.Context, folder string, outcome *logOutcome) error {
+	s := f.forLog(logspec.Log{LogConfig: jet.LogConfig{Name: outcome.Log}})
+	s.warnCopies(folder)
 	if !f.Yes {
-		list, err := backups(folder, fate.Log)
-		fate.Backups = append(fate.Backups, list...)
+		list, err := backups(folder, outcome.Log)
+		outcome.Backups = append(outcome.Backups, list...)
 		return err
 	}
-	trash, release, err := beginBackup(folder, fate.Log)
+	trash, release, err := beginBackup(folder, outcome.Log)
 	if err != nil {
 		return err
 	}
 	defer os.Remove(trash + ".lock")
 	defer release()
-	list, err := backups(folder, fate.Log)
+	list, err := backups(folder, outcome.Log)
 	if err != nil {
 		return err
 	}
@@ -202,13 +202,13 @@ func (f *forgetting) deleteBackups(ctx context.Context, folder string, fate *log
 			errs = append(errs, fmt.Errorf("%s is kept until you move or delete it: %w", backup, err))
 			continue
 		}
-		fate.Backups = append(fate.Backups, backup)
+		outcome.Backups = append(outcome.Backups, backup)
 	}
 	return errors.Join(errs...)
 }
 
 // warnCopies warns of the log's backups in folder that were manually copied or renamed.
-func (s *site) nameCopies(folder string) {
+func (s *site) warnCopies(folder string) {
 	own, _ := backups(folder, s.log.Name) // deleteBackups reports any error
 	own = append(own, partialFolder(folder, s.log.Name))
 	entries, _ := os.ReadDir(folder)

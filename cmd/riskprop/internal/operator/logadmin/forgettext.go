@@ -9,14 +9,14 @@ import (
 )
 
 // conjugate turns "delete" into "Deleted", or "Would delete" in a dry run. verb must end in "e".
-func (f *forgetting) did(verb string) string {
+func (f *forgetter) conjugate(verb string) string {
 	if f.Yes {
 		return human.Capitalize(verb) + "d"
 	}
 	return "Would " + verb
 }
 
-func (f *forgetting) sayErasure(e *riskprop.Erasure) {
+func (f *forgetter) sayErasure(e *riskprop.Erasure) {
 	months := "the months before " + e.Forgotten.Before
 	if e.Forgotten.Except != nil {
 		months += ", except " + human.List(e.Forgotten.Except)
@@ -29,14 +29,14 @@ func (f *forgetting) sayErasure(e *riskprop.Erasure) {
 	if len(e.Deleted) == 0 {
 		f.Say("riskprop has no files for %s.", months)
 	} else {
-		f.Say("%s riskprop's files for %s:", f.did("delete"), months)
+		f.Say("%s riskprop's files for %s:", f.conjugate("delete"), months)
 		f.Table(table)
 	}
 	if len(e.Training) > 0 {
 		f.Warn("the next model loses the training data of %s", human.List(e.Training))
 	}
 	for _, path := range e.Rewritten {
-		f.Say("%s old outcomes from %s.", f.did("remove"), human.Uncut(path))
+		f.Say("%s old outcomes from %s.", f.conjugate("remove"), human.Uncut(path))
 	}
 	if len(e.Remaining) == 0 {
 		return
@@ -105,29 +105,29 @@ func lineRanges(lines []int) string {
 	return "lines " + strings.Join(ranges, ", ")
 }
 
-func (f *forgetting) sayFate(fate logFate) {
-	if fate.Heads != "" {
-		f.Say("%s the heads of %s to %s.", f.did("save"), fate.Log, fate.Heads)
+func (f *forgetter) sayOutcome(outcome logOutcome) {
+	if outcome.Heads != "" {
+		f.Say("%s the heads of %s to %s.", f.conjugate("save"), outcome.Log, outcome.Heads)
 	}
-	switch fate.Result {
-	case fateKept:
-		f.Say("The log %s and its backups are left as they are, since %s is kept.", fate.Log, fate.Month)
-	case fateMissing:
+	switch outcome.Result {
+	case outcomeKept:
+		f.Say("The log %s and its backups are left as they are, since %s is kept.", outcome.Log, outcome.Month)
+	case outcomeMissing:
 		f.Say("The log %s is not on the servers, and its heads are not saved here. "+
-			"If it was retired, ask another party for a copy of its saved heads.", fate.Log)
-	case fateReleased:
+			"If it was retired, ask another party for a copy of its saved heads.", outcome.Log)
+	case outcomeReleased:
 		f.Say("%s the log %s, which the operator can retire once all members have released it.",
-			f.did("release"), fate.Log)
-	case fateAwaited:
-		f.Say("The log %s is kept until released by %s with riskprop forget.", fate.Log, human.List(fate.Awaited))
+			f.conjugate("release"), outcome.Log)
+	case outcomeAwaited:
+		f.Say("The log %s is kept until released by %s with riskprop forget.", outcome.Log, human.List(outcome.Awaited))
 	}
-	if fate.Bytes > 0 {
-		f.Say("%s the log %s (%s on each replica).", f.did("delete"), fate.Log, human.Size(fate.Bytes))
+	if outcome.Bytes > 0 {
+		f.Say("%s the log %s (%s on each replica).", f.conjugate("delete"), outcome.Log, human.Size(outcome.Bytes))
 	}
-	if fate.Left != nil {
-		f.Say("  No consent is needed from %s (no longer in the consortium).", human.List(fate.Left))
+	if outcome.Left != nil {
+		f.Say("  No consent is needed from %s (no longer in the consortium).", human.List(outcome.Left))
 	}
-	for _, folder := range fate.Backups {
-		f.Say("%s the backup %s.", f.did("delete"), folder)
+	for _, folder := range outcome.Backups {
+		f.Say("%s the backup %s.", f.conjugate("delete"), folder)
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 // changeHolds applies --hold and --lift. Data deleted because of a missed hold is unrecoverable, so
 // holds are stored even in a dry run, and one month's failure does not stop the rest.
-func (f *forgetting) changeHolds() error {
+func (f *forgetter) changeHolds() error {
 	var errs []error
 	for _, month := range f.Hold {
 		if err := f.hold(string(month)); err != nil {
@@ -35,7 +35,7 @@ func (f *forgetting) changeHolds() error {
 	return errors.Join(errs...)
 }
 
-func (f *forgetting) hold(month string) error {
+func (f *forgetter) hold(month string) error {
 	// If the record of forgotten months is damaged, the deletion step reports it.
 	if forgotten, _ := f.party.Forgotten(); forgotten.Has(month) {
 		return errors.New("it has already been forgotten, and can only exist in backups")
@@ -87,7 +87,7 @@ func (s *site) checkNotHeld(ctx context.Context, connected *jet.Log, name string
 		name, s.party.Name, month)
 }
 
-func (f *forgetting) sayHolds() {
+func (f *forgetter) sayHolds() {
 	if len(f.result.Held) > 0 {
 		f.Say("On hold: %s. A hold lasts until riskprop forget --lift.", human.List(f.result.Held))
 	}

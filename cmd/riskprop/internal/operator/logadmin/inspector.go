@@ -20,37 +20,37 @@ const (
 	// maxProblems limits the number of problems reported.
 	maxProblems = 20
 	// settleTime is the time allowed for a head to reach the common stream.
-	settled = time.Minute
+	settleTime = time.Minute
 )
 
 // inspector checks that the common stream contains the members' heads, and that the parts listed by
 // signed heads are intact. It expects the common stream first, then each member's heads and parts.
 // Verifying sessions is left to an audit.
 type inspector struct {
-	ui        *ui.UI
-	log       string
-	report    *report               // receives stream sizes and problems
-	rosters   []*schema.Roster      // rosters of the current and earlier consortia
-	common    map[string][32]byte   // digests of common-stream heads not yet matched, by subject
-	order     *headorder.Order      // checks the common stream's causal order
-	taken     time.Time             // when the common stream was read, by the server's clock
-	listed    map[string]schema.Ref // parts listed by the current member's heads but not yet seen
-	unfit     int                   // number of the current member's heads that fail verification
-	ignored   int                   // number of unverifiable heads across all members
-	problems  int
-	harmless  int      // number of problems that a restore repairs
-	strangers []string // authors of unverifiable heads who are not in any roster
-	members   []string // members inspected so far
-	files     []string // file names in the backup folder
-	lost      int      // number of problems caused by missing records
-	quiet     bool     // print only problems
+	ui             *ui.UI
+	log            string
+	report         *report               // receives stream sizes and problems
+	rosters        []*schema.Roster      // rosters of the current and earlier consortia
+	common         map[string][32]byte   // digests of common-stream heads not yet matched, by subject
+	order          *headorder.Order      // checks the common stream's causal order
+	taken          time.Time             // when the common stream was read, by the server's clock
+	listed         map[string]schema.Ref // parts listed by the current member's heads but not yet seen
+	unverified     int                   // number of the current member's heads that fail verification
+	ignored        int                   // number of unverifiable heads across all members
+	problems       int
+	harmless       int      // number of problems that a restore repairs
+	unknownWriters []string // authors of unverifiable heads who are not in any roster
+	members        []string // members inspected so far
+	files          []string // file names in the backup folder
+	lost           int      // number of problems caused by missing records
+	quiet          bool     // print only problems
 
 	lagging    bool // the common stream is known to be missing heads
 	disordered bool // the common stream violates causal order
 
 	writers   map[string]bool   // members whose streams have heads
 	witnesses map[string]string // maps a member to a peer's head that proves its participation
-	reached   map[string]int    // current member's last non-abort round in each key-generating session
+	lastRound map[string]int    // current member's last non-abort round in each key-generating session
 }
 
 func newInspector(u *ui.UI, r *report, rosters []*schema.Roster) *inspector {
@@ -126,9 +126,9 @@ func (x *inspector) conclude(what string) error {
 	if err := x.finish(what); err != nil {
 		return err
 	}
-	if len(x.strangers) > 0 {
+	if len(x.unknownWriters) > 0 {
 		return fmt.Errorf("%s was only partly checked: members of an earlier consortium have used it (%s): "+
-			"specify its file with --earlier", what, strings.Join(x.strangers, ", "))
+			"specify its file with --earlier", what, strings.Join(x.unknownWriters, ", "))
 	}
 	if x.ignored > 0 {
 		x.ui.Answer("Apart from that, nothing is missing or changed in %s.", what)
@@ -145,12 +145,12 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 	if heads {
 		x.members = append(x.members, member)
 		x.listed = make(map[string]schema.Ref)
-		x.reached = make(map[string]int)
-		x.unfit = 0
-		check, complete = x.head, x.completeHeads
+		x.lastRound = make(map[string]int)
+		x.unverified = 0
+		check, complete = x.checkHead, x.completeHeads
 	} else if stream != x.log {
 		member = strings.TrimPrefix(stream, jet.PartsStream(x.log, ""))
-		check, complete = x.part, x.lostParts
+		check, complete = x.checkPart, x.lostParts
 	}
 	contents, err := read(func(r bus.Record) error {
 		check(r)
@@ -182,14 +182,14 @@ func (x *inspector) commonHead(r bus.Record) {
 }
 
 // checkHead checks a head from the current member's stream.
-func (x *inspector) head(r bus.Record) {
+func (x *inspector) checkHead(r bus.Record) {
 	x.writers[x.members[len(x.members)-1]] = true
 	digest, there := x.common[r.Subject]
 	delete(x.common, r.Subject)
 	switch {
 	case there && digest != sha256.Sum256(r.Data):
 		x.problem("%s differs from its copy in the common stream", r.Subject)
-	case !there && !x.lagging && r.Time.Before(x.taken.Add(-settled)):
+	case !there && !x.lagging && r.Time.Before(x.taken.Add(-settleTime)):
 		x.lagging = true // report once, so that repeats do not hide other problems
 		x.harmless++
 		x.problem("the common stream is missing %s and possibly other heads: riskprop log watch or a restore adds them",
@@ -197,14 +197,14 @@ func (x *inspector) head(r bus.Record) {
 	}
 	event, err := schema.OpenAny(r.Subject, r.Data, x.rosters)
 	if err != nil {
-		x.unfit++
+		x.unverified++
 		return
 	}
 	at := event.Slot
 	makesKey := at.Proto == schema.Keygen || schema.ProtocolFeatures(event.Head.Protocol).OwnKey
 	if event.Head.Abort == nil && makesKey {
 		session := schema.Prefix(at.Session, at.Proto)
-		x.reached[session] = max(x.reached[session], at.Round)
+		x.lastRound[session] = max(x.lastRound[session], at.Round)
 	}
 	for slot, ref := range event.Listed() {
 		x.listed[slot.Subject()] = ref
@@ -219,21 +219,21 @@ func (x *inspector) head(r bus.Record) {
 // completeHeads warns about member's unverifiable heads. They are not damage: a member can write
 // anything under its own name, and readers ignore invalid records.
 func (x *inspector) completeHeads(member string) {
-	if x.unfit > 0 && !x.quiet {
-		x.ignored += x.unfit
+	if x.unverified > 0 && !x.quiet {
+		x.ignored += x.unverified
 		x.ui.Warn("ignored %s of %s that cannot be verified for this consortium, along with any listed parts "+
 			"(if an earlier consortium has used the log, specify its file with --earlier)",
-			human.Count(x.unfit, "head"), member)
+			human.Count(x.unverified, "head"), member)
 		known := func(r *schema.Roster) bool { _, ok := r.Index(member); return ok }
 		if !slices.ContainsFunc(x.rosters, known) {
-			x.strangers = append(x.strangers, member)
+			x.unknownWriters = append(x.unknownWriters, member)
 		}
 	}
 }
 
 // checkPart verifies a part against the head that lists it. An unlisted part is skipped: either it
 // has no effect or its head has not arrived yet.
-func (x *inspector) part(r bus.Record) {
+func (x *inspector) checkPart(r bus.Record) {
 	ref, listed := x.listed[r.Subject]
 	delete(x.listed, r.Subject)
 	if listed && ref.Verify(r.Data) != nil {
@@ -247,7 +247,7 @@ func (x *inspector) part(r bus.Record) {
 func (x *inspector) lostParts(member string) {
 	for subject, ref := range x.listed {
 		slot, _ := schema.ParseSubject(subject) // cannot fail: subject came from Slot.Subject
-		last, withholds := x.reached[schema.Prefix(slot.Session, slot.Proto)]
+		last, withholds := x.lastRound[schema.Prefix(slot.Session, slot.Proto)]
 		if ref.To != schema.All || !withholds || slot.Round < last {
 			x.lost++
 			x.problem("%s is missing, although %s signed a head that lists it", subject, member)

@@ -30,9 +30,9 @@ type keeper struct {
 	site    // copied, because reload replaces its configuration
 	watcher *watcher
 
-	latest  atomic.Pointer[[]logspec.Log]
-	stirred atomic.Bool // a past period's log has new heads and may now be finished
-	rest    time.Duration
+	latest      atomic.Pointer[[]logspec.Log]
+	hasNewHeads atomic.Bool // a past period's log has new heads and may now be finished
+	rest        time.Duration
 
 	applied   map[string]string // last successfully applied planKey, by log name
 	followers map[string]follower
@@ -41,7 +41,7 @@ type keeper struct {
 
 // follower is a running jet.Watch.
 type follower struct {
-	outline string
+	planKey string
 	stop    func()
 }
 
@@ -54,7 +54,7 @@ func newKeeper(s *site) *keeper {
 func (k *keeper) logs() []logspec.Log { return *k.latest.Load() }
 
 // planKey encodes the fields of log that the keeper compares to detect a changed plan.
-func outline(log logspec.Log) string {
+func planKey(log logspec.Log) string {
 	return fmt.Sprint(log.State, log.Past, log.Members, log.Auditors)
 }
 
@@ -87,7 +87,7 @@ func (k *keeper) await(ctx context.Context, known []byte) []byte {
 		}
 		text, _ := disk.ReadText(k.party.Consortium) // reload reports the error
 		waited := time.Since(begun)
-		if !bytes.Equal(text, known) || waited >= maxPause || (waited >= k.rest && k.stirred.Swap(false)) {
+		if !bytes.Equal(text, known) || waited >= maxPause || (waited >= k.rest && k.hasNewHeads.Swap(false)) {
 			return text
 		}
 	}
@@ -116,7 +116,7 @@ func (k *keeper) renewClaims(ctx context.Context) error {
 	k.claimed = owner
 	for _, log := range k.logs() {
 		if _, followed := k.followers[log.Name]; followed {
-			k.on(log).claim(ctx)
+			k.forLog(log).claim(ctx)
 		}
 	}
 	return nil
@@ -139,32 +139,32 @@ func (k *keeper) pass(ctx context.Context) error {
 	restoring := slices.ContainsFunc(logs, func(log logspec.Log) bool {
 		return log.Stored != nil && errors.Is(log.Stored.Err, jet.ErrRestoring)
 	})
-	logs = slices.DeleteFunc(logs, func(log logspec.Log) bool { return (restoring && log.Past) || !k.differs(log) })
+	logs = slices.DeleteFunc(logs, func(log logspec.Log) bool { return (restoring && log.Past) || !k.needsUpdate(log) })
 	k.report = report{Log: k.party.Log}
-	return errors.Join(retired, k.each(ctx, byNeed(logs), func(s *site, log logspec.Log) error {
+	return errors.Join(retired, k.each(ctx, inApplyOrder(logs), func(s *site, log logspec.Log) error {
 		// If no log exists yet, warn about possible data loss once, for the current log.
 		log.MaybeLost = log.MaybeLost || (empty && log.Name == k.party.Log)
 		if err := s.apply(ctx, log, false); err != nil {
 			return err
 		}
-		k.applied[log.Name] = outline(log)
+		k.applied[log.Name] = planKey(log)
 		return nil
 	}))
 }
 
 // needsUpdate reports whether the plan must be applied to log. A lost log or stream is left for its
 // follower to report, because an empty replacement would hide the loss.
-func (k *keeper) differs(log logspec.Log) bool {
+func (k *keeper) needsUpdate(log logspec.Log) bool {
 	applied, existed := k.applied[log.Name]
 	switch {
 	case log.Stored == nil:
-		return !existed || (!k.several() && applied != outline(log))
+		return !existed || (!k.several() && applied != planKey(log))
 	case log.Stored.Err != nil:
 		return false
 	case log.State == logspec.Finished:
-		return applied != outline(log) || slices.ContainsFunc(log.Stored.Streams, jet.StreamState.Reserves)
+		return applied != planKey(log) || slices.ContainsFunc(log.Stored.Streams, jet.StreamState.Reserves)
 	}
-	return applied != outline(log) || log.Shrunk()
+	return applied != planKey(log) || log.Shrunk()
 }
 
 // follow starts and stops followers to match plan. A finished log is watched only while it has an
@@ -183,7 +183,7 @@ func (k *keeper) follow(ctx context.Context, plan []logspec.Log) {
 		}
 	}
 	for name, f := range k.followers {
-		if f.outline != outline(wanted[name]) {
+		if f.planKey != planKey(wanted[name]) {
 			f.stop()
 			k.watcher.forget(name)
 			delete(k.followers, name)
@@ -214,12 +214,12 @@ func mayLag(log logspec.Log) bool {
 func (k *keeper) start(ctx context.Context, log logspec.Log) follower {
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan struct{})
-	s := k.on(log)
+	s := k.forLog(log)
 	k.watcher.add(log.Name, k.several())
 	var before map[string]jet.Progress
 	report := func(all map[string]jet.Progress, mended bool, err error) {
 		if log.Past && !maps.Equal(all, before) {
-			k.stirred.Store(true)
+			k.hasNewHeads.Store(true)
 		}
 		before = all
 		if retired, _ := s.party.HasHeads(log.Name); !retired && ctx.Err() == nil {
@@ -236,7 +236,7 @@ func (k *keeper) start(ctx context.Context, log logspec.Log) follower {
 			}
 		}
 	}()
-	return follower{outline(log), func() {
+	return follower{planKey(log), func() {
 		cancel()
 		<-ended
 	}}

@@ -86,7 +86,7 @@ func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 			return err
 		}
 		logs, retired := s.live(plan)
-		return errors.Join(retired, s.each(ctx, byNeed(logs), func(s *site, log logspec.Log) error {
+		return errors.Join(retired, s.each(ctx, inApplyOrder(logs), func(s *site, log logspec.Log) error {
 			return s.apply(ctx, log, true)
 		}))
 	})
@@ -206,7 +206,7 @@ func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) er
 
 // dial connects as the operator, retrying unreachable servers for up to timeout. It rejects any
 // other party's configuration. Call s.done to disconnect.
-func (s *site) dial(ctx context.Context, patience time.Duration) error {
+func (s *site) dial(ctx context.Context, timeout time.Duration) error {
 	p := s.party
 	if p.Name != s.consortium.Operator.Name {
 		return fmt.Errorf("%s is the configuration of %s: only the operator can do this", s.file, p.Name)
@@ -217,7 +217,7 @@ func (s *site) dial(ctx context.Context, patience time.Duration) error {
 	}
 	s.credentials, err = client.Credentials(p, id)
 	if err == nil {
-		s.connection, err = logspec.Dial(ctx, p.Servers, s.credentials, patience, s.logger)
+		s.connection, err = logspec.Dial(ctx, p.Servers, s.credentials, timeout, s.logger)
 	}
 	if err != nil {
 		id.Wipe()
@@ -249,14 +249,14 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	log := s.log
 	states, err := jet.Check(ctx, s.connection, log)
 	var differs *jet.ConfigError
-	did := "Found"
+	action := "Found"
 	switch {
 	case errors.Is(err, bus.ErrNone) && len(states) == 0:
-		did = "Created"
+		action = "Created"
 	case errors.Is(err, bus.ErrNone):
-		did = "Completed"
+		action = "Completed"
 	case errors.As(err, &differs):
-		did = "Corrected"
+		action = "Corrected"
 	case err != nil:
 		return err
 	}
@@ -275,7 +275,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	}
 	// On a standalone server, even a working stream may have damaged metadata, which Prepare
 	// rewrites.
-	if did != "Found" || (repair && !jet.InCluster(s.connection)) {
+	if action != "Found" || (repair && !jet.InCluster(s.connection)) {
 		log.NewQuota = quotaOf(log, states)
 		if err := jet.Prepare(ctx, s.connection, log); err != nil {
 			return s.addStorageLimits(ctx, err)
@@ -283,7 +283,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	}
 	states, err = jet.Check(ctx, s.connection, log)
 	behind := func(state jet.StreamState) bool { return state.Behind > 0 }
-	for try := 0; did != "Found" && err == nil && slices.ContainsFunc(states, behind) && try < 10; try++ {
+	for try := 0; action != "Found" && err == nil && slices.ContainsFunc(states, behind) && try < 10; try++ {
 		time.Sleep(200 * time.Millisecond) // let new replicas catch up, to avoid a spurious warning
 		states, err = jet.Check(ctx, s.connection, log)
 	}
@@ -295,7 +295,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		return err
 	}
 	if lost || (repair && partsReplaced(log, states)) {
-		refill, cancel := context.WithTimeout(ctx, backupPatience)
+		refill, cancel := context.WithTimeout(ctx, serverTimeout)
 		defer cancel()
 		_ = jet.Settle(refill, s.connection, log) // the check reports what is still missing
 		x := s.inspector()
@@ -314,11 +314,11 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		}
 	}
 	s.claim(ctx)
-	s.Say("%s the log %s; its settings are correct.", did, log.Name)
-	if did != "Found" {
+	s.Say("%s the log %s; its settings are correct.", action, log.Name)
+	if action != "Found" {
 		sayCapacity(s.UI, log, states)
 	}
-	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, strings.ToLower(did)), sizesOf(states)
+	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, strings.ToLower(action)), sizesOf(states)
 	return nil
 }
 

@@ -22,7 +22,7 @@ func (s *site) plan(ctx context.Context) ([]logspec.Log, error) {
 }
 
 // forLog returns a copy of s that operates on log and has a fresh report.
-func (s *site) on(log logspec.Log) *site {
+func (s *site) forLog(log logspec.Log) *site {
 	other := *s
 	other.log = log.LogConfig
 	other.log.Quota, other.log.RetryFor = s.log.Quota, s.log.RetryFor
@@ -37,7 +37,7 @@ func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site,
 	var errs []error
 	several := s.several()
 	for _, log := range logs {
-		one := s.on(log)
+		one := s.forLog(log)
 		err := log.Clash
 		if err == nil {
 			err = one.checkUsable(ctx)
@@ -118,7 +118,7 @@ func (s *site) expected(ctx context.Context) ([]logspec.Log, error) {
 
 // inApplyOrder returns logs with finished ones first and new ones last, because new logs may need
 // the storage that finished logs release.
-func byNeed(logs []logspec.Log) []logspec.Log {
+func inApplyOrder(logs []logspec.Log) []logspec.Log {
 	rank := func(log logspec.Log) int {
 		switch {
 		case log.State == logspec.Finished:

@@ -12,7 +12,7 @@ import (
 )
 
 // monthsInterval is the refresh interval of the per-month metrics.
-const monthsEvery = 30 * time.Second
+const monthsInterval = 30 * time.Second
 
 // openMonths caches the month statuses that "log watch" exports as metrics. It keeps the last
 // values while the log or invitation is unreadable.

@@ -23,7 +23,7 @@ import (
 
 // releaseLogs saves the heads of each log whose months are all forgotten. A member then appends its
 // consent to deletion, which survives in the operator's saved copy of the heads.
-func (f *forgetting) releaseLogs(ctx context.Context) error {
+func (f *forgetter) releaseLogs(ctx context.Context) error {
 	logs := f.candidates()
 	if logs == nil {
 		return nil
@@ -46,16 +46,16 @@ func (f *forgetting) releaseLogs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return f.eachLog(ctx, logs, func(log config.Log, fate *logFate) error {
+	return f.eachLog(ctx, logs, func(log config.Log, outcome *logOutcome) error {
 		if live[log.Name] != nil {
-			return f.release(ctx, id, live[log.Name], log, fate)
+			return f.release(ctx, id, live[log.Name], log, outcome)
 		}
 		saved, err := f.party.HasHeads(log.Name)
 		if saved || log.Replaced {
 			return err
 		}
 		if foreign := connected.Sibling(log.Name).CheckOwner(ctx); !errors.Is(foreign, jet.ErrOtherOwner) {
-			fate.Result = fateMissing
+			outcome.Result = outcomeMissing
 		} else if !logspec.Renamed(f.party, log.Name) {
 			return foreign
 		}
@@ -63,25 +63,25 @@ func (f *forgetting) releaseLogs(ctx context.Context) error {
 	})
 }
 
-func (f *forgetting) release(ctx context.Context, id *config.Identity, live *jet.Log, log config.Log,
-	fate *logFate,
+func (f *forgetter) release(ctx context.Context, id *config.Identity, live *jet.Log, log config.Log,
+	outcome *logOutcome,
 ) error {
 	found, err := f.readFirstHeads(ctx, live, log.Name, []string{id.Name}, f.months)
 	if err != nil || found.kept != "" {
-		fate.Result, fate.Month = fateKept, found.kept
+		outcome.Result, outcome.Month = outcomeKept, found.kept
 		return err
 	}
 	if f.isAuditor() { // banks need no check: they cannot forget an open month
-		fate.Open = logspec.OpenMonths(ctx, f.party.Invitation, log, live, time.Now())
+		outcome.Open = logspec.OpenMonths(ctx, f.party.Invitation, log, live, time.Now())
 	}
-	if fate.Open != nil {
+	if outcome.Open != nil {
 		f.Warn("the log %s may still get a run of %s: save its heads again afterwards, before it is retired",
-			log.Name, human.List(fate.Open))
+			log.Name, human.List(outcome.Open))
 	}
-	if err := f.saveHeads(ctx, live, fate); err != nil {
+	if err := f.saveHeads(ctx, live, outcome); err != nil {
 		return err
 	}
-	fate.Result = fateSaved
+	outcome.Result = outcomeSaved
 	writes := slices.Contains(log.Members, id.Name)
 	if writes { // the member may have joined after the log was replaced
 		writes, err = live.Answers(ctx, []string{id.Name})
@@ -89,7 +89,7 @@ func (f *forgetting) release(ctx context.Context, id *config.Identity, live *jet
 	if !writes {
 		return err
 	}
-	fate.Result = fateReleased
+	outcome.Result = outcomeReleased
 	if found.hasKey {
 		f.Warn("the log %s contains a key generation: "+
 			"the key share will be lost with the log unless saved with riskprop key export",
@@ -106,13 +106,13 @@ func (f *forgetting) release(ctx context.Context, id *config.Identity, live *jet
 	return live.Append(ctx, slot.Subject(), data)
 }
 
-func (f *forgetting) saveHeads(ctx context.Context, live *jet.Log, fate *logFate) error {
+func (f *forgetter) saveHeads(ctx context.Context, live *jet.Log, outcome *logOutcome) error {
 	if f.Yes {
-		if err := audit.SaveHeads(ctx, f.party, live, fate.Log, f.Hooks(f.logger)); err != nil {
+		if err := audit.SaveHeads(ctx, f.party, live, outcome.Log, f.Hooks(f.logger)); err != nil {
 			return err
 		}
 	}
-	fate.Heads = f.party.HeadsFile(fate.Log)
+	outcome.Heads = f.party.HeadsFile(outcome.Log)
 	return nil
 }
 
@@ -131,10 +131,10 @@ func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, ban
 	_, consent := consentTo(name)
 	rosters := s.rosters()
 	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
-		event, unsigned := schema.OpenAny(r.Subject, r.Data, rosters)
+		event, openErr := schema.OpenAny(r.Subject, r.Data, rosters)
 		slot := event.Slot
 		switch {
-		case unsigned != nil:
+		case openErr != nil:
 			return nil
 		case event.Head.Note != nil && *event.Head.Note == consent:
 			found.released = append(found.released, slot.From)

@@ -52,7 +52,7 @@ func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 
 // connect connects to the servers, and returns the logs that have a backup.
 func (o RestoreOptions) connect(ctx context.Context, s *site) ([]logspec.Log, error) {
-	if err := s.dial(ctx, backupPatience); err != nil {
+	if err := s.dial(ctx, serverTimeout); err != nil {
 		return nil, err
 	}
 	s.checkServer()
@@ -156,7 +156,7 @@ func (s *site) raiseUnused(ctx context.Context, quota int64) error {
 		if log.State != logspec.Due || log.Stored == nil || log.Stored.Err != nil {
 			continue
 		}
-		one := s.on(log)
+		one := s.forLog(log)
 		have := quotaOf(one.log, log.Stored.Streams)
 		if 0 < have && have < quota && jet.CheckUnused(ctx, s.connection, one.log) == nil {
 			one.log.Quota = quota

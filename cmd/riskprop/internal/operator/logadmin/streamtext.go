@@ -45,7 +45,7 @@ func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 	}
 	for _, name := range log.Members {
 		u.Say("%-12s heads: %s; parts: %s",
-			name, filled(byName[jet.HeadsStream(log.Name, name)]), filled(byName[jet.PartsStream(log.Name, name)]))
+			name, formatUsage(byName[jet.HeadsStream(log.Name, name)]), formatUsage(byName[jet.PartsStream(log.Name, name)]))
 	}
 	if common, there := byName[log.Name]; there {
 		u.Say("%-12s replicas: %d, led by %s", log.Name, common.Replicas, common.Leader)
@@ -53,7 +53,7 @@ func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 }
 
 // formatUsage formats a stream's message count, size and quota.
-func filled(s jet.StreamState) string {
+func formatUsage(s jet.StreamState) string {
 	text := fmt.Sprintf("%d, %s", s.Messages, human.Size(int64(s.Bytes)))
 	if s.Quota > 0 {
 		text += " of " + human.Size(s.Quota)

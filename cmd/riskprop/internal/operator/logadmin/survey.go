@@ -10,12 +10,12 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/logspec"
 )
 
-const surveyEvery = time.Minute
+const scanInterval = time.Minute
 
 // healthScan holds early-warning metrics for the operator: storage usage, replica lag and
 // certificate expiry. A gauge keeps its last value while its source is unreachable.
-type survey struct {
-	stored, quota, behind, ends *prometheus.GaugeVec
+type healthScan struct {
+	stored, quota, behind, certExpiry *prometheus.GaugeVec
 }
 
 // gauges creates a GaugeVec with the given labels.
@@ -23,24 +23,24 @@ func gauges(name, help string, labels ...string) *prometheus.GaugeVec {
 	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
 }
 
-func newSurvey() *survey {
-	return &survey{
+func newHealthScan() *healthScan {
+	return &healthScan{
 		stored: gauges("riskprop_stored_bytes", "Bytes that a stream has. Those of a member are its own.",
 			"log", "stream", "member"),
 		quota: gauges("riskprop_quota_bytes", "Bytes that a member's stream may have.", "log", "stream", "member"),
 		behind: gauges("riskprop_replicas_behind", "Replicas of a stream that lack something, or whose server is gone.",
 			"log", "stream"),
-		ends: gauges("riskprop_certificate_end_timestamp_seconds", "When a server's certificate expires.", "server"),
+		certExpiry: gauges("riskprop_certificate_end_timestamp_seconds", "When a server's certificate expires.", "server"),
 	}
 }
 
 // repeat refreshes the metrics every scanInterval until ctx is done.
-func (s *survey) repeat(ctx context.Context, of *site, plan func() []logspec.Log) {
-	ticks := time.Tick(surveyEvery)
+func (s *healthScan) repeat(ctx context.Context, of *site, plan func() []logspec.Log) {
+	ticks := time.Tick(scanInterval)
 	for {
 		select {
 		case <-ticks:
-			s.take(ctx, of, plan())
+			s.refresh(ctx, of, plan())
 		case <-ctx.Done():
 			return
 		}
@@ -48,10 +48,10 @@ func (s *survey) repeat(ctx context.Context, of *site, plan func() []logspec.Log
 }
 
 // refresh queries the servers and updates the metrics.
-func (s *survey) take(ctx context.Context, of *site, plan []logspec.Log) {
+func (s *healthScan) refresh(ctx context.Context, of *site, plan []logspec.Log) {
 	for _, server := range of.party.Servers {
 		if end, err := jet.CertificateEnd(ctx, server, of.credentials); err == nil {
-			s.ends.WithLabelValues(server).Set(float64(end.Unix()))
+			s.certExpiry.WithLabelValues(server).Set(float64(end.Unix()))
 		}
 	}
 	connection, err := jet.Dial(ctx, of.party.Servers, of.credentials) // the watcher reports outages
@@ -76,7 +76,7 @@ func (s *survey) take(ctx context.Context, of *site, plan []logspec.Log) {
 
 // measure updates the per-stream gauges. It omits the quota of a finished log, which is full by
 // design.
-func (s *survey) measure(log logspec.Log, states []jet.StreamState) {
+func (s *healthScan) measure(log logspec.Log, states []jet.StreamState) {
 	for _, state := range states {
 		s.stored.WithLabelValues(log.Name, state.Name, state.Member).Set(float64(state.Bytes))
 		s.behind.WithLabelValues(log.Name, state.Name).Set(float64(state.Behind))

@@ -8,5 +8,5 @@ import (
 
 // TestSeriesOfTheOperator: the alerts and the dashboard for the operator name series that exist.
 func TestSeriesOfTheOperator(t *testing.T) {
-	metricstest.Compare(t, "operator", registryOf(newWatcher(nil), newSurvey()))
+	metricstest.Compare(t, "operator", registryOf(newWatcher(nil), newHealthScan()))
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // lagThreshold is how long heads may be missing from the common stream before the watcher warns.
-const late = 3 * time.Second
+const lagThreshold = 3 * time.Second
 
 // watcher turns jet.Watch results into messages and metrics.
 type watcher struct {
@@ -76,9 +76,9 @@ func (s *site) watch(ctx context.Context) error {
 	defer running.Wait()
 	defer cancel()
 	if s.party.Metrics != "" {
-		surveys, months := newSurvey(), new(openMonths)
-		surveys.take(ctx, s, k.logs())
-		registry := registryOf(w, surveys)
+		scan, months := newHealthScan(), new(openMonths)
+		scan.refresh(ctx, s, k.logs())
+		registry := registryOf(w, scan)
 		registry.MustRegister(monitor.Months(s.party.Name, months.views))
 		mux := http.NewServeMux()
 		mux.Handle("/metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
@@ -87,8 +87,8 @@ func (s *site) watch(ctx context.Context) error {
 			return err
 		}
 		defer stop()
-		running.Go(func() { surveys.repeat(ctx, s, k.logs) })
-		running.Go(func() { months.follow(ctx, s, time.Tick(monthsEvery)) })
+		running.Go(func() { scan.repeat(ctx, s, k.logs) })
+		running.Go(func() { months.follow(ctx, s, time.Tick(monthsInterval)) })
 	}
 	if len(s.party.Monitor) == 0 {
 		s.Warn("%s does not set monitor, so a server that refuses writes will go unnoticed", s.file)
@@ -102,7 +102,7 @@ func (s *site) watch(ctx context.Context) error {
 	return nil
 }
 
-const patrolEvery = 5 * time.Minute
+const patrolInterval = 5 * time.Minute
 
 // patrol periodically warns about conditions that block all members: a full NATS account or a
 // damaged replica of the common stream. The watcher reports outages.
@@ -124,7 +124,7 @@ func (s *site) patrol(ctx context.Context, plan func() []logspec.Log) {
 			s.Warn("%s", human.OneLine(full))
 		}
 		select {
-		case <-time.After(patrolEvery):
+		case <-time.After(patrolInterval):
 		case <-ctx.Done():
 			return
 		}
@@ -132,9 +132,9 @@ func (s *site) patrol(ctx context.Context, plan func() []logspec.Log) {
 }
 
 // registryOf returns a registry containing the metrics of w and s.
-func registryOf(w *watcher, s *survey) *prometheus.Registry {
+func registryOf(w *watcher, s *healthScan) *prometheus.Registry {
 	registry := service.NewRegistry()
-	registry.MustRegister(w.missing, w.mended, w.answers, w.refuses, s.stored, s.quota, s.behind, s.ends)
+	registry.MustRegister(w.missing, w.mended, w.answers, w.refuses, s.stored, s.quota, s.behind, s.certExpiry)
 	return registry
 }
 
@@ -158,7 +158,7 @@ func (w *watcher) forget(log string) {
 
 // report updates the metrics and prints changes since the previous call. If err is non-nil,
 // progress may be incomplete.
-func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress, mended bool, err error) {
+func (w *watcher) report(now time.Time, log string, progress map[string]jet.Progress, mended bool, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l := w.logs[log]
@@ -177,9 +177,9 @@ func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress,
 		}
 	}
 	w.answers.Set(answers)
-	for name, p := range all {
+	for name, p := range progress {
 		w.missing.WithLabelValues(log, name).Set(float64(p.Missing()))
-		w.compare(l, now, name, p.Missing())
+		w.reportLag(l, now, name, p.Missing())
 	}
 	if mended {
 		w.mended.Inc()
@@ -189,7 +189,7 @@ func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress,
 
 // reportLag warns once a member's heads have been missing for lagThreshold, and reports when they
 // arrive.
-func (w *watcher) compare(l *watched, now time.Time, name string, missing uint64) {
+func (w *watcher) reportLag(l *watched, now time.Time, name string, missing uint64) {
 	since, known := l.since[name]
 	switch {
 	case missing == 0:
@@ -201,7 +201,7 @@ func (w *watcher) compare(l *watched, now time.Time, name string, missing uint64
 		delete(l.reported, name)
 	case !known:
 		l.since[name] = now
-	case !l.reported[name] && now.Sub(since) >= late:
+	case !l.reported[name] && now.Sub(since) >= lagThreshold:
 		l.reported[name] = true
 		w.ui.Warn("%sheads from %s are not reaching the common stream (%d missing)", l.prefix, name, missing)
 	}

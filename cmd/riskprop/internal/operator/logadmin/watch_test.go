@@ -17,7 +17,7 @@ func TestPartialReport(t *testing.T) {
 	w := newWatcher(ui.New(&out, &out, func(error) {}))
 	w.add("RISK", false)
 	begun := time.Now()
-	for _, later := range []time.Duration{0, late} {
+	for _, later := range []time.Duration{0, lagThreshold} {
 		w.report(begun.Add(later), "RISK", map[string]jet.Progress{"alice": {Written: 2, Taken: 1}}, later > 0, errors.New("bob's stream has no leader"))
 	}
 	for _, want := range []string{"bob's stream has no leader", "heads from alice are not reaching", "Repaired the common stream"} {

@@ -9,27 +9,27 @@ import (
 
 // writesInterval is both the polling interval and the request timeout for a server's monitoring
 // endpoint.
-const writesEvery = 5 * time.Second
+const writesInterval = 5 * time.Second
 
 // watchWrites polls the monitoring endpoint at address until ctx is done, reporting when the server
 // starts or stops refusing writes.
 func (w *watcher) watchWrites(ctx context.Context, address string) {
 	refuses := w.refuses.WithLabelValues(address)
-	var blind, refused bool // last reported state, to avoid repeating warnings
-	for ticks := time.Tick(writesEvery); ; {
-		limited, cancel := context.WithTimeout(ctx, writesEvery)
+	var unreachable, refused bool // last reported state, to avoid repeating warnings
+	for ticks := time.Tick(writesInterval); ; {
+		limited, cancel := context.WithTimeout(ctx, writesInterval)
 		s, err := monitor.Read(limited, address)
 		cancel()
-		if err != nil && !blind && ctx.Err() == nil {
+		if err != nil && !unreachable && ctx.Err() == nil {
 			w.ui.Warn("cannot check whether a server refuses writes: %v", err)
 		}
-		blind = err != nil
+		unreachable = err != nil
 		switch {
 		case s.Refusal != "" && !refused:
 			refused = true
 			refuses.Set(1)
 			w.ui.Warn("the server at %s refuses writes (%s): %s", address, s.Refusal, monitor.Remedy)
-		case s.Refusal == "" && refused && !blind:
+		case s.Refusal == "" && refused && !unreachable:
 			refused = false
 			refuses.Set(0)
 			w.ui.Say("The server at %s accepts writes again.", address)

@@ -42,15 +42,15 @@ type vertex struct {
 }
 
 // New lays out a graph. Where edges form a cycle, the last one of them points to the left.
-func New(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeWidth, NodeHeight, 120) }
+func New(nodes int, edges []Edge) Layout { return layOut(nodes, edges, NodeWidth, NodeHeight, 120) }
 
 // Wide is like New but leaves wider gaps between the layers for labels.
-func Wide(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeWidth, NodeHeight, 210) }
+func Wide(nodes int, edges []Edge) Layout { return layOut(nodes, edges, NodeWidth, NodeHeight, 210) }
 
 // Down lays out a graph from top to bottom. The caller swaps x and y, and width and height.
-func Down(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeHeight, NodeWidth, 84) }
+func Down(nodes int, edges []Edge) Layout { return layOut(nodes, edges, NodeHeight, NodeWidth, 84) }
 
-func lay(nodes int, edges []Edge, nodeWidth, nodeHeight, layerGap float64) Layout {
+func layOut(nodes int, edges []Edge, nodeWidth, nodeHeight, layerGap float64) Layout {
 	forward := acyclic(nodes, edges)
 	var layers [][]*vertex
 	add := func(layer int, height float64) *vertex {

@@ -10,7 +10,7 @@ import (
 )
 
 // stallDelay is how long a session may be idle before Live prints which members it is waiting for.
-const stall = 5 * time.Second
+const stallDelay = 5 * time.Second
 
 // Live wraps a view to show which members a running session is waiting for. It updates the
 // terminal's status line, and also prints a permanent line after stallDelay.
@@ -32,7 +32,7 @@ func (l *Live) Event(e audit.Event) {
 	}
 	line := fmt.Sprintf("waiting for %s in round %d (%s)", human.List(e.State.Waiting), e.State.Round, e.State.Name)
 	l.ui.Show("   %s", line)
-	l.timer = time.AfterFunc(stall, func() { l.ui.Say("   %s", line) })
+	l.timer = time.AfterFunc(stallDelay, func() { l.ui.Say("   %s", line) })
 }
 
 // Stop cancels any pending "waiting for" line.

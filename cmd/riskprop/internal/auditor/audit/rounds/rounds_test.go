@@ -58,12 +58,12 @@ func TestFollowNamesAStallOnce(t *testing.T) {
 		for _, c := range []struct {
 			awaited string
 			pause   time.Duration
-		}{{"alice", stall / 2}, {"bob", 10 * stall}, {"charlie", 0}} {
+		}{{"alice", stallDelay / 2}, {"bob", 10 * stallDelay}, {"charlie", 0}} {
 			live.Event(audit.Event{State: party.State{Name: "agree", Waiting: []string{c.awaited}}})
 			time.Sleep(c.pause)
 		}
 		live.Stop()
-		time.Sleep(10 * stall)
+		time.Sleep(10 * stallDelay)
 		u.Text("")
 		got := strings.ReplaceAll(out.String(), "\r\x1b[K", "")
 		named := strings.Contains(got, "bob in round 0 (agree)\n")

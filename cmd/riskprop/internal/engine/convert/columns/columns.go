@@ -84,14 +84,14 @@ func TableOptions(m *config.Map) tables.Options {
 	return tables.Options{Sheet: m.Sheet, Options: tabular.Options{
 		Delimiter: m.Delimiter, Encoding: m.Encoding, Decimal: m.Decimal, MixedCurrencies: true, IsHeader: isHeader,
 		Headerless: func(row []string) bool {
-			return !isHeader(row) && (isFirstRow(m, transactions, row) || isFirstRow(m, accounts, row))
+			return !isHeader(row) && (isHeaderless(m, transactions, row) || isHeaderless(m, accounts, row))
 		},
 	}}
 }
 
 // isHeaderless reports whether row, the first in a table, is data rather than a header. That
 // requires the mapping to specify all columns by position.
-func isFirstRow(m *config.Map, columns, row []string) bool {
+func isHeaderless(m *config.Map, columns, row []string) bool {
 	fields, err := Locate(row, columns)
 	switch {
 	case strings.Join(columns, "") == "" || len(namesIn(columns)) > 0:

@@ -12,7 +12,7 @@ import (
 
 // suggestSigns drafts the "negative" key, which defines the meaning of negative amounts in a table
 // without a direction column.
-func (d *draft) signs(amount *profile, statement bool) {
+func (d *draft) suggestSigns(amount *profile, statement bool) {
 	negative := 0
 	for text, count := range amount.values {
 		if isNegative(text) {
@@ -36,10 +36,10 @@ func (d *draft) signs(amount *profile, statement bool) {
 
 // warnOfCents warns that the amounts may be in cents if none has decimals. Very small samples are
 // ignored.
-func (d *draft) units(amount *profile) {
+func (d *draft) warnOfCents(amount *profile) {
 	const few = 10
 	hasMark := func(text string) bool { return strings.ContainsAny(text, ".,") }
-	if amount != nil && amount.filled > few && !isMinorUnit(amount.folded) && len(amount.some(hasMark)) == 0 {
+	if amount != nil && amount.filled > few && !isMinorUnit(amount.folded) && len(amount.topValues(hasMark)) == 0 {
 		d.addf("# UNSURE: no amount has decimals; %s.", ifCents)
 	}
 }
@@ -48,7 +48,7 @@ const ifCents = "if these are cents, name their currency and give it a rate of 0
 
 // warnOfMissingBank adds a warning that explains how accounts with neither an IBAN nor a bank
 // column are assigned to banks.
-func (d *draft) bankless(own string) {
+func (d *draft) warnOfMissingBank(own string) {
 	if slices.ContainsFunc(d.columns, func(c *profile) bool { return strings.HasSuffix(c.key, "_bank") }) {
 		return
 	}
@@ -56,7 +56,7 @@ func (d *draft) bankless(own string) {
 		if !slices.Contains([]string{"source", "destination", "counterparty"}, c.key) {
 			continue
 		}
-		ids := c.some(func(text string) bool { return !cell.IsIBAN(text) })
+		ids := c.topValues(func(text string) bool { return !cell.IsIBAN(text) })
 		if len(ids) == 0 {
 			continue
 		}
@@ -91,7 +91,7 @@ func flagValues(c *profile, value bool) []string {
 	} else if c.filled < len(c.cells) && len(c.values) == 1 && c.mostly(isSet) { // blank means false, as in "X" or ""
 		values = append(values, "")
 	}
-	for _, text := range c.some(anyText) {
+	for _, text := range c.topValues(anyText) {
 		if isSet(text) == value && (value || isFlag(text)) {
 			values = append(values, strings.ToLower(text))
 		}
@@ -130,7 +130,7 @@ func (d *draft) reserveFlags() (reserved []*profile) {
 
 // suggestSkips proposes a skip filter for each unused column that looks like a flag or status, or
 // that differs between rows with the same id.
-func (d *draft) ignored(id *profile) {
+func (d *draft) suggestSkips(id *profile) {
 	isStatus := func(text string) bool { return cell.IsUnbooked(text) || cell.IsReversal(text) }
 	for _, c := range d.columns {
 		varies := len(c.values) > 1 || c.filled < d.rows
@@ -143,11 +143,11 @@ func (d *draft) ignored(id *profile) {
 		case !c.isCode(), moneyRole.fits(c.folded) && !c.mostly(isFlag):
 		case id != nil && c.differsWithin(id):
 			advice = "rows with the same id differ here: list any value that marks a replaced row"
-		case varies && (c.mostly(isFlag) || strings.HasSuffix(c.folded, "stat")), len(c.some(isStatus)) > 0:
+		case varies && (c.mostly(isFlag) || strings.HasSuffix(c.folded, "stat")), len(c.topValues(isStatus)) > 0:
 			advice = "this column is ignored: list any value whose rows should be skipped"
 		}
 		if advice != "" {
-			d.add("# skip: {"+scalar(c.name)+": []}", advice+"; found "+ledger.QuoteAll(c.some(anyText)))
+			d.add("# skip: {"+scalar(c.name)+": []}", advice+"; found "+ledger.QuoteAll(c.topValues(anyText)))
 		}
 	}
 	if strings.Count(d.text.String(), "skip: {") > 1 {

@@ -118,12 +118,12 @@ func isDeletionTime(text string) bool {
 
 // changeMarker tracks a field that may mark rows as inserted, updated or deleted.
 type changeMarker struct {
-	field  int
-	name   markerName
-	seen   operation
-	rows   int  // number of rows in which the field is not empty
-	counts bool // at least one deletion row passes the filters
-	found  Finding
+	field      int
+	name       markerName
+	seen       operation
+	rows       int  // number of rows in which the field is not empty
+	unfiltered bool // at least one deletion row passes the filters
+	found      Finding
 }
 
 // markersIn returns a candidate marker for each field that is unmapped, holds the transaction kind,
@@ -152,7 +152,7 @@ func (m *changeMarker) add(d *Detector, row *Row) bool {
 	m.seen |= op
 	m.rows++
 	if op&deletes != 0 {
-		m.counts = m.counts || !row.Filtered
+		m.unfiltered = m.unfiltered || !row.Filtered
 		if m.found.Add(ChangeFeed, row) {
 			m.found.Example = fmt.Sprintf("%s has %s", ledger.Quote(d.header[m.field]), ledger.Quote(text))
 			if m.name == deletedName {
@@ -170,7 +170,7 @@ func (m *changeMarker) isConclusive(partlyFiltered bool) bool {
 	switch {
 	case m.name == deletedName:
 		retention := m.seen&dated != 0 && m.seen&undeleted == 0 // a date in every row suggests a retention deadline
-		return !retention && (m.counts || partlyFiltered)
+		return !retention && (m.unfiltered || partlyFiltered)
 	case m.name == otherName: // D and I alone may mean domestic and international
 		return m.seen&(spelled|updates) != 0 && m.seen&inserts != 0
 	case m.seen&unrelated != 0: // D and I may mean deposit and interest

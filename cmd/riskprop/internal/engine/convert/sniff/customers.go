@@ -19,7 +19,7 @@ var describesAccount = cell.Matcher(
 
 // paymentColumns returns the date and amount columns that suggest a transactions table, or nils if
 // either is missing. sure reports whether the column names or file name confirm the guess.
-func (s *sample) bookings() (date, amount *profile, sure bool) {
+func (s *sample) paymentColumns() (date, amount *profile, sure bool) {
 	var dateNamed, amountNamed bool
 	use := purposeOf(s.general[0])
 	isAmount := func(text string) bool { // other whole numbers may be codes
@@ -34,7 +34,7 @@ func (s *sample) bookings() (date, amount *profile, sure bool) {
 			dateNamed = dateNamed || timeRole.whole(c.folded)
 		case c.namesAmount(), numbers && amountRole.fits(c.folded):
 			amount, amountNamed = c, true
-		case numbers && !partyRole.fits(c.folded) && len(c.some(isAmount)) > 0:
+		case numbers && !partyRole.fits(c.folded) && len(c.topValues(isAmount)) > 0:
 			amount = cmp.Or(amount, c)
 		}
 	}
@@ -60,10 +60,10 @@ func (s *sample) namedAsList() bool {
 
 // classifySamples separates transactions tables from customer lists. If no table clearly holds
 // transactions, it picks the one with the most amount columns.
-func sortSamples(samples []*sample) (payments, lists []*sample) {
+func classifySamples(samples []*sample) (payments, lists []*sample) {
 	const history = 400 // days; a customer list's account opening dates span longer
 	for _, s := range samples {
-		date, _, likely := s.bookings()
+		date, _, likely := s.paymentColumns()
 		listLike := slices.ContainsFunc(s.columns, func(c *profile) bool { return describesAccount(c.folded) })
 		if date != nil && !likely && !listLike {
 			_, days := layoutsOf(date)
@@ -104,7 +104,7 @@ func (d *draft) accounts(lists []*sample, own string) {
 	d.column("business", d.byName(businessRole))
 	for _, s := range lists {
 		name := ledger.Quote(columns.LastElements(s.paths[0], 2))
-		if date, _, _ := s.bookings(); date != nil {
+		if date, _, _ := s.paymentColumns(); date != nil {
 			d.addf("# UNSURE: %s has dates and amounts: if these are payments, describe it under sources.", name)
 		} else if !slices.Equal(s.header, d.header) {
 			d.addf("# UNSURE: %s is also treated as a customer list, and needs these columns.", name)
@@ -150,7 +150,7 @@ func (l *List) PaymentSigns(mapped []int) (signs PaymentSigns, found bool) {
 			s.columns[field] = new(profile)
 		}
 	}
-	date, amount, sure := s.bookings()
+	date, amount, sure := s.paymentColumns()
 	if date == nil {
 		return signs, false
 	}

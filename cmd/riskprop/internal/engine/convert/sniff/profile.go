@@ -45,7 +45,7 @@ type sample struct {
 	rows      int
 	partial   bool  // the tables have more rows than the sample
 	places    []Row // the file and line of each row
-	fault     error // error from the first unreadable row
+	readErr   error // error from the first unreadable row
 }
 
 // readSamples returns one sample per layout, so a table split across files yields a single sample.
@@ -99,8 +99,8 @@ func readSamples(paths []string) ([]*sample, error) {
 		}
 	}
 	for _, s := range samples {
-		if s.rows == 0 && s.fault != nil {
-			return nil, s.fault
+		if s.rows == 0 && s.readErr != nil {
+			return nil, s.readErr
 		}
 	}
 	// Sort empty samples last.
@@ -146,7 +146,7 @@ func newSample(t *tables.Table) *sample {
 // t.Next.
 func (s *sample) read(t *tables.Table, err error) {
 	for ; err != io.EOF && s.rows < min(sampleRows, sampleCells/len(s.columns)); err = t.Next() {
-		s.fault = cmp.Or(s.fault, err)
+		s.readErr = cmp.Or(s.readErr, err)
 		if err == nil {
 			s.add(t)
 		}
@@ -185,7 +185,7 @@ func (c *profile) mostly(test func(string) bool) bool {
 }
 
 // topValues returns up to 20 values that satisfy test and isMappable, most frequent first.
-func (c *profile) some(test func(string) bool) []string {
+func (c *profile) topValues(test func(string) bool) []string {
 	if c == nil {
 		return nil
 	}

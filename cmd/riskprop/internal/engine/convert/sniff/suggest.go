@@ -24,7 +24,7 @@ func SuggestMapping(paths []string, own string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	payments, lists := sortSamples(samples)
+	payments, lists := classifySamples(samples)
 	if payments[0].rows == 0 {
 		return "", fmt.Errorf("%s: the table has no rows to draft a mapping from", payments[0].paths[0])
 	}
@@ -98,7 +98,7 @@ func (d *draft) transactions(own string) {
 			c.warning = ifCents
 		}
 	}
-	signed := len(amount.some(isNegative)) > 0
+	signed := len(amount.topValues(isNegative)) > 0
 	d.addf("transactions:")
 	sides, statement := d.sides(signed || debit.profile != nil || direction.profile != nil)
 	if d.column("debit", debit) == nil {
@@ -119,25 +119,25 @@ func (d *draft) transactions(own string) {
 	d.shapes()
 
 	d.decimal(amount.profile, debit.profile, credit.profile)
-	if words := direction.some(func(text string) bool { return !isDirection(text) }); len(words) > 0 {
+	if words := direction.topValues(func(text string) bool { return !isDirection(text) }); len(words) > 0 {
 		d.add("# direction: {debit: [], credit: []}", "classify these values: "+ledger.QuoteAll(words))
 	}
 	d.filters(kinds)
-	d.ignored(id)
+	d.suggestSkips(id)
 	d.time(when.profile, timed)
 	if d.common == nil {
 		d.rates(d.currencies)
 	}
-	d.units(cmp.Or(amount, debit).profile)
+	d.warnOfCents(cmp.Or(amount, debit).profile)
 	if amount.profile != nil && direction.profile == nil {
-		d.signs(amount.profile, statement)
+		d.suggestSigns(amount.profile, statement)
 	}
 	if d.oneSided {
 		d.cashOrCards(kinds)
 	} else {
 		d.cash(kinds, sides[0], sides[1], statement)
 	}
-	d.bankless(own)
+	d.warnOfMissingBank(own)
 	cmp.Or(d.common, d).banks(sides, own)
 	var unused []string
 	for _, c := range d.columns {
@@ -268,15 +268,15 @@ func (d *draft) filters(kinds *profile) {
 		}
 	}
 	if c := d.status(); c != nil {
-		skip = append(skip, condition(c, c.some(cell.IsUnbooked)))
-		warnings = append(warnings, "list the statuses of unbooked payments; found "+ledger.QuoteAll(c.some(anyText)))
+		skip = append(skip, condition(c, c.topValues(cell.IsUnbooked)))
+		warnings = append(warnings, "list the statuses of unbooked payments; found "+ledger.QuoteAll(c.topValues(anyText)))
 	}
 	marks := d.byName(reversalRole).profile
-	values := marks.some(isSet)
+	values := marks.topValues(isSet)
 	if undone != nil && marks != nil {
 		values = flagValues(marks, true)
 	} else if len(values) == 0 {
-		marks, values = kinds, kinds.some(cell.IsReversal)
+		marks, values = kinds, kinds.topValues(cell.IsReversal)
 	}
 	if undone != nil {
 		skip = append(skip, condition(undone, flagValues(undone, true)))
@@ -294,7 +294,7 @@ func (d *draft) filters(kinds *profile) {
 }
 
 func (d *draft) rates(currencies *profile) {
-	names := currencies.some(anyText)
+	names := currencies.topValues(anyText)
 	if !slices.ContainsFunc(names, func(name string) bool { return !strings.EqualFold(name, names[0]) }) {
 		return
 	}

@@ -35,7 +35,7 @@ func (s *sample) hasTwoSides() bool {
 	}
 	known := purposeOf(s.general[0]) != unknownPurpose
 	if other := s.byName(counterpartyRole); known && ibans == 1 && other.profile != nil {
-		return len(other.some(cell.IsIBAN)) > 0 // non-IBAN values are merchant names or till accounts
+		return len(other.topValues(cell.IsIBAN)) > 0 // non-IBAN values are merchant names or till accounts
 	}
 	return s.namesTwoSides() || ibans > 1 || (ibans+others != 1 && !known)
 }
@@ -56,7 +56,7 @@ func paysOut(kind string) bool { return isWithdrawal(kind) || isPayout(kind) }
 // Columns with only ordinary debit and credit indicators are ignored.
 func (d *draft) movements() choice {
 	for _, c := range d.columns {
-		known := c.some(func(text string) bool { return (isDeposit(text) || paysOut(text)) && !isDirection(text) })
+		known := c.topValues(func(text string) bool { return (isDeposit(text) || paysOut(text)) && !isDirection(text) })
 		listed := c.mostly(func(text string) bool { return slices.Contains(known, text) || isDirection(text) })
 		onlyMovements := listed && len(c.values) <= 4
 		if d.oneSided && len(known) > 0 && (kindRole.fits(c.folded) || onlyMovements) {
@@ -81,24 +81,24 @@ func (d *draft) cashOrCards(kinds *profile) {
 	// A table of unknown purpose probably lists cash if it accompanies a table of transfers, and
 	// all kinds of payments otherwise.
 	general := use == unknownPurpose && d.common == nil
-	in := kinds.some(func(text string) bool {
+	in := kinds.topValues(func(text string) bool {
 		looksLikeDeposit := isDeposit(text) || strings.EqualFold(text, "D")
 		return looksLikeDeposit && !paysOut(text) && !namesIncome(text) && (use != forSpending || cell.IsCash(text))
 	})
-	if use == forCash && len(in) == 0 && len(kinds.some(paysOut)) > 0 {
-		in = kinds.some(func(text string) bool { return !paysOut(text) && !namesIncome(text) && !namesSpending(text) })
+	if use == forCash && len(in) == 0 && len(kinds.topValues(paysOut)) > 0 {
+		in = kinds.topValues(func(text string) bool { return !paysOut(text) && !namesIncome(text) && !namesSpending(text) })
 	}
-	if general && len(kinds.some(cell.IsCash)) > 0 {
-		in = kinds.some(func(text string) bool { return cell.IsCash(text) && !paysOut(text) })
+	if general && len(kinds.topValues(cell.IsCash)) > 0 {
+		in = kinds.topValues(func(text string) bool { return cell.IsCash(text) && !paysOut(text) })
 	} else if general {
 		in = slices.DeleteFunc(in, func(text string) bool { return !isPlainCash(tabular.Fold(text)) })
 	}
-	out := kinds.some(func(text string) bool {
+	out := kinds.topValues(func(text string) bool {
 		return paysOut(text) || (use == forSpending && cell.IsCash(text) && !isDeposit(text))
 	})
 	switch {
 	case len(in)+len(out) > 0 && use != forIncome:
-		d.add(cashLine(in, out), "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
+		d.add(cashLine(in, out), "the kinds are "+ledger.QuoteAll(kinds.topValues(anyText)))
 	case use == forSpending || use == forIncome || general:
 		d.add("# cash: all", "the rows have no counterparty, and are not treated as cash")
 	default:
@@ -158,7 +158,7 @@ func keepsEdges(kinds *profile, kind string, own, other *profile, customers map[
 // cash drafts the "cash" key for a table with two parties: payer and payee, or account and
 // counterparty. Doubtful kinds are only suggested in a YAML comment.
 func (d *draft) cash(kinds, first, second *profile, statement bool) {
-	candidates := kinds.some(cell.IsCash)
+	candidates := kinds.topValues(cell.IsCash)
 	var customers map[string]bool
 	if len(candidates) > 0 {
 		customers = customersIn(kinds, first, second)
@@ -170,7 +170,7 @@ func (d *draft) cash(kinds, first, second *profile, statement bool) {
 		return !keepsEdges(kinds, kind, second, first, customers)
 	})
 	if in, out := splitCash(safe); len(in) > 0 {
-		d.add(cashLine(in, out), "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
+		d.add(cashLine(in, out), "the kinds are "+ledger.QuoteAll(kinds.topValues(anyText)))
 	} else {
 		assumed := "every row without a payer counts as cash"
 		if statement {

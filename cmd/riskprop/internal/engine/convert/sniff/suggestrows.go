@@ -22,7 +22,7 @@ func (d *draft) paymentID(sides []*profile, amounts ...*profile) *profile {
 	var doubted []choice
 	c := d.byName(paymentIDRole)
 	for ; c.profile != nil; c = d.byName(paymentIDRole) {
-		reason := d.againstID(c.profile, sides, amounts)
+		reason := d.whyNotID(c.profile, sides, amounts)
 		if reason == "" {
 			break
 		}
@@ -69,10 +69,10 @@ func (s *sample) status() (bare *profile) {
 	decided := func(text string) bool { return !cell.IsPending(text) }
 	for _, c := range s.columns {
 		switch {
-		case !cell.IsStatusHeader(c.folded) || !namesPaymentStatus(c.folded) || len(c.some(cell.IsUnbooked)) == 0:
+		case !cell.IsStatusHeader(c.folded) || !namesPaymentStatus(c.folded) || len(c.topValues(cell.IsUnbooked)) == 0:
 		case !namesBareStatus(c.folded):
 			return c
-		case bare == nil && len(c.some(unknown)) == 0 && len(c.some(decided)) > 0:
+		case bare == nil && len(c.topValues(unknown)) == 0 && len(c.topValues(decided)) > 0:
 			bare = c
 		}
 	}
@@ -92,14 +92,14 @@ func (c *profile) differsWithin(id *profile) bool {
 }
 
 // whyNotID returns the reason why c is unsuitable as the payment id column, or "".
-func (d *draft) againstID(c *profile, sides, amounts []*profile) string {
-	fromOne := len(c.some(func(text string) bool { return cell.NormalPaymentID(text) == "1" })) > 0
+func (d *draft) whyNotID(c *profile, sides, amounts []*profile) string {
+	containsOne := len(c.topValues(func(text string) bool { return cell.NormalPaymentID(text) == "1" })) > 0
 	switch {
 	case 2*c.filled < d.rows:
 		return "most rows have none"
-	case len(c.some(cell.IsLostID)) > 0:
+	case len(c.topValues(cell.IsLostID)) > 0:
 		return "a spreadsheet has rounded the values"
-	case fromOne && len(c.values) == c.filled: // without repeats, nothing shows that ids are stable across files
+	case containsOne && len(c.values) == c.filled: // without repeats, nothing shows that ids are stable across files
 		return "these may be row numbers that restart in each file"
 	}
 	first := make(map[string]int)
@@ -107,7 +107,7 @@ func (d *draft) againstID(c *profile, sides, amounts []*profile) string {
 		earlier, seen := first[id]
 		if !seen {
 			first[id] = row
-		} else if cell.NormalPaymentID(id) != "" && (fromOne || rowsDiffer(sides, row, earlier)) &&
+		} else if cell.NormalPaymentID(id) != "" && (containsOne || rowsDiffer(sides, row, earlier)) &&
 			rowsDiffer(amounts, row, earlier) {
 			return "different payments share a value"
 		}
@@ -139,22 +139,22 @@ func (d *draft) holder(payer, payee *profile, directed bool) *profile {
 	if c.profile == nil || payer.cells == nil || payee.cells == nil || r.not(c.folded) {
 		return nil
 	}
-	lacking, strangers := 0, 0
+	implied, unrelated := 0, 0
 	for row, own := range c.cells {
 		parties := []string{cell.NormalAccountID(payer.cells[row]), cell.NormalAccountID(payee.cells[row])}
 		switch {
 		case own == "" || slices.Contains(parties, cell.NormalAccountID(own)):
 		case slices.Contains(parties, ""):
-			lacking++
+			implied++
 		default:
-			strangers++
+			unrelated++
 		}
 	}
 	const question = "is this the statement's account, to be used where the payer or payee is empty?"
 	switch {
-	case lacking == 0:
+	case implied == 0:
 		return nil
-	case lacking <= strangers || c.filled < d.rows || (payee.mostly(cell.IsIBAN) && !c.mostly(cell.IsIBAN)):
+	case implied <= unrelated || c.filled < d.rows || (payee.mostly(cell.IsIBAN) && !c.mostly(cell.IsIBAN)):
 		d.add("  # account: "+scalar(c.name), question)
 		return nil
 	case !directed || !c.mostly(cell.IsIBAN):

@@ -25,7 +25,7 @@ func (d *draft) sources(samples []*sample, own string) {
 	for _, sample := range samples {
 		s := sourceDraft{draft: &draft{sample: sample, common: &draft{sample: sample}, oneSided: !sample.hasTwoSides()}}
 		s.transactions(own)
-		for _, name := range s.currencies.some(anyText) {
+		for _, name := range s.currencies.topValues(anyText) {
 			currencies.values[name] += s.currencies.values[name]
 		}
 		m, err := config.ParseMap("", []byte("version: 1\ntime: {period: month}\nsources:\n  - name: x\n"+s.indented()))
@@ -71,7 +71,7 @@ func (s sourceDraft) indented() string {
 }
 
 // bind locates the source's columns in header. It returns nil if that fails.
-func (s sourceDraft) reading(header []string) *columns.Binding {
+func (s sourceDraft) bind(header []string) *columns.Binding {
 	if s.parsed == nil {
 		return nil
 	}
@@ -87,14 +87,14 @@ func (s sourceDraft) reading(header []string) *columns.Binding {
 // if its header suffices. A source without counterparties always gets patterns, since many tables
 // have an account, a date and an amount.
 func (s sourceDraft) patterns(earlier, later []sourceDraft) (patterns []string) {
-	needed, own := s.oneSided, s.reading(s.header)
+	needed, own := s.oneSided, s.bind(s.header)
 	var foreign []string
 	for i, other := range slices.Concat(earlier, later) {
-		fitsOther := s.reading(other.header) != nil
+		fitsOther := s.bind(other.header) != nil
 		if fitsOther {
 			foreign = append(foreign, other.paths...)
 		}
-		if rival := other.reading(s.header); own != nil && rival != nil && !rival.YieldsTo(*own) {
+		if rival := other.bind(s.header); own != nil && rival != nil && !rival.YieldsTo(*own) {
 			needed = needed || i < len(earlier) || !fitsOther || own.YieldsTo(*rival)
 		}
 	}

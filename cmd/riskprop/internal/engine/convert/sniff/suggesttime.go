@@ -39,7 +39,7 @@ func (c *profile) readDays(layout string) (read int, days cell.Span) {
 // hasSerialDates reports whether c holds spreadsheet serial dates, possibly mixed with other
 // formats.
 func (c *profile) hasSerialDates() bool {
-	if !numericTimeRole.fits(c.folded) || len(c.some(isSerial)) == 0 {
+	if !numericTimeRole.fits(c.folded) || len(c.topValues(isSerial)) == 0 {
 		return false
 	}
 	read, _ := c.readDays("serial")

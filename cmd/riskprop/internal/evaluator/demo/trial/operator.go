@@ -19,7 +19,7 @@ import (
 
 // serverTimeout limits the wait for a server that is starting, and the cleanup after a failed
 // setup.
-const patience = 5 * time.Second
+const serverTimeout = 5 * time.Second
 
 // standardInbox is the inbox prefix that NATS clients use by default.
 const standardInbox = "_INBOX"
@@ -38,7 +38,7 @@ func connect(ctx context.Context, p config.Party, id *config.Identity) (*operato
 	if err != nil {
 		return nil, err
 	}
-	connection, err := logspec.Dial(ctx, p.Servers, credentials, patience, zerolog.Nop())
+	connection, err := logspec.Dial(ctx, p.Servers, credentials, serverTimeout, zerolog.Nop())
 	switch problem, explained := errors.AsType[*jet.Problem](err); {
 	case errors.Is(err, jet.ErrUnreachable):
 		return nil, fmt.Errorf("%w; to start a server on this machine, run %s", err, serverCommands(p.Servers[0]))

@@ -163,12 +163,12 @@ func (p *plan) wipe() {
 }
 
 // removeFolders removes the parties' folders, and also dir itself if createdDir is set.
-func (p *plan) removeFolders(dir string, made bool) error {
+func (p *plan) removeFolders(dir string, createdDir bool) error {
 	var errs []error
 	for _, name := range p.parties {
 		errs = append(errs, os.RemoveAll(filepath.Join(dir, name)))
 	}
-	if made {
+	if createdDir {
 		errs = append(errs, os.Remove(dir))
 	}
 	return errors.Join(errs...)

@@ -77,7 +77,7 @@ func (t Trial) Setup(ctx context.Context, u *ui.UI) error {
 	for _, name := range p.parties {
 		r.Folders[name] = filepath.Join(t.Dir, name)
 	}
-	t.sayNext(u, p, r, o)
+	t.printNextSteps(u, p, r, o)
 	return u.Report(r)
 }
 
@@ -99,7 +99,7 @@ func (t Trial) create(ctx context.Context, u *ui.UI, p *plan, o *operator) error
 	if err := o.checkPermissions(ctx, u, log); err != nil {
 		return err
 	}
-	_, missing := os.Stat(t.Dir)
+	_, statErr := os.Stat(t.Dir)
 	files := append(t.configs(p, o.party), p.files...)
 	if err := (disk.Output{Dir: t.Dir, New: true, Private: true}).Write(files...); err != nil {
 		return err
@@ -113,14 +113,14 @@ func (t Trial) create(ctx context.Context, u *ui.UI, p *plan, o *operator) error
 	if err == nil {
 		return nil
 	}
-	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), serverTimeout)
 	defer cancel()
-	_, failed := jet.DeleteTrial(cleanup, o.connection, log, sessionName)
-	mayBeLeft := errors.Is(failed, context.DeadlineExceeded) || errors.Is(failed, jet.ErrDenied)
+	_, deleteErr := jet.DeleteTrial(cleanup, o.connection, log, sessionName)
+	mayBeLeft := errors.Is(deleteErr, context.DeadlineExceeded) || errors.Is(deleteErr, jet.ErrDenied)
 	if mayBeLeft && !errors.Is(err, jet.ErrLimit) { // the account's limits are checked before any stream is created
 		u.Warn("empty streams may remain: remove them with riskprop demo --teardown %s", log.Name)
 	}
-	return errors.Join(err, p.removeFolders(t.Dir, missing != nil))
+	return errors.Join(err, p.removeFolders(t.Dir, statErr != nil))
 }
 
 // checkPermissions returns an error if the banks could not run with the operator's login.
@@ -156,7 +156,7 @@ func (o *operator) createLog(ctx context.Context, u *ui.UI, log jet.LogConfig) e
 	return nil
 }
 
-func (t Trial) sayNext(u *ui.UI, p *plan, r report, o *operator) {
+func (t Trial) printNextSteps(u *ui.UI, p *plan, r report, o *operator) {
 	folder := func(name string) string { return human.ShellWord(r.Folders[name]) }
 	u.Say("Set up a trial of %s, with %s.", human.List(r.Members), p.data)
 	if share := t.Parameters.AlertShare; share > 0 {
