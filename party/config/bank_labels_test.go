@@ -45,7 +45,8 @@ func TestExportOfACaseSystem(t *testing.T) {
 	}
 }
 
-// Release 0.3.0 has linked the labels into each month's folder.
+// Release 0.3.0 put a symlink to the label file in each month's folder. The format file must be
+// looked up next to the symlink's target.
 func TestFormatOfLinkedLabels(t *testing.T) {
 	bank, dir := t.TempDir(), t.TempDir()
 	for path, text := range map[string]string{
@@ -80,7 +81,8 @@ func TestLabelsHaveASizeLimit(t *testing.T) {
 	}
 }
 
-// FuzzJournal checks that an account has the status reported only with a report that stands.
+// FuzzJournal checks that every account in Labels.ByID has the outcome Reported and at least one
+// report.
 func FuzzJournal(f *testing.F) {
 	f.Add(caseExport, caseFormat)
 	f.Add("id,label,date\na,SAR,14.10.26\na,cleared\nb,reported,Oct 2026\n", "version: 1\nlayout: YYMM")

@@ -24,8 +24,8 @@ func TestIgnoredFiles(t *testing.T) {
 	}
 }
 
-// TestLargeFile: a file that is far too large is refused before it is read. This one takes no room:
-// it is all hole.
+// TestLargeFile checks that an oversized file is rejected before it is read. The test file is
+// sparse, so it uses no disk space.
 func TestLargeFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "accounts.csv")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {

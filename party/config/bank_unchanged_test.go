@@ -11,7 +11,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// A bank's files are read in several passes, which must not see different contents.
+// A bank's files are read in several passes, so reading must fail if a file changes between them.
 func TestFileChangesBetweenPasses(t *testing.T) {
 	const payments = "id_source,bank_source,id_destination,bank_destination,amount\nb,bob,a,alice,5\n"
 	write := func(path, text string) {
@@ -43,7 +43,8 @@ func TestFileChangesBetweenPasses(t *testing.T) {
 	}
 }
 
-// Protocol 4 turns to another parser after an error, which must not succeed if the disk was at fault.
+// Read errors must be sticky: protocol 4 falls back to a second parser after an error, and that
+// parser must not succeed if the cause was an I/O failure.
 func TestReadErrorsLast(t *testing.T) {
 	path := filepath.Join(t.TempDir(), AccountsFile)
 	if err := os.WriteFile(path, []byte("id,risk_score\n"), 0o600); err != nil {

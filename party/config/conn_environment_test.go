@@ -17,7 +17,7 @@ func TestEnvironment(t *testing.T) {
 	for name, c := range map[string]struct {
 		party              Party
 		variables, context string
-		login, ignored     string // user:secret; the source that the only warning names
+		login, ignored     string // expected "user:secret"; setting or file that the warnings must name
 	}{
 		"context":            {shared, "", `"url": "nats.example.com", "token": "s3"`, ":s3", ""},
 		"login in its URL":   {shared, "", `"url": "u:s3@nats.example.com"`, "u:s3", ""},

@@ -59,13 +59,14 @@ func FuzzParseServerURLs(f *testing.F) {
 	})
 }
 
-// The invitation decides on the account and on TLS, and join warns for as long as either is weak.
+// The invitation determines whether the NATS account is shared and whether TLS is optional. While
+// either is the case, every join warns about it.
 func TestInvitationChoosesTheAccount(t *testing.T) {
 	private := []string{"nats://10.0.0.1:4222"}
 	editions := []Amendment{founding(t)}
 	for _, c := range []struct {
 		change Amendment
-		want   string // the terms of the warnings
+		want   string // Term fields of the expected warnings, space-separated
 	}{
 		{Amendment{}, ""},
 		{Amendment{SharedAccount: new(true)}, "shared_account"},

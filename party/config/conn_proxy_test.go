@@ -51,7 +51,7 @@ func TestProxyPassword(t *testing.T) {
 	wantError(t, err, "chmod 600")
 }
 
-// A secret that was typed in place of its file's name stays out of the error.
+// If a user enters a secret where a file path is expected, the error must not reveal it.
 func TestSecretInPlaceOfAPath(t *testing.T) {
 	const party = "version: 1\nname: alice\nidentity: i\nconsortium: c\nservers: [wss://a]\n"
 	_, seed := testCreds("alice")

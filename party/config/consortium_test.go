@@ -13,7 +13,7 @@ import (
 	"riskprop/schema"
 )
 
-// names draws names of parties, among them some that YAML could take for something else.
+// names returns a generator of party names, including some that YAML could misread as non-strings.
 func names() *rapid.Generator[string] {
 	return rapid.OneOf(
 		rapid.SampledFrom([]string{
@@ -24,7 +24,7 @@ func names() *rapid.Generator[string] {
 	)
 }
 
-// drawPublics draws public files for the given roles, with different names.
+// drawPublics generates one Public for each of roles, with distinct names.
 func drawPublics(t *rapid.T, roles ...Role) []Public {
 	drawn := rapid.SliceOfNDistinct(names(), len(roles), len(roles), rapid.ID).Draw(t, "names")
 	var all []Public
@@ -38,7 +38,7 @@ func drawPublics(t *rapid.T, roles ...Role) []Public {
 	return all
 }
 
-// TestPublic checks that the public file of any party is read back as it was.
+// TestPublic checks that public files round-trip through Marshal and ParsePublic.
 func TestPublic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := drawPublics(t, rapid.SampledFrom([]Role{Member, Auditor, Operator}).Draw(t, "role"))[0]
@@ -49,7 +49,7 @@ func TestPublic(t *testing.T) {
 	})
 }
 
-// TestPublicErrors checks the errors for a public file in which one thing is wrong.
+// TestPublicErrors checks the error messages for invalid public files.
 func TestPublicErrors(t *testing.T) {
 	member := string(testPublic(t, "alice", Member).Marshal())
 	auditor := string(testPublic(t, "eve", Auditor).Marshal())
@@ -78,7 +78,7 @@ func TestPublicErrors(t *testing.T) {
 	}
 }
 
-// TestNewConsortium checks the parts of a consortium, and that its members are sorted.
+// TestNewConsortium checks the fields of a new consortium, and that its members are sorted.
 func TestNewConsortium(t *testing.T) {
 	c := testConsortium(t)
 	if c.Threshold != 1 || c.Operator.Name != "otto" || c.Auditor.Name != "eve" ||
@@ -104,19 +104,19 @@ func TestNewConsortium(t *testing.T) {
 	}
 }
 
-// wantSameConsortium checks that two consortia are equal in everything.
+// wantSameConsortium fails the test unless a and b are equal.
 func wantSameConsortium(t reporter, a, b *Consortium) {
 	t.Helper()
-	if a.Threshold != b.Threshold ||
-		!slices.Equal(a.Members, b.Members) || a.Operator != b.Operator ||
-		(a.Auditor == nil) != (b.Auditor == nil) || (a.Auditor != nil && *a.Auditor != *b.Auditor) ||
+	sameAuditor := (a.Auditor == nil) == (b.Auditor == nil) && (a.Auditor == nil || *a.Auditor == *b.Auditor)
+	sameParties := slices.Equal(a.Members, b.Members) && a.Operator == b.Operator && sameAuditor
+	if a.Threshold != b.Threshold || !sameParties ||
 		a.Roster().Digest() != b.Roster().Digest() || a.Fingerprint() != b.Fingerprint() {
 		t.Fatalf("%+v is not %+v", a, b)
 	}
 }
 
-// TestConsortium checks that any consortium is read back as it was, and that the order of the
-// public files does not matter.
+// TestConsortium checks that consortium files round-trip, and that the order of the public files
+// does not matter.
 func TestConsortium(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members := rapid.SampledFrom([]int{3, 3, 4, 4, 5, 6, 7, 8, 9, schema.MaxMembers}).Draw(t, "members")
@@ -149,8 +149,7 @@ func TestConsortium(t *testing.T) {
 	})
 }
 
-// TestNewConsortiumErrors checks the errors for public files and parameters that do not make a
-// consortium.
+// TestNewConsortiumErrors checks the error messages for invalid thresholds and sets of parties.
 func TestNewConsortiumErrors(t *testing.T) {
 	good := testPublics(t)
 	with := func(change func(p []Public) []Public) []Public { return change(slices.Clone(good)) }
@@ -191,7 +190,7 @@ func TestNewConsortiumErrors(t *testing.T) {
 	}
 }
 
-// TestParseConsortiumErrors checks the errors for a consortium file in which one thing is wrong.
+// TestParseConsortiumErrors checks the error messages for invalid consortium files.
 func TestParseConsortiumErrors(t *testing.T) {
 	c := testConsortium(t)
 	good := string(c.Marshal())
@@ -238,8 +237,8 @@ func TestParseConsortiumErrors(t *testing.T) {
 	}
 }
 
-// TestFingerprint checks the fingerprint of a known consortium, and that it depends on everything
-// in it.
+// TestFingerprint pins the fingerprint of a known consortium, and checks that it changes if the
+// threshold or a party changes.
 func TestFingerprint(t *testing.T) {
 	base := testConsortium(t)
 	const want = "c82c-4aed-9ac0-1ed7-01f2-0854-ebed-3d47"

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// wantOneLine checks that an error is one line, and that a long value does not make it long.
+// wantOneLine checks that err's message is a single line of at most 1000 bytes.
 func wantOneLine(t *testing.T, err error) {
 	t.Helper()
 	if text := err.Error(); bytes.ContainsAny([]byte(text), "\n\r\x00") || len(text) > 1000 {
@@ -16,7 +16,7 @@ func wantOneLine(t *testing.T, err error) {
 	}
 }
 
-// FuzzParsePublic checks that whatever can be parsed is read back as it was.
+// FuzzParsePublic checks that every accepted public file round-trips.
 func FuzzParsePublic(f *testing.F) {
 	for _, p := range testPublics(f) {
 		f.Add(p.Marshal())
@@ -33,7 +33,7 @@ func FuzzParsePublic(f *testing.F) {
 	})
 }
 
-// FuzzParseConsortium checks that whatever can be parsed is read back as it was.
+// FuzzParseConsortium checks that every accepted consortium file round-trips.
 func FuzzParseConsortium(f *testing.F) {
 	f.Add(testConsortium(f).Marshal())
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -50,7 +50,7 @@ func FuzzParseConsortium(f *testing.F) {
 	})
 }
 
-// FuzzParseIdentity checks that whatever can be parsed is read back as it was.
+// FuzzParseIdentity checks that every accepted identity file round-trips.
 func FuzzParseIdentity(f *testing.F) {
 	for _, role := range []Role{Member, Auditor, Operator} {
 		f.Add(testIdentity(f, "alice", role).marshal())
@@ -68,8 +68,8 @@ func FuzzParseIdentity(f *testing.F) {
 	})
 }
 
-// FuzzParseKeyShare checks that whatever can be parsed is read back as it was. Anybody who knows
-// the passphrase can have written such a file.
+// FuzzParseKeyShare checks that every accepted key share round-trips. The decrypted text is
+// untrusted, because anyone who knows the passphrase could have written the file.
 func FuzzParseKeyShare(f *testing.F) {
 	c := testConsortium(f)
 	f.Add(testShare(f, c).marshal())
@@ -91,7 +91,7 @@ func FuzzParseKeyShare(f *testing.F) {
 	})
 }
 
-// FuzzParseParty checks that every configuration that can be parsed has what a party needs.
+// FuzzParseParty checks that every accepted configuration has the required fields.
 func FuzzParseParty(f *testing.F) {
 	f.Add([]byte(fullParty))
 	f.Add([]byte(smallParty))
@@ -111,8 +111,8 @@ func FuzzParseParty(f *testing.F) {
 	})
 }
 
-// FuzzParseSession checks that every session that can be parsed makes a valid manifest, or an
-// error.
+// FuzzParseSession checks that every accepted session file yields either a valid manifest or a
+// one-line error.
 func FuzzParseSession(f *testing.F) {
 	c := testConsortium(f)
 	f.Add([]byte(keygenText))
@@ -136,7 +136,7 @@ func FuzzParseSession(f *testing.F) {
 	})
 }
 
-// TestFuzzSeeds checks that every fuzz test has its seeds in testdata.
+// TestFuzzSeeds checks that the listed fuzz targets have a seed corpus in testdata.
 func TestFuzzSeeds(t *testing.T) {
 	for _, target := range []string{
 		"FuzzParsePublic", "FuzzParseConsortium", "FuzzParseIdentity", "FuzzParseKeyShare", "FuzzParseParty",
@@ -155,7 +155,7 @@ func TestFuzzSeeds(t *testing.T) {
 	}
 }
 
-// FuzzParseMap checks that no description of tables breaks the parser.
+// FuzzParseMap checks that ParseMap does not panic and that its errors fit on one line.
 func FuzzParseMap(f *testing.F) {
 	f.Add([]byte(fullMap))
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// testSeed returns the seed for a name, which is always the same.
+// testSeed derives a deterministic seed from name.
 func testSeed(name string) []byte {
 	seed := sha256.Sum256([]byte("the seed of " + name))
 	seed[0] = 0x5e
 	return seed[:]
 }
 
-// testIdentity returns an identity with the seed for its name.
+// testIdentity returns a deterministic identity derived from name.
 func testIdentity(t testing.TB, name string, role Role) *Identity {
 	t.Helper()
 	id, err := NewIdentity(name, role, bytes.NewReader(testSeed(name)))
@@ -27,7 +27,7 @@ func testIdentity(t testing.TB, name string, role Role) *Identity {
 	return id
 }
 
-// testPublic returns the public file of such an identity.
+// testPublic returns the public part of testIdentity(t, name, role).
 func testPublic(t testing.TB, name string, role Role) Public {
 	t.Helper()
 	return testIdentity(t, name, role).Public()
@@ -42,7 +42,7 @@ func testPublics(t testing.TB) []Public {
 	}
 }
 
-// testConsortium returns the consortium of testPublics.
+// testConsortium returns a consortium of the parties from testPublics.
 func testConsortium(t testing.TB) *Consortium {
 	t.Helper()
 	c, err := NewConsortium(testPublics(t), 0)
@@ -70,7 +70,7 @@ type reporter interface {
 	Fatalf(format string, args ...any)
 }
 
-// wantError checks that an error contains all fragments, and is one line.
+// wantError checks that err's message is a single line containing all of fragments.
 func wantError(t reporter, err error, fragments ...string) {
 	t.Helper()
 	if err == nil {
@@ -87,8 +87,8 @@ func wantError(t reporter, err error, fragments ...string) {
 	}
 }
 
-// wantNoSecret checks that a text contains neither 4 successive bytes of a secret nor 6 of its
-// hexadecimal digits.
+// wantNoSecret fails the test if text contains 4 consecutive bytes of secret, or 6 consecutive
+// digits of its hex encoding.
 func wantNoSecret(t reporter, text string, secret []byte) {
 	t.Helper()
 	digits := hex.EncodeToString(secret)

@@ -11,7 +11,7 @@ func TestAbsences(t *testing.T) {
 	for _, c := range []struct {
 		members int
 		startBy string
-		want    [3]int // spare, possible threshold, possible spare
+		want    [3]int // Spare, PossibleThreshold and PossibleSpare, in that order
 	}{
 		{3, day, [3]int{0, 0, 0}}, {4, day, [3]int{1, 0, 0}}, {5, day, [3]int{0, 1, 1}}, {6, day, [3]int{1, 1, 2}},
 		{7, day, [3]int{0, 2, 2}}, {8, day, [3]int{1, 2, 2}}, {9, day, [3]int{0, 3, 2}}, {10, day, [3]int{1, 3, 3}},
@@ -36,7 +36,8 @@ func TestLateStartByOnlyWarns(t *testing.T) {
 	}
 }
 
-// Two runs on the same data, with and without a bank, would show that bank's part exactly.
+// A repeat must wait for all banks: comparing two runs on the same data, with and without a bank,
+// would reveal that bank's exact contribution.
 func TestRepeatWaitsForAllBanks(t *testing.T) {
 	for _, value := range []string{"", "10d after MONTH"} {
 		first := founding(t)

@@ -45,7 +45,7 @@ func TestCodesThatAreRefused(t *testing.T) {
 
 func TestMappingGetsTheAgreedRates(t *testing.T) {
 	v := amended(t, inEuros(t))
-	for rates, want := range map[string]string{ // empty: refused
+	for rates, want := range map[string]string{ // an empty want means that an error is expected
 		"EUR: 1":          "map[EUR:100000000 SEK:10000000]",
 		"USD: 0.9":        "map[EUR:100000000 SEK:10000000 USD:90000000]",
 		"EUR: 0.01":       "map[EUR:1000000]",

@@ -13,7 +13,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// chain makes random editions.
+// editionGen generates random editions of an invitation.
 type chain struct {
 	*testing.T
 	*rand.Rand
@@ -43,7 +43,7 @@ func (c chain) template() string {
 
 var chainCodes = []string{"CODE1", "CODE2"}
 
-// next returns an invitation with one more change, by Amend or written by hand.
+// next returns v with one random change, made either through an Amendment or by appending raw text.
 func (c chain) next(v *Invitation) (*Invitation, error) {
 	a := Amendment{From: c.oneOf("", c.month(), c.month())}
 	text := fmt.Appendf(v.Marshal(), "-- from %s --\n", cmp.Or(a.From, anyMonth))
@@ -78,12 +78,13 @@ func (c chain) next(v *Invitation) (*Invitation, error) {
 	return v.Amend(a)
 }
 
-// chainMonths are on both sides of every month that a chain names.
+// sampleMonths lists the months to check: every month that editionGen can use, plus some earlier
+// and later ones.
 var chainMonths = strings.Fields("1980-01 2001-02 2001-03 2001-04 2001-05 2001-06 2026-11 2029-11 2029-12 2030-01 " +
 	"2030-02 2030-03 2030-04 2030-05 2030-06 2030-07 2030-08 2030-09 2030-10 2031-01 " +
 	"2300-02 2300-03 2300-04 2300-05 2300-06 9000-01")
 
-// applied is what monthly gets from an invitation for a month.
+// appliedTerms holds the settings that "riskprop monthly" takes from an invitation for one month.
 type applied struct {
 	Terms
 	members  []string
@@ -106,7 +107,8 @@ func (c chain) apply(v *Invitation) (all []applied) {
 	return all
 }
 
-// baseline returns the terms with which docs/invitations.md has month i compared.
+// baseline returns the terms against which sampleMonths[i] should be compared, according to the
+// rules in docs/invitations.md.
 func (c chain) baseline(known []applied, i int, firstJoin bool) (old applied, wasParty bool) {
 	at := slices.IndexFunc(known, applied.hasAlice)
 	wasParty = known[i].hasAlice() || (firstJoin && 0 <= at && at <= i)
@@ -125,7 +127,9 @@ func (c chain) baseline(known []applied, i int, firstJoin bool) (old applied, wa
 	return old, wasParty
 }
 
-// facts says which warnings are due in a month. A key has the term, and words of the detail.
+// expectedWarnings maps each possible warning to whether it is expected when a month's terms change
+// from old to next. Each key is a warning's Term followed by substrings of its Detail, separated by
+// slashes.
 func facts(r Review, old, next applied, wasParty bool) map[string]bool {
 	if !next.hasAlice() {
 		return map[string]bool{"members/no longer": wasParty}
@@ -169,11 +173,13 @@ func facts(r Review, old, next applied, wasParty bool) map[string]bool {
 	return all
 }
 
-// match fails unless the warnings about a month state exactly its facts.
+// checkWarnings checks that the warnings for month correspond exactly to the true entries of facts,
+// which comes from expectedWarnings.
 func (c chain) match(month string, facts map[string]bool, warnings []TermWarning) {
 	told := make(map[string]bool)
 	for _, w := range warnings {
-		if !w.Contains(month) || strings.HasPrefix(w.Term, "repeat") { // see TestRepeatTouchesNoOtherMonth
+		// Warnings about repeats are covered by TestRepeatTouchesNoOtherMonth.
+		if !w.Contains(month) || strings.HasPrefix(w.Term, "repeat") {
 			continue
 		}
 		lacks := func(word string) bool { return !strings.Contains(w.Detail, word) }
@@ -207,11 +213,11 @@ func TestWarningsMatchEachMonthsTerms(t *testing.T) {
 		v := new(Invitation)
 		for range 8 {
 			next, err := c.next(v)
-			if err != nil { // such as a repeat of a future month
+			if err != nil { // some random changes are invalid, such as repeating a future month
 				continue
 			}
 			v = next
-			if v.latest("alice") != r.Self || c.IntN(4) == 0 { // she misses this edition
+			if v.latest("alice") != r.Self || c.IntN(4) == 0 { // alice skips this edition
 				continue
 			}
 			warnings, err := r.Check(v)

@@ -66,7 +66,8 @@ func TestNewLogLeavesEarlierMonths(t *testing.T) {
 	}
 }
 
-// A script for release 0.3.0 names a new log without a month, retires the old one, and runs last month.
+// Scripts written for release 0.3.0 switch to a new log without giving a month, retire the old log,
+// and then run the previous month. The new log must then apply to past months too.
 func TestNewLogWithoutAMonth(t *testing.T) {
 	first, next := founding(t), Amendment{Log: "NEXT"}
 	for want, editions := range map[string][]Amendment{

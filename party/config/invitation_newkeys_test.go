@@ -10,7 +10,8 @@ import (
 	"riskprop/party/dates"
 )
 
-// Whatever rosters, thresholds and repeats an invitation has, only the one party's keys change.
+// WithKeys must change only the given party's keys, regardless of the invitation's rosters,
+// thresholds and repeats.
 func TestWithKeys(t *testing.T) {
 	month := func(i int) string { return dates.AddMonths(dates.Month(time.Now()), i-6) }
 	dora := rekeyed(t, testPublic(t, "dora", Member), "new")
@@ -94,7 +95,7 @@ func TestReplacedKeysStayOut(t *testing.T) {
 	if v, err = v.Amend(Amendment{Repeat: last}); err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []Public{bob, old} { // the repeat, and the first run
+	for i, want := range []Public{bob, old} { // the repeat has the new keys, the first run the old ones
 		if got, _ := v.History(last)[i].Consortium.Find("bob"); got != want {
 			t.Errorf("terms %d have %v", i, got)
 		}

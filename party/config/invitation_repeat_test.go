@@ -23,7 +23,7 @@ func withRepeat(t *testing.T, v *Invitation, a Amendment) *Invitation {
 	return repeated
 }
 
-// repeatWarnings returns what alice is told about repeats when she joins.
+// repeatWarnings returns the warnings about repeats that alice gets when moving from accepted to v.
 func repeatWarnings(t *testing.T, accepted, v *Invitation) string {
 	t.Helper()
 	warnings, err := Review{Self: testPublic(t, "alice", Member), Accepted: accepted, Now: repeatDay}.Check(v)
@@ -126,7 +126,8 @@ func TestRepeatKeepsTheRestOfAnyTemplate(t *testing.T) {
 	}
 }
 
-// The editions that restore the later months list bob's former keys again.
+// A repeat appends editions that restore the terms of later months. These list bob's former keys
+// again, which must not stop him from joining with his new identity.
 func TestRepeatWithANewIdentity(t *testing.T) {
 	bob := rekeyed(t, testPublic(t, "bob", Member), "new")
 	renewal := listing(t, "2030-06", bob)
@@ -145,7 +146,8 @@ func TestRepeatRefused(t *testing.T) {
 		{Repeat: "2030-01"}, {Repeat: "2031-01"}, {Repeat: "2030-13"}, {Repeat: "2030-3"}, {Repeat: "x@2030-03"},
 		{Repeat: "2030-03", From: "2030-03"}, {Repeat: "2030-03", Log: "NEXT"}, {Repeat: "2030-03", Version: 2},
 		{Repeat: "2030-03", Session: first.Codes},
-		{Repeat: "2030-03", Consortium: consortiumWith(t, "alice", "charlie", "dora")}, // bob has a code
+		// This roster drops bob, who still has a bank code.
+		{Repeat: "2030-03", Consortium: consortiumWith(t, "alice", "charlie", "dora")},
 	} {
 		if _, err := v.repeat(a, repeatDay); err == nil {
 			t.Errorf("%+v is accepted", a)

@@ -11,10 +11,11 @@ import (
 	"riskprop/schema"
 )
 
-// reviewTime is in the month 2030-06.
+// reviewTime is the fake current time for invitation reviews.
 var reviewTime = time.Date(2030, time.June, 15, 0, 0, 0, 0, time.UTC)
 
-// listing returns an edition with alice, bob, charlie and otto, in which p is added or replaces one.
+// amendmentWith returns an amendment whose consortium is alice, bob, charlie, otto and p. If p has
+// one of these names, it replaces that party.
 func listing(t *testing.T, from string, p Public) Amendment {
 	t.Helper()
 	others := slices.DeleteFunc(consortiumWith(t, "alice", "bob", "charlie").parties(),
@@ -26,15 +27,15 @@ func listing(t *testing.T, from string, p Public) Amendment {
 	return Amendment{From: from, Consortium: c}
 }
 
-// rekeyed returns another identity with the same name and role.
+// rekeyed returns a Public with p's name and role, but with keys derived from seed.
 func rekeyed(t *testing.T, p Public, seed string) Public {
 	other := testPublic(t, seed, p.Role)
 	other.Name = p.Name
 	return other
 }
 
-// reviewed returns the terms and months of the warnings, or "refused", for a party that has
-// accepted some of the editions.
+// reviewSummary runs r.Check on the invitation built from editions, with editions[:accepted]
+// already accepted. It returns each warning's term and month range, or "refused" if Check fails.
 func reviewed(t *testing.T, r Review, accepted int, editions ...Amendment) string {
 	t.Helper()
 	r.Now = reviewTime
@@ -102,7 +103,7 @@ func TestReviewOfReplacedIdentities(t *testing.T) {
 	for name, c := range map[string]struct {
 		review   Review
 		accepted int
-		editions []Amendment // after the first
+		editions []Amendment // editions that follow the first one
 		want     string
 	}{
 		"once":                    {Review{Self: two}, 1, twice[:1], ""},
@@ -159,7 +160,8 @@ func TestReviewOfAnotherMembersUnusedKeys(t *testing.T) {
 	}
 }
 
-// A backdated template takes a repeated month back to its first session.
+// The review must warn if a backdated template reverts a repeated month to its original session
+// name.
 func TestReviewOfAnUndoneRepetition(t *testing.T) {
 	first := foundingFive(t, "max_runs", "1")
 	got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 3, first,
@@ -172,7 +174,8 @@ func TestReviewOfAnUndoneRepetition(t *testing.T) {
 
 const bareTemplate = "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"
 
-// templateWith returns the file of a template with one more setting.
+// templateWith writes a minimal session template with key set to value, and returns its path. An
+// empty value omits the setting.
 func templateWith(t *testing.T, key, value string) string {
 	text := bareTemplate + "method: neighbourhood\n"
 	switch {
@@ -188,7 +191,7 @@ func foundingFive(t *testing.T, key, value string) Amendment {
 	first := founding(t)
 	first.Consortium = consortiumWith(t, "alice", "bob", "charlie", "dora", "erin")
 	first.Session = templateWith(t, key, value)
-	first.Version = 1 // in which max_runs has no default
+	first.Version = 1 // version 1 has no default limit for max_runs
 	return first
 }
 
@@ -201,7 +204,8 @@ func TestReviewKnowsTheDefaultLimit(t *testing.T) {
 	}
 }
 
-// weakening has values of each safeguard, from strong to weak. The empty one is the default.
+// weakening lists sample values for each setting that protects a bank, from strongest to weakest.
+// An empty string selects the default.
 var weakening = map[string][]string{
 	"threshold": {"", "1"}, "key_bits": {"3072", ""}, "randomizer": {"full", ""}, "method": {"flow", ""},
 	"alert_share": {"2%", "0.03", ""}, "open_share": {"0.2", "0.3", ""}, "max_runs": {"1", "2", ""},
@@ -336,11 +340,11 @@ func TestLoadInvitation(t *testing.T) {
 		t.Errorf("with trailing spaces: %v", err)
 	}
 	_, err = LoadInvitation(fileWith(t, string(v.Marshal())+"-- session.yaml --\n[\n"), digest)
-	wantError(t, err, "fingerprint") // and not the syntax
+	wantError(t, err, "fingerprint") // the mismatch takes precedence over the syntax error
 }
 
-// The operator adds four members of its own in two editions. They can then decrypt without any of
-// the four banks, so both joins must warn.
+// The operator adds four members that it controls, spread over two editions. Together they can
+// decrypt without any of the four real banks, so the review of each edition must warn.
 func TestReviewWarnsOfMembersAddedInSteps(t *testing.T) {
 	with := func(added ...string) *Consortium {
 		return consortiumWith(t, append(added, "alice", "bob", "charlie", "dora")...)
@@ -358,7 +362,8 @@ func TestReviewWarnsOfMembersAddedInSteps(t *testing.T) {
 	}
 }
 
-// A bank code passes to another member by way of an edition that lacks it.
+// One edition removes a bank code and the next assigns it to another member. Both must cause a
+// warning.
 func TestReviewWarnsOfACodeMovedInSteps(t *testing.T) {
 	codes := func(with string) Amendment {
 		return Amendment{From: "2030-07", Codes: fileWith(t, strings.Replace(invitedCodes, "BOBBDEFF: bob", with, 1))}
@@ -387,7 +392,9 @@ func TestCodeChanges(t *testing.T) {
 	}
 }
 
-// A fixed start_by equals the old one in the edition's first month, and has passed in all later ones.
+// An edition replaces a relative start_by with a fixed date. The edition's first month is
+// unaffected, but for later months the date will already have passed, so the review must warn about
+// them.
 func TestReviewWarnsOfAFixedStartBy(t *testing.T) {
 	first := founding(t)
 	first.Consortium = consortiumWith(t, "alice", "bob", "charlie", "dora")
@@ -398,8 +405,9 @@ func TestReviewWarnsOfAFixedStartBy(t *testing.T) {
 	}
 }
 
-// A fixed deadline equals the old one in the current month, and reopens all earlier months. The
-// timer's call then runs each one that has an export.
+// An edition replaces a relative deadline with a fixed date. This leaves the current month
+// unchanged but reopens expired months, so the next scheduled invocation would run each one that
+// has an export.
 func TestReviewWarnsOfReopenedMonths(t *testing.T) {
 	accepted := amended(t, founding(t))
 	fixed := strings.Replace(invitedTemplate, "after MONTH", "after 2030-06", 1)
@@ -431,7 +439,8 @@ func TestReviewOfTermsThatDependOnTheMonth(t *testing.T) {
 	}
 }
 
-// The new deadline is later only in a month of 28 days, and so at neither end of its span.
+// The new deadline is later than the old one only in 28-day months, so checking just the first and
+// last month of the range would miss it.
 func TestReviewLooksInsideASpan(t *testing.T) {
 	first := foundingFive(t, "deadline", "0d after MONTH")
 	got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, first,
@@ -442,7 +451,8 @@ func TestReviewLooksInsideASpan(t *testing.T) {
 	}
 }
 
-// The terms get weaker while alice is no party, and the next edition brings her back.
+// The terms are weakened while alice is not a member. She must be warned about this when the next
+// edition adds her back.
 func TestReviewOfAReturningParty(t *testing.T) {
 	first := foundingFive(t, "min_sources", "3")
 	first.Codes = ""
@@ -455,7 +465,8 @@ func TestReviewOfAReturningParty(t *testing.T) {
 	}
 }
 
-// BenchmarkReview joins the most editions, each with a repeat, and with the most bank codes.
+// BenchmarkReview reviews an invitation with the maximum numbers of editions and bank codes. Nearly
+// every edition is a repeat.
 func BenchmarkReview(b *testing.B) {
 	accepted := amended(b, founding(b))
 	text := append(accepted.Marshal(), "-- from the start --\n-- codes.yaml --\nversion: 1\nbanks:\n"...)
@@ -486,7 +497,8 @@ func TestReviewWarnsOfAFirstCurrency(t *testing.T) {
 	}
 }
 
-// A line that only begins like an edition would extend the last accepted section.
+// Appended text must start with a valid edition header. A line that merely resembles one would
+// extend the last section of the accepted invitation.
 func TestContinuationBeginsWithAnEdition(t *testing.T) {
 	accepted := amended(t, founding(t))
 	offered := &Invitation{text: append(accepted.Marshal(), "-- from here\n-- from 2030-07 --\n"...)}

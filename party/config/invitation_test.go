@@ -23,7 +23,7 @@ const (
 	invitedServer = "tls://nats.example.com:4222"
 )
 
-// fileWith returns the path of a new file.
+// fileWith writes text to a temporary file and returns its path.
 func fileWith(t testing.TB, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "given")
@@ -31,7 +31,7 @@ func fileWith(t testing.TB, text string) string {
 	return path
 }
 
-// authority returns the certificate of a CA and its private key, which follow from its name.
+// testCA returns a PEM-encoded CA certificate and private key, derived deterministically from name.
 func authority(t testing.TB, name string) (certificate, key string) {
 	t.Helper()
 	private := ed25519.NewKeyFromSeed(testSeed(name))
@@ -49,7 +49,7 @@ func authority(t testing.TB, name string) (certificate, key string) {
 		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}))
 }
 
-// consortiumWith returns a consortium of these members and the operator otto.
+// consortiumWith returns a consortium with the given members and the operator otto.
 func consortiumWith(t testing.TB, members ...string) *Consortium {
 	t.Helper()
 	publics := []Public{testPublic(t, "otto", Operator)}
@@ -63,14 +63,16 @@ func consortiumWith(t testing.TB, members ...string) *Consortium {
 	return c
 }
 
-// founding returns a first edition with every section.
+// firstEdition returns an amendment that creates an invitation for alice, bob and charlie, with a
+// server, a CA, a session template and bank codes.
 func founding(t testing.TB) Amendment {
 	ca, _ := authority(t, "first")
 	return Amendment{Consortium: consortiumWith(t, "alice", "bob", "charlie"), Servers: []string{invitedServer},
 		CA: fileWith(t, ca), Session: fileWith(t, invitedTemplate), Codes: fileWith(t, invitedCodes)}
 }
 
-// amended returns the invitation with these editions, as a party reads it.
+// buildInvitation applies editions to an empty invitation, checking after each one that the result
+// round-trips through Marshal and ParseInvitation.
 func amended(t testing.TB, editions ...Amendment) *Invitation {
 	t.Helper()
 	v := new(Invitation)
@@ -93,7 +95,8 @@ func templateNamed(t testing.TB, name string) string {
 	return fileWith(t, strings.Replace(invitedTemplate, "run-", name+"-", 1))
 }
 
-// invitedParty parses a configuration that names an invitation, with more lines.
+// invitedParty parses a configuration for alice that refers to invitation v and ends with the extra
+// YAML lines in more.
 func invitedParty(t *testing.T, v *Invitation, more string) (*Party, error) {
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "accepted.txt"), string(v.Marshal()), 0o600)
@@ -141,7 +144,7 @@ func TestInvitationEditionOfAMonth(t *testing.T) {
 		}
 	}
 
-	// One month is repeated under another name.
+	// Repeat one month under a different session name.
 	v = amended(t, append(editions[:2:2], Amendment{From: "2030-04", Session: templateNamed(t, "again")},
 		Amendment{From: "2030-05", Session: first.Session})...)
 	check(v, "2030-03", "run-2030-03", 4)
@@ -149,13 +152,13 @@ func TestInvitationEditionOfAMonth(t *testing.T) {
 	check(v, "2030-05", "run-2030-05", 4)
 }
 
-// A change for an earlier month must not bring later members into it unseen.
+// A backdated amendment must not silently add members who joined later to an earlier month.
 func TestInvitationBackdated(t *testing.T) {
 	four := Amendment{From: "2030-03", Consortium: consortiumWith(t, "alice", "bob", "charlie", "dora")}
 	before := amended(t, founding(t), four)
 	v, err := before.Amend(Amendment{From: "2030-02", Session: templateNamed(t, "again")})
 	if err != nil {
-		return // refusing it is safe too
+		return // rejecting the amendment is also safe
 	}
 	lines, err := v.Changes(before)
 	if err != nil {
@@ -167,7 +170,8 @@ func TestInvitationBackdated(t *testing.T) {
 	}
 }
 
-// A change without a month leaves last month, whose session may be running, as it is.
+// An amendment without a From month must not affect past months, because last month's session may
+// still be running.
 func TestInvitationChangesFromNow(t *testing.T) {
 	v := amended(t, founding(t), Amendment{Session: templateNamed(t, "new")})
 	for month, prefix := range map[string]string{
@@ -231,7 +235,8 @@ func TestInvitationFingerprint(t *testing.T) {
 			t.Errorf("%s, as a consortium: %v", name, err)
 		}
 	}
-	// No line can be changed or lost unnoticed, and what is cut off never replaces the whole.
+	// Altering a line, deleting it or truncating the file must either break parsing, or change the
+	// fingerprint and make Changes reject the result.
 	end := 0
 	for line := range strings.Lines(text) {
 		start := end
@@ -369,7 +374,8 @@ func TestAmendmentRefused(t *testing.T) {
 	}
 }
 
-// Servers, log and CA change at once, whatever the month of their edition.
+// A party uses the latest servers and CA from its invitation, but does not yet switch to a log that
+// is scheduled for a future month.
 func TestInvitationConnection(t *testing.T) {
 	old, _ := authority(t, "first")
 	current, key := authority(t, "second")
@@ -465,7 +471,7 @@ func TestInvitationCompletesAMapping(t *testing.T) {
 		{"", "alice", "2028-02", "29", "ALICNL2A BOBBDEFF"},
 		{"", "alice", "2030-02", "28", "ALICNL2A BOBBDEFF"},
 		{"", "alice", "2030-03", "31", "ALICNL2A BOBBDEFF DORANL2A"},
-		{"", "dora", "2029-12", "31", "ALICNL2A BOBBDEFF DORANL2A"}, // her history
+		{"", "dora", "2029-12", "31", "ALICNL2A BOBBDEFF DORANL2A"}, // a month before dora joined
 		{"  start: 2020-01-01\n  end: 2020-01-31\n", "bob", "2029-04", "30", "ALICNL2A BOBBDEFF"},
 		{"  zone: Europe/Amsterdam\n", "bob", "2029-12", "31", "ALICNL2A BOBBDEFF"},
 		{"banks: {BOBBDEFF: bob, OWN: alice}\n", "alice", "2030-01", "31", "ALICNL2A BOBBDEFF OWN"},
@@ -492,7 +498,8 @@ func TestInvitationCompletesAMapping(t *testing.T) {
 	}
 }
 
-// FuzzParseInvitation checks that whatever can be parsed is read back as it was, and can be used.
+// FuzzParseInvitation checks that every accepted invitation round-trips and yields a change
+// summary, a consortium and a session.
 func FuzzParseInvitation(f *testing.F) {
 	f.Add(amended(f, founding(f), Amendment{From: "2030-03", CA: "none"}).Marshal())
 	f.Fuzz(func(t *testing.T, data []byte) {

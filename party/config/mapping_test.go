@@ -11,7 +11,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// fullMap describes tables with all fields.
+// fullMap is a mapping file that sets many of the optional fields.
 const fullMap = `version: 1
 delimiter: ;
 decimal: ","
@@ -26,7 +26,7 @@ cash: {in: [CASH, ATM], out: [WITHDRAWAL], account: source}
 score: {constant: 2500.5}
 `
 
-// TestParseMap checks the fields and defaults of a description.
+// TestParseMap checks the fields and defaults of parsed mappings.
 func TestParseMap(t *testing.T) {
 	const small = "version: 1\ntransactions: {source: a, destination: b, amount: c"
 	columns := TransactionColumns{Source: "a", Destination: "b", Amount: "c"}
@@ -141,7 +141,8 @@ func TestManyBankCodes(t *testing.T) {
 	}
 }
 
-// Other line ends and no-break spaces change neither the content nor the line of an error.
+// Line-ending style and no-break spaces must not affect the parsed mapping or the line numbers in
+// errors.
 func TestMapWhitespace(t *testing.T) {
 	want, _ := ParseMap("m.yaml", []byte(fullMap))
 	for _, change := range [][2]string{{"\n", "\r\n"}, {"\n", "\r"}, {"\n", " # note\r\n"}, {" ", "\u00a0"}} {

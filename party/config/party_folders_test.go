@@ -8,7 +8,8 @@ import (
 	"riskprop/schema"
 )
 
-// partyWithData parses a configuration, in a new working directory that has some folders.
+// partyWithData changes to a temporary directory, creates folders in it, and parses a minimal
+// configuration with the given data setting.
 func partyWithData(t *testing.T, file, data string, folders ...string) *Party {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -41,7 +42,7 @@ func TestMonthOfSession(t *testing.T) {
 		{"run-12026-11", "", ""},
 		{"run-2026-110", "", ""},
 		{"run-2026-10-2026-12", "", ""},
-		{"run", "../2026-11", ""}, // other members sign covers
+		{"run", "../2026-11", ""}, // covers is untrusted, as it comes from other members
 	} {
 		got, err := p.DataDir(schema.PropagateManifest{Session: c.id, Covers: c.covers})
 		if got != c.want || (err != nil) != (c.want == "") {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// fullParty is a configuration with all fields.
+// fullParty is a party configuration that sets many of the optional fields.
 const fullParty = `version: 1
 name: alice
 identity: alice/identity.yaml
@@ -34,7 +34,7 @@ consortium: consortium.yaml
 servers: [tls://127.0.0.1:4222]
 `
 
-// TestParseParty checks the fields and defaults of configurations, and the paths in them.
+// TestParseParty checks parsed fields, defaults and the resolution of relative paths.
 func TestParseParty(t *testing.T) {
 	for text, want := range map[string]*Party{
 		fullParty: {
@@ -65,7 +65,7 @@ func TestParseParty(t *testing.T) {
 	}
 }
 
-// TestParsePartyErrors checks the errors for a configuration in which one thing is wrong.
+// TestParsePartyErrors checks the error messages for invalid party configurations.
 func TestParsePartyErrors(t *testing.T) {
 	for _, c := range []struct{ from, to, want string }{
 		{"name: alice", "name: alice b", `p.yaml:2:7: name: name "alice b"`},
@@ -116,7 +116,7 @@ func TestParsePartyErrors(t *testing.T) {
 	}
 }
 
-// TestLoad checks that files are read and parsed, and that a file of another type is refused.
+// TestLoad checks that Load parses valid files and rejects files of the wrong type.
 func TestLoad(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "party.yaml", smallParty, 0o644)

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// TestReadErrors checks the errors for files that are missing, too long, not regular, or open to
-// other users.
+// TestReadErrors checks the errors for files that are missing, too large, not regular, or readable
+// by other users.
 func TestReadErrors(t *testing.T) {
 	folder := t.TempDir()
 	at := func(name string) string { return filepath.Join(folder, name) }
@@ -46,7 +46,8 @@ func TestReadErrors(t *testing.T) {
 	}
 }
 
-// TestReadJWT checks that nothing but a JWT leaves the file, because a server gets to see it.
+// TestReadJWT checks that readJWT returns the JWT and nothing else from the file, because the
+// result is sent to a server.
 func TestReadJWT(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "alice.jwt")
 	const jwt = "eyJ0eXAi.eyJqdGki_-.QAa-_0"
@@ -65,7 +66,7 @@ func TestReadJWT(t *testing.T) {
 	}
 }
 
-// TestPassphrase checks that the first line counts, without its end.
+// TestPassphrase checks that the passphrase is the file's first line, without the line ending.
 func TestPassphrase(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "passphrase")
 	for text, want := range map[string]string{
@@ -87,7 +88,8 @@ func TestPassphrase(t *testing.T) {
 	}
 }
 
-// TestPassphraseFromElsewhere checks what a command prints, and a pipe such as that of <(command).
+// TestPassphraseFromCommandOrPipe reads a passphrase from a command's output and from a pipe, as
+// created by the shell's <(command).
 func TestPassphraseFromElsewhere(t *testing.T) {
 	for _, c := range []struct {
 		command    []string
@@ -122,7 +124,8 @@ func TestPassphraseFromElsewhere(t *testing.T) {
 	}
 }
 
-// TestPassphraseIsInterrupted: also while something that the command has left behind could still print.
+// TestPassphraseIsInterrupted checks that Read returns when its context expires, even if a
+// background child of the command keeps stdout open.
 func TestPassphraseIsInterrupted(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
@@ -133,11 +136,11 @@ func TestPassphraseIsInterrupted(t *testing.T) {
 	}
 }
 
-// TestCheckMode checks who may have access to a secret.
+// TestCheckMode checks which permissions are accepted on a secret file.
 func TestCheckMode(t *testing.T) {
 	for _, c := range []struct {
 		mode   fs.FileMode
-		handed bool // by root to another user
+		handed bool // root owns the file and the process is not root
 		ok     bool
 	}{
 		{0o600, false, true}, {0o400, false, true}, {0o440, false, false}, {0o604, false, false},
@@ -149,7 +152,7 @@ func TestCheckMode(t *testing.T) {
 	}
 }
 
-// TestReadAll checks a file that is read in pieces, one that is too long, and one that fails.
+// TestReadAll covers short reads, oversized input and a read error.
 func TestReadAll(t *testing.T) {
 	data, err := readAll(io.MultiReader(strings.NewReader("ab"), strings.NewReader("cd")), 4)
 	if err != nil || string(data) != "abcd" {
@@ -163,12 +166,12 @@ func TestReadAll(t *testing.T) {
 	}
 }
 
-// endless is a reader of zeros without an end.
+// endlessReader is a reader that never reaches EOF. It leaves the buffer unchanged.
 type endless struct{}
 
 func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
-// broken is a reader that fails.
+// failingReader is a reader that always returns an error.
 type broken struct{}
 
 func (broken) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }

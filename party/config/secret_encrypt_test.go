@@ -11,10 +11,11 @@ import (
 	"pgregory.net/rapid"
 )
 
-// quickWork is the work factor of most tests, since that of real files takes a second.
+// quickWork is a low scrypt work factor for tests. The production value takes about a second per
+// file.
 const quickWork = 4
 
-// TestEncrypt checks that any text is decrypted as it was.
+// TestEncrypt checks that arbitrary data round-trips through encrypt and decrypt.
 func TestEncrypt(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.SliceOfN(rapid.Byte(), 0, 200).Draw(t, "text")
@@ -30,8 +31,8 @@ func TestEncrypt(t *testing.T) {
 	})
 }
 
-// TestDecryptLong checks a plaintext of several chunks. It must fit into the buffer that decrypt
-// makes, which is as large as the file.
+// TestDecryptLong checks that a plaintext of several chunks fits in decrypt's buffer, which is the
+// size of the encrypted file.
 func TestDecryptLong(t *testing.T) {
 	text := bytes.Repeat([]byte("text"), 50000)
 	data, err := encrypt(text, []byte("pass"), quickWork)
@@ -76,7 +77,7 @@ func TestDecryptErrors(t *testing.T) {
 	wantError(t, err, "the passphrase is empty")
 }
 
-// TestDecryptOtherRecipient checks the error for a file that is encrypted for a key, not with a
+// TestDecryptOtherRecipient checks the error for a file encrypted to a public key instead of a
 // passphrase.
 func TestDecryptOtherRecipient(t *testing.T) {
 	other, err := age.GenerateX25519Identity()
@@ -96,7 +97,8 @@ func TestDecryptOtherRecipient(t *testing.T) {
 	wantError(t, err, "f: the file is encrypted, but not with a passphrase")
 }
 
-// changeArmored returns a file after a change of the bytes inside its armor.
+// changeArmored decodes the ASCII-armored data, applies change to the raw bytes, and re-encodes the
+// result.
 func changeArmored(t *testing.T, data []byte, change func([]byte) []byte) string {
 	t.Helper()
 	raw, err := io.ReadAll(armor.NewReader(bytes.NewReader(data)))

@@ -12,8 +12,8 @@ import (
 	"riskprop/schema"
 )
 
-// TestGrant checks that a grant is read back as it was, only with its passphrase, and that it is printed
-// without its keys.
+// TestGrant checks that a grant file round-trips, that a wrong passphrase is rejected, and that
+// printing a grant does not reveal its keys.
 func TestGrant(t *testing.T) {
 	work := lowerWork(t)
 	roster, ids, err := partytest.Identities("alice", "bob", "charlie")
@@ -41,7 +41,7 @@ func TestGrant(t *testing.T) {
 	}
 }
 
-// TestGrantRefuses checks what is wrong with the text of a grant. No error has anything of the keys.
+// TestGrantRefuses checks that invalid grants are rejected with errors that leak no key material.
 func TestGrantRefuses(t *testing.T) {
 	roster, _, err := partytest.Identities("alice", "bob", "charlie")
 	if err != nil {

@@ -28,7 +28,7 @@ func noPassphrase(t *testing.T) func() ([]byte, error) {
 	}
 }
 
-// wantSameIdentity checks that two identities are equal, with all their keys.
+// wantSameIdentity checks that a and b have the same name, role, seed and public keys.
 func wantSameIdentity(t *testing.T, a, b *Identity) {
 	t.Helper()
 	if a.Name != b.Name || a.Role != b.Role || *a.seed != *b.seed || a.Public() != b.Public() {
@@ -36,7 +36,7 @@ func wantSameIdentity(t *testing.T, a, b *Identity) {
 	}
 }
 
-// TestIdentity checks that an identity is read back as it was, and is never overwritten.
+// TestIdentity checks that an identity file round-trips and cannot be overwritten.
 func TestIdentity(t *testing.T) {
 	for _, role := range []Role{Member, Auditor, Operator} {
 		path := filepath.Join(t.TempDir(), "identity.yaml")
@@ -56,8 +56,8 @@ func TestIdentity(t *testing.T) {
 	}
 }
 
-// TestWriteEncryptedIdentity checks how the file of an identity is encrypted, with the work factor
-// of real files.
+// TestWriteEncryptedIdentity checks that an identity file is encrypted with the production scrypt
+// work factor.
 func TestWriteEncryptedIdentity(t *testing.T) {
 	long.Gate(t)
 	path := filepath.Join(t.TempDir(), "identity.age")
@@ -68,11 +68,11 @@ func TestWriteEncryptedIdentity(t *testing.T) {
 	wantEncrypted(t, path, id.seed[:], realWork)
 }
 
-// realWork is the work factor of real files.
+// realWork is the scrypt work factor used in production.
 const realWork = 18
 
-// lowerWork makes new files cheap, unless slow tests are enabled, and returns the work factor that
-// they must have. It is not for parallel tests.
+// lowerWork lowers the scrypt work factor for this test, unless slow tests are enabled, and returns
+// the factor to expect in new files. It modifies a global, so parallel tests must not call it.
 func lowerWork(t *testing.T) int {
 	if long.Enabled() {
 		return realWork
@@ -105,8 +105,8 @@ func wantEncrypted(t *testing.T, path string, secret []byte, work int) {
 	})
 }
 
-// TestEncryptedIdentity checks that an encrypted identity is read back, and the passphrase
-// overwritten.
+// TestEncryptedIdentity checks that ReadIdentity decrypts an identity and then zeroes the
+// passphrase.
 func TestEncryptedIdentity(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "identity.age")
 	id := testIdentity(t, "alice", Member)
@@ -124,7 +124,8 @@ func TestEncryptedIdentity(t *testing.T) {
 	}
 }
 
-// TestEncryptedIdentityErrors checks the errors for an encrypted identity and its passphrase.
+// TestEncryptedIdentityErrors checks the errors for a wrong, empty or unavailable passphrase, and
+// for a public file passed as an identity.
 func TestEncryptedIdentityErrors(t *testing.T) {
 	folder := t.TempDir()
 	path := filepath.Join(folder, "identity.age")
@@ -147,8 +148,8 @@ func TestEncryptedIdentityErrors(t *testing.T) {
 	wantFiles(t, folder, "identity.age")
 }
 
-// TestIdentityKeys checks that all keys of a party are derived from its seed, that they differ, and
-// that they work.
+// TestIdentityKeys checks that the keys derived from a seed are distinct and match the public file,
+// and that only members have signing and sealing keys.
 func TestIdentityKeys(t *testing.T) {
 	id := testIdentity(t, "alice", Member)
 	own, err := id.Party()
@@ -189,7 +190,8 @@ func TestIdentityKeys(t *testing.T) {
 	}
 }
 
-// TestNewIdentityErrors checks the errors for a wrong name or role, and for a source that fails.
+// TestNewIdentityErrors checks the errors for an invalid name or role and for a faulty random
+// source.
 func TestNewIdentityErrors(t *testing.T) {
 	_, err := NewIdentity("all", Member, endless{})
 	wantError(t, err, `"all" is reserved`)
@@ -199,7 +201,7 @@ func TestNewIdentityErrors(t *testing.T) {
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Error(err)
 	}
-	_, err = NewIdentity("alice", Member, endless{}) // yields only zeros
+	_, err = NewIdentity("alice", Member, endless{}) // leaves the seed all zeros
 	wantError(t, err, "no seed")
 }
 
@@ -231,7 +233,7 @@ func TestWipe(t *testing.T) {
 	id.Public()
 }
 
-// TestPrintIdentity checks that no way of printing an identity shows its secret.
+// TestPrintIdentity checks that neither fmt nor encoding/json reveals an identity's seed.
 func TestPrintIdentity(t *testing.T) {
 	id := testIdentity(t, "alice", Member)
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%X", "%d", "%p", "%08b", "%t"} {
@@ -254,15 +256,14 @@ func TestPrintIdentity(t *testing.T) {
 	wantNoSecret(t, string(text), id.seed[:])
 }
 
-// TestDamagedIdentity checks that the error for a damaged identity file contains nothing of the
-// seed.
+// TestDamagedIdentity checks that errors for a corrupt identity file do not leak the seed.
 func TestDamagedIdentity(t *testing.T) {
 	id := testIdentity(t, "alice", Member)
 	text := string(id.marshal())
 	digits := fmt.Sprintf("%x", id.seed[:])
 	check := func(t reporter, damaged string) {
 		t.Helper()
-		// Some changes, such as another space, do no damage.
+		// Some changes, such as an extra space, leave the file valid.
 		if _, err := parseIdentity("id.yaml", []byte(damaged)); err != nil {
 			wantError(t, err, "id.yaml")
 			wantNoSecret(t, err.Error(), id.seed[:])
@@ -293,7 +294,7 @@ func TestDamagedIdentity(t *testing.T) {
 	})
 }
 
-// TestParseIdentityErrors checks the errors for an identity file in which one thing is wrong.
+// TestParseIdentityErrors checks the error messages for invalid identity files.
 func TestParseIdentityErrors(t *testing.T) {
 	good := string(testIdentity(t, "alice", Member).marshal())
 	for _, c := range []struct{ from, to, want string }{
@@ -319,8 +320,8 @@ func TestParseIdentityErrors(t *testing.T) {
 	wantError(t, err, "id.yaml:4:7: seed: must be a random secret, not all zeros")
 }
 
-// TestRenew checks that a renewed identity has another nkey and the same other keys, also after it was
-// written and read.
+// TestRenew checks that Renew replaces the nkey but keeps the other keys, and that the renewed
+// identity round-trips.
 func TestRenew(t *testing.T) {
 	id := testIdentity(t, "alice", Member)
 	nkeys := map[string]bool{}
@@ -347,7 +348,8 @@ func TestRenew(t *testing.T) {
 	}
 }
 
-// TestNumberedAccess: version 0.1.0 has counted the nkeys of a party.
+// TestNumberedAccess checks identity files from release 0.1.0, in which the access field is a
+// counter that selects the nkey.
 func TestNumberedAccess(t *testing.T) {
 	text := string(testIdentity(t, "alice", Member).marshal())
 	for access, want := range map[string]string{

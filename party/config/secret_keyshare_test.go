@@ -28,7 +28,7 @@ func testShare(t testing.TB, c *Consortium) KeyShare {
 	}
 }
 
-// wantSameShare checks that two shares are equal in everything.
+// wantSameShare fails the test unless a and b are equal.
 func wantSameShare(t reporter, a, b KeyShare) {
 	t.Helper()
 	if a.Name != b.Name || a.Session != b.Session || a.Manifest != b.Manifest || a.ID != b.ID ||
@@ -38,7 +38,7 @@ func wantSameShare(t reporter, a, b KeyShare) {
 	}
 }
 
-// TestWriteKeyShare checks how the file of a share is encrypted, and that it is never overwritten.
+// TestWriteKeyShare checks that a key share file is encrypted and cannot be overwritten.
 func TestWriteKeyShare(t *testing.T) {
 	work := lowerWork(t)
 	path := filepath.Join(t.TempDir(), "keys.age")
@@ -51,7 +51,7 @@ func TestWriteKeyShare(t *testing.T) {
 	wantError(t, writeEncrypted(path, nil, []byte("x"), quickWork), path, "already exists")
 }
 
-// TestKeyShare checks that the file of a share is read back as it was.
+// TestKeyShare checks that an encrypted key share file round-trips.
 func TestKeyShare(t *testing.T) {
 	c := testConsortium(t)
 	path := filepath.Join(t.TempDir(), "keys.age")
@@ -66,8 +66,8 @@ func TestKeyShare(t *testing.T) {
 	wantSameShare(t, share, back)
 }
 
-// TestReadKeyShareErrors checks the errors for a file in which somebody who knows the passphrase
-// has changed something.
+// TestReadKeyShareErrors checks the errors for key share files tampered with by someone who knows
+// the passphrase.
 func TestReadKeyShareErrors(t *testing.T) {
 	c := testConsortium(t)
 	share := testShare(t, c)
@@ -137,7 +137,7 @@ func TestReadKeyShareErrors(t *testing.T) {
 	wantNoSecret(t, err.Error(), share.Share.Bytes())
 }
 
-// TestPrintKeyShare checks that no way of printing a share shows its secret.
+// TestPrintKeyShare checks that formatting a KeyShare does not reveal the secret share.
 func TestPrintKeyShare(t *testing.T) {
 	share := testShare(t, testConsortium(t))
 	decimal := share.Share.String()

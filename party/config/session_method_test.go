@@ -18,7 +18,8 @@ func TestMethodSession(t *testing.T) {
 		m.OpenShare != 250_000 || m.WeightBits != 48 {
 		t.Errorf("%+v", m)
 	}
-	// Stating a default is the same as leaving it out, or two members would disagree.
+	// An explicit default must give the same manifest as an omitted setting, or members could
+	// disagree.
 	short, _ := ParseSession("run.yaml", []byte(neighbourhoodSession))
 	full, err := ParseSession("run.yaml", []byte(neighbourhoodSession+"periods: 1\nmin_amount: 0.00\nnoise: 0\nopen_share: 1\n"))
 	if err != nil || full.Differences(nil, short.propagate.Fields()) != nil {
@@ -40,8 +41,8 @@ func TestMethodSessionErrors(t *testing.T) {
 	}
 }
 
-// checkRefused checks that a further line makes a session file invalid, and that the error names
-// the line and its key.
+// checkRefused checks that appending line to the session file text causes an error that gives the
+// line's number and key.
 func checkRefused(t *testing.T, text, line string) {
 	t.Helper()
 	key, _, _ := strings.Cut(line, ":")

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// TestMonthly checks that one file gives the session of every month, and none without a month.
+// TestMonthly checks that LoadSession fills in a template's month, and fails if the month is
+// missing, invalid or given for a file that is not a template.
 func TestMonthly(t *testing.T) {
 	t.Chdir(t.TempDir())
 	text := propagateText

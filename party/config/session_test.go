@@ -15,7 +15,7 @@ import (
 	"riskprop/schema"
 )
 
-// keygenText is the file of a key generation with all fields.
+// keygenText is a key generation session file that sets every field.
 const keygenText = `version: 1
 kind: keygen
 session: keys-2026
@@ -27,7 +27,7 @@ batch: 128
 trial_to: 4096
 `
 
-// propagateText is the file of a propagation with all fields.
+// propagateText is a propagation session file that sets the optional fields of version 1.
 const propagateText = `version: 1
 kind: propagate
 session: run-2026-q4
@@ -52,11 +52,11 @@ covers: 2026-Q4
 max_runs: 2
 `
 
-// deadline returns the deadline in both files.
+// deadline returns the deadline set in keygenText and propagateText.
 func deadline() time.Time { return time.Date(2026, 12, 31, 18, 0, 0, 0, time.UTC) }
 
-// TestKeygenSession checks the manifest of a key generation with all fields, and with the required
-// ones.
+// TestKeygenSession checks the key generation manifests built from a full and a minimal session
+// file.
 func TestKeygenSession(t *testing.T) {
 	c := testConsortium(t)
 	digest := c.Roster().Digest()
@@ -88,7 +88,7 @@ func TestKeygenSession(t *testing.T) {
 	}
 }
 
-// TestSessionThreshold checks that a session without a threshold has that of the consortium.
+// TestSessionThreshold checks that a session's threshold defaults to the consortium's.
 func TestSessionThreshold(t *testing.T) {
 	all := testPublics(t)
 	for _, name := range []string{"dora", "fred"} {
@@ -98,7 +98,7 @@ func TestSessionThreshold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for line, want := range map[string]uint32{ // 0: an error
+	for line, want := range map[string]uint32{ // 0 means that an error is expected
 		"": 2, "threshold: 1\n": 1, "threshold: 2\n": 2, "threshold: 3\n": 0, "threshold: 15\n": 0,
 	} {
 		text := fmt.Appendf(nil, "version: 1\nkind: keygen\nsession: k\n%s", line)
@@ -115,7 +115,8 @@ func TestSessionThreshold(t *testing.T) {
 	}
 }
 
-// TestPropagateSession checks the manifest of a propagation with all fields, and with few.
+// TestPropagateSession checks the propagation manifests built from a full session file and from one
+// that relies on defaults.
 func TestPropagateSession(t *testing.T) {
 	c := testConsortium(t)
 	digest, key := c.Roster().Digest(), [32]byte{7}
@@ -160,8 +161,8 @@ func TestPropagateSession(t *testing.T) {
 	}
 }
 
-// TestDeltas checks that every way to write delta gives the numbers of fixed.Schedule, in units of
-// 2^-weight_bits.
+// TestDeltas checks that each syntax for delta yields the same values as fixed.Schedule, in units
+// of 2^-weight_bits.
 func TestDeltas(t *testing.T) {
 	c := testConsortium(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -217,7 +218,7 @@ func TestDeltas(t *testing.T) {
 	})
 }
 
-// TestParseSessionErrors checks the errors for a session file in which one thing is wrong.
+// TestParseSessionErrors checks the error messages for invalid session files.
 func TestParseSessionErrors(t *testing.T) {
 	long := "[" + strings.Repeat("0.5,", 1000) + "0.5]"
 	const place = "this must be a time with a zone and no fraction of a second, such as 2026-12-31T18:00:00Z"
@@ -300,8 +301,8 @@ func TestParseSessionErrors(t *testing.T) {
 	}
 }
 
-// TestDefaults pins what a file means that leaves everything out. Members with different versions of the
-// program use the same file, so whoever changes a default raises schema.Protocol: then they are told.
+// TestDefaults pins the defaults of session files. Members on different releases share the same
+// file, so changing a default requires incrementing schema.Protocol to alert them to the mismatch.
 func TestDefaults(t *testing.T) {
 	c := testConsortium(t)
 	var got []string

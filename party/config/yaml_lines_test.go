@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Errors name the right line in every kind of file, whatever its line ends.
+// Errors must report the correct line number for each file type and line-ending style.
 func TestLineNumbers(t *testing.T) {
 	for _, end := range []string{"\n", "\r\n", "\r"} {
 		for _, mistake := range []string{"colour: red", "name: *alias", "name: \x01"} {

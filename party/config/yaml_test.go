@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestYAMLErrors checks the errors for files that are not in the accepted part of YAML, with their
-// places.
+// TestYAMLErrors checks the error messages and positions for input outside the supported subset of
+// YAML.
 func TestYAMLErrors(t *testing.T) {
 	for text, fragment := range map[string]string{
 		"":                                "p.yaml: the file has no content",
@@ -84,8 +84,8 @@ func TestYAMLCauses(t *testing.T) {
 	}
 }
 
-// TestYAMLLimits checks that files are refused early which would take the parser minutes, or
-// overflow its stack.
+// TestYAMLLimits checks the early rejection of input that would take minutes to parse or overflow
+// the parser's stack.
 func TestYAMLLimits(t *testing.T) {
 	const head = "version: 1\nname: "
 	many := strings.Repeat("a: b\n", maxFile/5)
@@ -107,7 +107,8 @@ func TestYAMLLimits(t *testing.T) {
 	}
 }
 
-// TestYAMLForms checks that files are read which other programs and systems write in other ways.
+// TestYAMLForms checks that formatting variants from other tools, such as a BOM, CRLF or flow
+// style, are accepted.
 func TestYAMLForms(t *testing.T) {
 	want, err := ParsePublic("p.yaml", testPublic(t, "otto", Operator).Marshal())
 	if err != nil {
@@ -121,7 +122,7 @@ func TestYAMLForms(t *testing.T) {
 		strings.ReplaceAll(text, ": ", ":   "), strings.ReplaceAll(text, "\n", " # comment\n"),
 		"{version: 1, name: otto, role: operator, nkey: " + nkey + "}",
 		"{\n\"version\": 1,\n\"name\": \"otto\", \"role\": 'operator', \"nkey\": \"" + nkey + "\"}\n",
-		"nkey: >-\n", // refused below
+		"nkey: >-\n", // the only form here that must be rejected
 	} {
 		got, err := ParsePublic("p.yaml", []byte(form))
 		if strings.HasPrefix(form, "nkey") {

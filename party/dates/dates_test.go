@@ -30,7 +30,8 @@ func TestZoneNamesInCapitals(t *testing.T) {
 	}
 }
 
-// FuzzDates checks that whatever package time reads in a layout is the same day here.
+// FuzzDates checks Parse against time.Parse, and the parsing of serial dates and Unix times against
+// floating-point arithmetic.
 func FuzzDates(f *testing.F) {
 	for _, seed := range []string{"5.3.2026 10:30", "2026-03-05T10:00:00+01:00", "5 März 2026 1:00 PM CET",
 		"46328.75", "1793613600000"} {
