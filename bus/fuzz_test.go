@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// FuzzMatch compares CheckFilter, CheckSubject and Match with regular expressions.
+// FuzzMatch checks CheckFilter, CheckSubject and Match against equivalent regular expressions.
 func FuzzMatch(f *testing.F) {
 	f.Add("risk.s.keygen.*.all.*.head", "risk.s.keygen.0.all.bob.head")
 	subjects := regexp.MustCompile(`\A[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*\z`)

@@ -11,7 +11,7 @@ import (
 	"riskprop/bus"
 )
 
-// anyText draws strings that resemble a subject or a filter. Not all are valid.
+// anyText generates valid and invalid strings that resemble a subject or a filter.
 func anyText() *rapid.Generator[string] {
 	return rapid.OneOf(
 		rapid.StringMatching(`[abZ09_\-.*> ä\n]{0,6}`),
@@ -19,7 +19,7 @@ func anyText() *rapid.Generator[string] {
 	)
 }
 
-// Independent, simpler definitions of a subject and a filter.
+// Reference definitions of subject and filter syntax, independent of the implementation.
 var (
 	subjectPattern = regexp.MustCompile(`\A[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*\z`)
 	filterPattern  = regexp.MustCompile(`\Arisk(\.([A-Za-z0-9_-]+|\*)){3}\.all\.([A-Za-z0-9_-]+|\*)\.head\z`)

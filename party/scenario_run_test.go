@@ -27,7 +27,7 @@ func size(bytes int) string {
 	return fmt.Sprintf("%.1f kB", float64(bytes)/1000)
 }
 
-// process returns the running process of a party.
+// process returns the running process of the named party, and fails the test if there is none.
 func (s *scenario) process(t *testing.T, d *datadriven.TestData, name string) *process {
 	at := slices.IndexFunc(s.processes, func(p *process) bool { return p.name == name })
 	if at < 0 {
@@ -36,7 +36,7 @@ func (s *scenario) process(t *testing.T, d *datadriven.TestData, name string) *p
 	return s.processes[at]
 }
 
-// stepProcess does one operation of a process, and reports whether there was one.
+// stepProcess performs the next operation of p and reports whether one was pending.
 func (s *scenario) stepProcess(t *testing.T, p *process) bool {
 	s.names[p.Machine.Number()] = p.Machine.Name()
 	if p.ended {
@@ -52,8 +52,8 @@ func (s *scenario) stepProcess(t *testing.T, p *process) bool {
 	return stepped
 }
 
-// end appends the abort of a party that stops with an error, if the others must know, as package
-// node does.
+// end marks p as stopped by err. Like package node, it publishes an abort if the other parties need
+// to know about the error.
 func (s *scenario) end(t *testing.T, p *process, err error) {
 	p.ended = true
 	if abort, due := p.Machine.AbortFor(err); due && !errors.Is(err, partytest.ErrTaken) {
@@ -106,7 +106,7 @@ func (s *scenario) run(t *testing.T, d *datadriven.TestData) {
 	}
 }
 
-// showHeads prints new heads under their rounds.
+// showHeads prints the heads of log that have not been printed yet, grouped by round.
 func (s *scenario) showHeads(t *testing.T, log *shownLog) {
 	t.Helper()
 	for ; log.shown < len(log.Heads); log.shown++ {
@@ -129,7 +129,8 @@ func (s *scenario) showHeads(t *testing.T, log *shownLog) {
 	}
 }
 
-// describeHead formats a head. Recipients of messages of the same size are listed together.
+// describeHead formats head. Consecutive recipients whose messages have the same size are listed
+// together.
 func describeHead(head *schema.Head, roster *schema.Roster) string {
 	if head.Kind == schema.Vote && head.Absent == nil {
 		return "votes"
@@ -219,7 +220,7 @@ func (s *scenario) crash(t *testing.T, d *datadriven.TestData) {
 	}
 }
 
-// stop stops a process.
+// stop simulates a crash by closing p and removing it from the scenario.
 func (s *scenario) stop(p *process) {
 	p.Close()
 	s.processes = slices.DeleteFunc(s.processes, func(other *process) bool { return other == p })
@@ -266,8 +267,8 @@ func (s *scenario) log(t *testing.T, d *datadriven.TestData) {
 	s.logs = append(s.logs, &shownLog{Log: replaytest.NewLog(t, s.roster, s.keyLog), name: flags(d)[0], round: -1})
 }
 
-// relay copies the records that only one of the two logs has. That is how a malicious server would
-// hide that they differ.
+// relay copies to each of the two logs the records that only the other has, as a malicious server
+// would to hide that they have diverged.
 func (s *scenario) relay(_ *testing.T, _ *datadriven.TestData) {
 	for i, from := range s.logs {
 		to, copied, differ := s.logs[1-i], 0, 0
@@ -277,7 +278,7 @@ func (s *scenario) relay(_ *testing.T, _ *datadriven.TestData) {
 				differ++
 			case !there:
 				copied++
-				_ = to.Put(subject, from.Records[subject]) // it cannot fail: the subject is free
+				_ = to.Put(subject, from.Records[subject]) // cannot fail because the subject is unused
 			}
 		}
 		s.printf("%d records from %s to %s, %d differ\n", copied, from.name, to.name, differ)

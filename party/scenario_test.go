@@ -23,15 +23,15 @@ import (
 type scenario struct {
 	roster    *schema.Roster
 	ids       []*party.Identity
-	first     func(t *testing.T, member int) party.Round // the session's first round, for a member
+	first     func(t *testing.T, member int) party.Round // returns a member's first round
 	session   party.Session
 	keyLog    *partytest.Log
 	keys      []*keygen.Done
-	banks     map[string][2]string // files with accounts and transactions
+	banks     map[string][2]string // accounts and transactions CSV, by bank name
 	cheats    map[string]alteration
 	logs      []*shownLog
 	processes []*process
-	names     map[int]string // of rounds
+	names     map[int]string // round names by round number
 	out       strings.Builder
 }
 
@@ -43,12 +43,12 @@ type process struct {
 	ended bool
 }
 
-// shownLog is a log whose heads are printed.
+// shownLog is a log that tracks which of its heads have been printed.
 type shownLog struct {
 	*partytest.Log
 	name  string
 	shown int // number of heads printed so far
-	round int // of the last one
+	round int // round of the last heading printed, or -1
 }
 
 func newScenario() *scenario {
@@ -76,7 +76,7 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 
 func (s *scenario) printf(format string, args ...any) { fmt.Fprintf(&s.out, format, args...) }
 
-// flags returns the arguments without a value.
+// positionalArgs returns the arguments of d that have no "=value" part.
 func flags(d *datadriven.TestData) []string {
 	var list []string
 	for _, arg := range d.CmdArgs {
@@ -87,7 +87,7 @@ func flags(d *datadriven.TestData) []string {
 	return list
 }
 
-// value returns an argument's value, or a default.
+// stringArg returns the value of the argument named key, or fallback if it is not set.
 func value(d *datadriven.TestData, key, otherwise string) string {
 	for _, arg := range d.CmdArgs {
 		if arg.Key == key && len(arg.Vals) > 0 {
@@ -115,7 +115,7 @@ func (s *scenario) consortium(t *testing.T, d *datadriven.TestData) {
 	}
 	s.processes, s.cheats, s.names = nil, make(map[string]alteration), make(map[int]string)
 	if s.keys == nil {
-		s.keyLog = partytest.NewLog(s.roster) // no replay: undisturbed
+		s.keyLog = partytest.NewLog(s.roster) // no replay: the key generation runs without faults
 	}
 	s.logs = []*shownLog{{Log: replaytest.NewLog(t, s.roster, s.keyLog), name: "the log", round: -1}}
 	s.printf("roster %s\n", short(s.roster.Digest()))
@@ -208,8 +208,8 @@ func (s *scenario) propagate(t *testing.T, d *datadriven.TestData) {
 	}
 }
 
-// start starts processes. Their input digest covers their data, and the argument input, which
-// stands for other data.
+// start starts a process for each named party. The input digest covers the bank's files and the
+// input= argument, which scripts use to simulate changed data.
 func (s *scenario) start(t *testing.T, d *datadriven.TestData) {
 	log := s.logs[0]
 	if i := slices.IndexFunc(s.logs, func(l *shownLog) bool { return l.name == value(d, "log", "") }); i >= 0 {
@@ -231,7 +231,8 @@ func (s *scenario) start(t *testing.T, d *datadriven.TestData) {
 	slices.SortStableFunc(s.processes, func(a, b *process) int { return strings.Compare(a.name, b.name) })
 }
 
-// falseData returns the ways in which a cheat can change its data.
+// dataCorruptions returns the ways a malicious party can corrupt a message, keyed by the cheat
+// command's say= argument.
 func falseData() map[string]func([]byte) []byte {
 	return map[string]func([]byte) []byte{
 		"nothing": func([]byte) []byte { return nil },

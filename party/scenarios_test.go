@@ -10,28 +10,29 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TestScenarios runs the scripts in testdata and compares their output. "go test ./party -run
-// Scenarios -rewrite" rewrites the output, for review. Every script begins with the reason why it
-// exists. The commands are:
+// TestScenarios runs the scripts in testdata and checks their output. To regenerate the expected
+// output for review, run "go test ./party -run Scenarios -rewrite". Every script begins with a
+// comment that explains its purpose. The commands are:
 //
-//	consortium <names>                        sets the members; everything starts again
-//	keygen session= [threshold= batch= odd=]  makes the session a key generation; the odd
-//	                                          member has another manifest
-//	key                                       generates a key of 512 bits, outside of the session
-//	bank <name>                               sets a bank's accounts and transactions, a line for each
-//	propagate session= delta=() [mismatch=]   makes the session a propagation with that key
-//	start <names> [input= log=]               starts processes, which know only the log
-//	cheat <name> round= to= say=              changes what the party sends in a round, from its next
-//	                                          start on
+//	consortium <names>                        sets the members and resets processes and logs
+//	keygen session= [threshold= batch= odd=]  sets up a key generation; the member named by
+//	                                          odd= gets a different manifest
+//	key                                       generates a 512-bit key outside the session
+//	bank <name>                               sets a bank's accounts and transactions, one per line
+//	propagate session= delta=() [mismatch=]   sets up a propagation with the generated key
+//	start <names> [input= log=]               starts processes, which recover state from the log
+//	cheat <name> round= to= say=              corrupts the party's message in a round; takes
+//	                                          effect when the party next starts
 //	step <name> n=                            performs n operations of one party and prints them
-//	run [crash= in=]                          runs all parties until none has anything to do; one
-//	                                          can crash at the beginning of a round
-//	crash <names>                             stops processes at once
-//	settle <names>                            lets parties vote without those that are missing
-//	leave <name> reason=                      aborts the session for the party's operator
+//	run [crash= in=]                          runs all parties until they are idle, optionally
+//	                                          crashing one at the start of a round
+//	crash <names>                             stops processes immediately
+//	settle <names>                            makes parties vote to omit the missing members
+//	leave <name> reason=                      aborts the session as the party's operator would
 //	noise <subject> | noise from= to=         writes garbage, or a copy of a record, to the log
-//	log <name>                                adds a second log; relay copies missing records
-//	show log                                  prints size and digest of the log
+//	log <name>                                adds a second log
+//	relay                                     copies missing records between the two logs
+//	show log                                  prints the size and digest of each log
 func TestScenarios(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.txt")
 	if err != nil {
@@ -58,7 +59,7 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-// scenarioNames lists the scripts, so that a lost file is noticed.
+// scenarioNames lists the expected scripts, so that a missing file fails the test.
 func scenarioNames() []string {
 	return []string{"abort", "blame", "disagree", "input-changed", "late", "mismatch", "no-modulus", "noise", "normal",
 		"propagate", "rejoin", "split-view", "vanish"}

@@ -15,9 +15,10 @@ import (
 	"riskprop/schema"
 )
 
-// echoes returns an undisturbed session of two rounds, in which every member lists four parts in
-// each. Its Start copies machines that have not begun, which saves the arithmetic of their keys. A
-// machine never changes what it points to, so the copies are independent.
+// echoReference returns a fault-free reference run of a two-round echo session, in which every
+// member sends four parts per round. To avoid deriving keys repeatedly, its Start function makes
+// shallow copies of unstarted machines. The copies are independent because a machine does not
+// modify the data they share.
 func echoes(t *testing.T, perPage int) *partytest.Reference {
 	t.Helper()
 	w, first := newWorld(t), echo{rounds: 2, count: 1}
@@ -38,16 +39,16 @@ func echoes(t *testing.T, perPage int) *partytest.Reference {
 	return ref
 }
 
-// TestTwins runs two copies of every party in random orders. The kept seeds come first, then new
-// ones; add a new one that fails to partytest/seeds.csv.
+// TestTwins runs two copies of every party under random schedules. It tries the regression seeds
+// first, then fresh ones. If a fresh seed fails, add it to partytest/seeds.csv.
 func TestTwins(t *testing.T) {
 	if err := partytest.TryKept("echo twins", long.Count(300), rand.Uint64, echoes(t, schema.PerPage).Twins); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// TestSchedules runs the session in thousands of random orders, with delays and crashes. The seeds
-// are as in TestTwins.
+// TestSchedules runs the echo session under random schedules, with delays and crashes. It chooses
+// seeds as TestTwins does.
 func TestSchedules(t *testing.T) {
 	long.NoRace(t)
 	if err := partytest.TryKept("echo schedule", long.Count(2000), rand.Uint64, echoes(t, schema.PerPage).Schedule); err != nil {
@@ -55,8 +56,8 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
-// bulk is a protocol of one round. Every member sends the same six elements of 100 kB to all and to
-// alice, which is too much for one part.
+// bulk is a one-round protocol whose messages are too large for one part. Every member broadcasts
+// six 100 kB elements and also sends them privately to alice.
 type bulk struct {
 	party.Ended
 	digest [32]byte
@@ -75,7 +76,7 @@ func (r *bulk) Plan() party.Plan {
 
 func (r *bulk) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
-		for element := range byte(6) { // the two messages alternate
+		for element := range byte(6) { // interleave the chunks of the two messages
 			for _, to := range []int{party.Everybody, 0} {
 				if !yield(party.Chunk{To: to, Data: bytes.Repeat([]byte{element}, 100_000)}, nil) {
 					return
@@ -91,8 +92,9 @@ func (r *bulk) Next(in party.Inbox) (party.Round, error) {
 	return &bulk{digest: sha256.Sum256(bytes.Join(append(in.Broadcast, in.Private...), nil))}, nil
 }
 
-// TestCrashBetweenParts crashes a party between the parts of a message. How a message is cut into
-// parts is specified: a party that cut it otherwise would write other bytes to the same slots.
+// TestCrashBetweenParts crashes a party between the parts of a message. It also checks the part
+// boundaries, which the protocol specifies: a party that split a message differently would write
+// conflicting bytes to the same slots.
 func TestCrashBetweenParts(t *testing.T) {
 	long.NoRace(t)
 	w := newWorld(t)
@@ -131,8 +133,8 @@ func TestCrashBetweenParts(t *testing.T) {
 	}
 }
 
-// TestRestore checks that a party restores only parts that it has sealed for these slots itself, in
-// order.
+// TestRestore checks that Restore accepts a part only if the party itself sealed it for that slot,
+// and only in part order.
 func TestRestore(t *testing.T) {
 	w := newWorld(t)
 	machine := func(i int) *party.Machine {
@@ -156,7 +158,7 @@ func TestRestore(t *testing.T) {
 	later := slot(0)
 	later.Round = 1
 	foreign := slot(0)
-	foreign.To = "charlie" // who gets no message
+	foreign.To = "charlie" // bob sends charlie no private message
 	damaged := bytes.Clone(record(0))
 	damaged[len(damaged)-1] ^= 1
 	m := machine(1)

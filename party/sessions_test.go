@@ -16,8 +16,9 @@ import (
 	"riskprop/schema"
 )
 
-// keygenSession returns a key generation for three that takes two attempts: the first one finds no
-// modulus. The function that it returns makes the machine of a member that may alter its messages.
+// keygenSession returns a three-party key generation that needs two attempts, because the first
+// finds no modulus. It also returns a function that creates a member's machine, optionally with
+// altered messages.
 func keygenSession(t *testing.T) (partytest.Session, func(member int, alter alteration) *party.Machine) {
 	t.Helper()
 	w := newWorld(t)
@@ -48,10 +49,11 @@ func keygenSession(t *testing.T) (partytest.Session, func(member int, alter alte
 	return session, start
 }
 
-// alteration changes the chunks that a cheat sends. It is nil for an honest party.
+// alteration modifies the chunks that a malicious party sends. It is nil for an honest party.
 type alteration func(round string, chunk party.Chunk) party.Chunk
 
-// cheating returns the first round of a party whose messages are altered, unless alter is nil.
+// cheating wraps first so that alter is applied to the party's outgoing messages. If alter is nil,
+// it returns first unchanged.
 func cheating(first party.Round, alter alteration) party.Round {
 	if alter == nil {
 		return first
@@ -59,7 +61,7 @@ func cheating(first party.Round, alter alteration) party.Round {
 	return partytest.Cheat(first, alter)
 }
 
-// begin returns the machine of a member, or that of an auditor for -1.
+// begin returns a new machine for member, or for an auditor if member is -1.
 func (w *world) begin(t *testing.T, session party.Session, member int, input [32]byte,
 	first party.Round) *party.Machine {
 	t.Helper()
@@ -79,7 +81,7 @@ func propagateSession(t *testing.T) (partytest.Session, func(member int, alter a
 	return propagateVersion(t, schema.ManifestVersion)
 }
 
-// propagateSession5 is the same in protocol 5.
+// propagateSession5 is like propagateSession but uses protocol 5.
 func propagateSession5(t *testing.T) (partytest.Session, func(member int, alter alteration) *party.Machine) {
 	return propagateVersion(t, schema.ManifestVersion2)
 }
@@ -123,13 +125,13 @@ func propagateVersion(t *testing.T, version uint8) (partytest.Session, func(memb
 	}, start
 }
 
-// The header lines of a bank's files.
+// Header lines of a bank's CSV files.
 const (
 	accountColumns     = "id,risk_score\n"
 	transactionColumns = "id_source,bank_source,id_destination,bank_destination,amount,period\n"
 )
 
-// smallKeys generates a key of 512 bits for alice, bob and charlie.
+// smallKeys generates a 512-bit threshold key for alice, bob and charlie.
 func (w *world) smallKeys(t *testing.T) []*keygen.Done {
 	t.Helper()
 	manifest := schema.KeygenManifest{Version: schema.ManifestVersion, Session: "key", Roster: w.roster.Digest(),
@@ -153,8 +155,8 @@ func (w *world) smallKeys(t *testing.T) []*keygen.Done {
 	return keys
 }
 
-// TestHeadOfAnotherVersion checks that a party whose program was replaced takes the head that the
-// old one has written for its own, if it says the same.
+// TestHeadOfAnotherVersion checks that an upgraded party accepts a head written by its previous
+// software version as its own, provided the content is otherwise identical.
 func TestHeadOfAnotherVersion(t *testing.T) {
 	_, start := keygenSession(t)
 	machines := []*party.Machine{start(0, nil), start(0, nil)}

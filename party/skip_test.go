@@ -8,7 +8,7 @@ import (
 	"riskprop/schema"
 )
 
-// skippable is a protocol all of whose rounds offer to be skipped.
+// skippable wraps a protocol so that every round has a Skip method.
 type skippable struct{ party.Round }
 
 func (r skippable) Next(in party.Inbox) (party.Round, error) {
@@ -21,8 +21,8 @@ func (r skippable) Skip() party.Round {
 	return next
 }
 
-// restarted returns a machine that has read a complete session up to the last head of a round. Its
-// rounds 0 to 2 need all members, and round 3 is decided by votes.
+// restarted runs a session to completion, then returns a new machine that has read its log up to
+// the last head of round. Rounds 0 to 2 require all members, and round 3 is decided by votes.
 func restarted(t *testing.T, round int, machine func(*world, party.Round) (*party.Machine, error)) (*world, *party.Machine) {
 	t.Helper()
 	w, vote := newWorld(t), partytest.Vote{Before: 3}
@@ -69,7 +69,8 @@ func TestWhoSkipsWhat(t *testing.T) {
 	}
 }
 
-// Only the party's own regular head on the same transcript shows that it has read the round.
+// A party may skip a round only if its own regular head for the next round has the expected
+// transcript, which proves that it already read the round.
 func TestSkipNeedsOwnHead(t *testing.T) {
 	w, m := restarted(t, 1, asBob)
 	slot, before := headSlot(2, "bob"), m.StateDigest()

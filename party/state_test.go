@@ -13,9 +13,9 @@ import (
 	"riskprop/schema"
 )
 
-// TestStateAfterRefusal checks that an event that a machine refuses leaves its whole state as it
-// was. Before every operation of every party, in a key generation and in a propagation, the machine
-// gets all events that are wrong at that moment. The session must end like an undisturbed one.
+// TestStateAfterRefusal checks that a rejected event leaves the machine's state unchanged. In key
+// generation and propagation, each machine is given a set of invalid events before every operation.
+// The final log must match that of a fault-free run.
 func TestStateAfterRefusal(t *testing.T) {
 	long.Test(t)
 	for name, begin := range sessions() {
@@ -24,7 +24,7 @@ func TestStateAfterRefusal(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		log := partytest.NewLog(session.Roster) // no replay: events bypass the log
+		log := partytest.NewLog(session.Roster) // no replay: the invalid events bypass the log
 		refused, events := 0, make(map[moment][]schema.Event)
 		var readers []*partytest.Reader
 		for member := -1; member < session.Roster.Len(); member++ {
@@ -68,14 +68,14 @@ type headAt struct {
 	head schema.Head
 }
 
-// moment is what the wrong events depend on.
+// progressKey identifies a machine's progress. It is the cache key for results of invalidEvents.
 type moment struct {
 	round   int
-	closed  bool   // all heads are there
-	waiting string // names of the awaited members
+	closed  bool
+	waiting string // members the machine is waiting for, separated by spaces
 }
 
-// refuseAll applies events that must all be refused, and returns their number.
+// refuseAll checks that m rejects every event without changing state, and returns len(events).
 func refuseAll(t *testing.T, m *party.Machine, events []schema.Event) int {
 	t.Helper()
 	before := m.StateDigest()
@@ -90,7 +90,7 @@ func refuseAll(t *testing.T, m *party.Machine, events []schema.Event) int {
 	return len(events)
 }
 
-// wrongEvents returns events that are wrong at this moment of a session.
+// invalidEvents returns events that m must reject in its current state.
 func wrongEvents(t *testing.T, roster *schema.Roster, ref *partytest.Reference, m *party.Machine) []schema.Event {
 	t.Helper()
 	var events []schema.Event
@@ -101,7 +101,7 @@ func wrongEvents(t *testing.T, roster *schema.Roster, ref *partytest.Reference, 
 		}
 		if event.Slot.Round != m.Number() {
 			if event.Slot.Round < m.Number() && event.Slot.From == "bob" {
-				events = append(events, event) // of an earlier round
+				events = append(events, event) // stale event from an earlier round
 			}
 			continue
 		}
@@ -113,40 +113,44 @@ func wrongEvents(t *testing.T, roster *schema.Roster, ref *partytest.Reference, 
 		session.Slot.Session, protocol.Slot.Proto = "other", "other"
 		events = append(events, session, protocol)
 		if !slices.Contains(m.Waiting(), event.Slot.From) {
-			events = append(events, event) // a repetition
+			events = append(events, event) // duplicate head
 		}
 		events = append(events, forged(t, roster, m, event)...)
 	}
 	return events
 }
 
-// changed returns a part whose bytes differ from those that its sender has signed.
+// corruptedPart returns a copy of event with one bit flipped, so that the part no longer matches
+// its signed digest.
 func changed(event schema.Event) schema.Event {
 	event.Raw = slices.Clone(event.Raw)
 	event.Raw[len(event.Raw)/2] ^= 1
 	return event
 }
 
-// forged returns heads that a member could sign in place of its honest one.
+// forgedHeads returns correctly signed heads that a malicious member could send instead of honest.
 func forged(t *testing.T, roster *schema.Roster, m *party.Machine, honest schema.Event) []schema.Event {
 	t.Helper()
 	many := slices.Repeat([]schema.Ref{schema.NewRef("alice", []byte("x"))}, 1000)
 	next := honest.Slot
 	next.Round++
 	heads := []headAt{
-		{honest.Slot, schema.Head{Parts: honest.Head.Parts}}, // another transcript
+		{honest.Slot, schema.Head{Parts: honest.Head.Parts}}, // wrong transcript
 		{honest.Slot, schema.Head{Transcript: honest.Head.Transcript, Parts: many}},
 		{honest.Slot, schema.Head{Transcript: honest.Head.Transcript, Abort: &schema.Abort{Culprit: "bob", Reason: "x"}}},
 		{next, schema.Head{Abort: &schema.Abort{Reason: "x"}}},
 		{honest.Slot, schema.Head{Transcript: honest.Head.Transcript, Kind: schema.Vote}},
-		{next, schema.Head{Kind: schema.Vote}},                  // another transcript
-		{next, schema.Head{Transcript: honest.Head.Transcript}}, // too early
+		{next, schema.Head{Kind: schema.Vote}},                  // wrong transcript
+		{next, schema.Head{Transcript: honest.Head.Transcript}}, // next round's head, sent too early
 	}
 	if m.HeadsComplete() {
-		heads = heads[:len(heads)-2] // the caller must apply the parts before it applies these
+		// Omit the next round's vote and head: callers must apply this round's parts first.
+		heads = heads[:len(heads)-2]
 	}
 	if m.Majority() {
-		return nil // they are accepted, and their sender leaves; see TestCheatsWithQuorum
+		// In a round decided by votes, such heads cause no error. Their sender leaves the session
+		// instead; see TestCheatsWithQuorum.
+		return nil
 	}
 	var events []schema.Event
 	for _, h := range heads {
@@ -161,8 +165,9 @@ func forged(t *testing.T, roster *schema.Roster, m *party.Machine, honest schema
 	return events
 }
 
-// TestStateAfterCheat lets bob send wrong data in every round in turn, first to all, then to alice,
-// then to charlie. In every round with a message some machine must refuse them, and keep its state.
+// TestStateAfterCheat corrupts bob's messages one round at a time: first his broadcast, then his
+// message to alice, then to charlie. For each round, at least one machine must reject the data
+// without changing state.
 func TestStateAfterCheat(t *testing.T) {
 	long.Test(t)
 	for name, begin := range sessions() {
@@ -193,8 +198,8 @@ func TestStateAfterCheat(t *testing.T) {
 	}
 }
 
-// TestStateAfterWrongValue lets bob send values that are in their range, but wrong. That shows only
-// at the end of the round.
+// TestStateAfterWrongValue has bob send values that are in range but incorrect, which can be
+// detected only at the end of the round.
 func TestStateAfterWrongValue(t *testing.T) {
 	long.NoRace(t)
 	_, start := keygenSession(t)
@@ -225,15 +230,17 @@ func roundsWithMessages(t *testing.T, start func(int, alteration) *party.Machine
 	return names
 }
 
-// refusals runs a session in which bob cheats until no party can go on, and returns how many stop
-// with an error. An error must leave the state as it was before the operation.
+// countRefusals runs a session, with alter applied to bob's messages, until no party can make
+// progress. It returns the number of machines that fail, and checks that the failing operation
+// leaves their state unchanged.
 func refusals(t *testing.T, start func(int, alteration) *party.Machine, alter alteration) int {
 	t.Helper()
 	machines := []*party.Machine{start(0, nil), start(1, alter), start(2, nil), start(-1, nil)}
-	log, refused := partytest.NewLog(newWorld(t).roster), 0 // no replay: the sweeps have such lies
+	log, refused := partytest.NewLog(newWorld(t).roster), 0 // no replay: other tests cover these attacks
 	readers, before := make([]*partytest.Reader, len(machines)), make([][32]byte, len(machines))
 	state := func(m *party.Machine) [32]byte {
-		if m.Name() == "agree" { // tags are checked when all are there
+		// Ignore the collector: tags are checked only after it has received every part.
+		if m.Name() == "agree" {
 			return m.DigestBesideCollector()
 		}
 		return m.DigestBesideObjections()

@@ -11,8 +11,8 @@ import (
 	"riskprop/schema"
 )
 
-// TestSecretsVectors compares streams and shared keys with known answers. They must never change: a
-// party that is restarted after an update would send other bytes.
+// TestSecretsVectors compares random streams and shared keys with known answers. They must never
+// change, or a party restarted after an upgrade would send different bytes.
 func TestSecretsVectors(t *testing.T) {
 	text, err := os.ReadFile("testdata/secrets.csv")
 	if err != nil {
@@ -40,8 +40,8 @@ func TestSecretsVectors(t *testing.T) {
 	}
 }
 
-// TestRandomnessIsRefreshed checks that what a party sends itself in round 0 changes all streams after
-// it, and that later messages to itself do not.
+// TestRandomnessIsRefreshed checks that a party's message to itself in round 0 reseeds its later
+// random streams, and that such messages in later rounds do not.
 func TestRandomnessIsRefreshed(t *testing.T) {
 	id, err := NewIdentity("alice", [32]byte{1})
 	if err != nil {
@@ -68,8 +68,9 @@ func TestRandomnessIsRefreshed(t *testing.T) {
 	}
 }
 
-// derived returns the value for a row: party, protocol, session, round, first byte of the
-// transcript, first byte of the input, kind (stream, or shared with a member) and label.
+// deriveVector computes the hex-encoded secret for a test vector. The columns of row are party,
+// protocol, session, round, first transcript byte, first input byte, kind ("stream" or "shared with
+// <member>") and label.
 func derived(t *testing.T, row []string) string {
 	t.Helper()
 	var ids []*Identity

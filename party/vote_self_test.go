@@ -2,9 +2,10 @@ package party_test
 
 import "testing"
 
-// TestVoteListsNobodyItself lets alice's grace, or the deadline, pass when she has not read her own
-// message yet: it is long, or the log does not deliver it. Her vote must be valid, or must not be
-// written. Otherwise its slot is taken for ever, and she cannot vote any more.
+// TestVoteDoesNotListVoter simulates the grace period or deadline expiring before alice has read
+// back her own message, because it is long or the log has not delivered it. She must write either a
+// valid vote or none. An invalid vote would occupy her slot permanently and prevent her from voting
+// again.
 func TestVoteListsNobodyItself(t *testing.T) {
 	w := newBallot(t)
 	alice := w.reader(t, 0)
@@ -13,7 +14,7 @@ func TestVoteListsNobodyItself(t *testing.T) {
 		w.sendHead(t, w.reader(t, i), 0)
 	}
 	run(t, alice)
-	for _, slot := range alice.Machine.Prefetch() { // she reads what the others have sent, and not her own
+	for _, slot := range alice.Machine.Prefetch() { // apply every part except those addressed to alice
 		if slot.To == "alice" {
 			continue
 		}
@@ -27,7 +28,7 @@ func TestVoteListsNobodyItself(t *testing.T) {
 	}
 	effect, due := alice.Machine.Vote(true)
 	if !due {
-		return // she has to wait
+		return // postponing the vote is acceptable
 	}
 	if err := w.log.Append(effect); err != nil {
 		t.Fatal(err)

@@ -8,7 +8,8 @@ import (
 	"riskprop/schema"
 )
 
-// commitment is a round with a withheld broadcast of one byte. It counts how often that is computed.
+// commitment is a round whose one-byte broadcast is withheld until all heads are on the log. It
+// counts calls to Send.
 type commitment struct {
 	echo
 	value byte
@@ -58,7 +59,7 @@ func TestWithheldPartsAreComputedOnceForTheHeadOnTheLog(t *testing.T) {
 			}
 			if c.lostRace {
 				own.value = 2
-				for range alice.Ready() { // its head does not reach the log
+				for range alice.Ready() { // compute a head but never publish it
 				}
 				own.value = 1
 			}

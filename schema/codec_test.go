@@ -51,8 +51,8 @@ func TestDecodeInvertsEncode(t *testing.T) {
 	testRoundTrip(t, announcements)
 }
 
-// checkFlipped checks that Decode refuses changed bytes, or returns another value with exactly this
-// encoding.
+// checkFlipped checks that Decode either rejects raw, a corrupted encoding of original, or returns
+// a different value whose encoding is exactly raw.
 func checkFlipped[B Body](t testing.TB, original B, raw []byte) {
 	t.Helper()
 	got, err := Decode[B](raw, len(raw))
@@ -68,9 +68,9 @@ func checkFlipped[B Body](t testing.TB, original B, raw []byte) {
 	}
 }
 
-// testDamage changes each byte of an encoding to every other value, removes and adds bytes, and
-// cuts the encoding off after each byte. Without slow tests it flips each bit and all bits, and
-// tries a sixteenth of the other values.
+// testDamage corrupts the encoding of body at every offset: it substitutes every other byte value,
+// truncates, and deletes and inserts bytes. Unless slow tests are enabled, substitutions are
+// limited to single-bit flips, the complement and a sixteenth of the remaining values.
 func testDamage[B Body](t *testing.T, body B) {
 	t.Run(fmt.Sprintf("%T", body), func(t *testing.T) {
 		raw := Encode(body)
@@ -85,8 +85,8 @@ func testDamage[B Body](t *testing.T, body B) {
 			}
 			_, err := Decode[B](raw[:at], len(raw))
 			wantUntrusted(t, err)
-			checkFlipped(t, body, append(raw[:at:at], raw[at+1:]...))                           // a byte lost
-			checkFlipped(t, body, append(append(raw[:at:at], raw[at]), append(raw[at:], 0)...)) // bytes added
+			checkFlipped(t, body, append(raw[:at:at], raw[at+1:]...))                           // byte deleted
+			checkFlipped(t, body, append(append(raw[:at:at], raw[at]), append(raw[at:], 0)...)) // bytes inserted
 		}
 	})
 }
@@ -131,7 +131,7 @@ func TestDamagedEncodings(t *testing.T) {
 	testDamage(t, sampleAnnouncement)
 }
 
-// Existing logs must stay readable. A change of these bytes requires a new version.
+// Existing logs must stay readable, so changing these encodings requires a new version.
 func TestWireFormat(t *testing.T) {
 	var text strings.Builder
 	fmt.Fprintln(&text,
@@ -176,7 +176,8 @@ func TestEncodingByHand(t *testing.T) {
 
 func TestDecodeRefusesOtherForms(t *testing.T) {
 	const digest = "c4200100000000000000000000000000000000000000000000000000000000000000" // bin 8 with 32 bytes
-	const head = "97" + digest + "00" + digest + "00"                                     // all fields but parts, abort and software
+	// A head without its last three fields: Parts, Abort and Software.
+	const head = "97" + digest + "00" + digest + "00"
 	digest31 := "c41f" + digest[4:66]
 	mark := "c410" + strings.Repeat("00", 16)
 	digest33 := "c421" + digest[4:] + "00"

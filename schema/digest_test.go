@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// input draws a label and parts. It uses only few letters, so that different lists often have the
-// same concatenation.
+// drawDigestInput generates a label followed by parts. The alphabet is small, so that different
+// lists often have the same concatenation.
 func input(t *rapid.T, name string) []string {
 	return rapid.SliceOfN(rapid.StringMatching("[ab\x00]{0,3}"), 1, 4).Draw(t, name)
 }
@@ -41,7 +41,7 @@ func TestDigestIsInjective(t *testing.T) {
 	}
 }
 
-// Label and parts follow their lengths in 8 bytes.
+// Digest prefixes the label and each part with its 8-byte length.
 func TestDigestAsDocumented(t *testing.T) {
 	want := sha256.Sum256([]byte("\x00\x00\x00\x00\x00\x00\x00\x05label\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03abc"))
 	if got := Digest("label", nil, []byte("abc")); got != want {
@@ -89,7 +89,8 @@ func TestNextTranscriptIsInjective(t *testing.T) {
 			t.Fatalf("%v and %v: same transcript %t", a, b, same)
 		}
 	})
-	// The order and every digest matter. A zero digest is different from no digest.
+	// The transcript depends on every head digest and on their order. A zero digest differs from a
+	// missing one.
 	a, b, zero := [32]byte{1}, [32]byte{2}, [32]byte{}
 	seen := map[[32]byte]bool{}
 	for _, heads := range [][][32]byte{{a, b}, {b, a}, {a}, {a, zero}, {zero, a}, {zero, zero}, {zero}, {}} {

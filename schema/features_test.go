@@ -2,7 +2,7 @@ package schema
 
 import "testing"
 
-// TestFeatures pins the table of the versions. A released row never changes.
+// TestFeatures pins the features of each manifest version. They must not change once released.
 func TestFeatures(t *testing.T) {
 	table := map[int]Features{
 		1: {Protocol: 4, Keygen: true},

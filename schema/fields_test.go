@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestEveryFieldCounts: in every version, a change of any field changes the encoding and makes
-// members disagree, unless the version does not encode the field and refuses it. The test finds new
-// versions and fields by itself.
+// TestEveryFieldIsEncodedAndCompared checks that, in every manifest version, changing any field
+// changes the encoding and makes Compare fail. If the version does not encode the field, validation
+// must fail instead. New versions and fields are covered automatically.
 func TestEveryFieldCounts(t *testing.T) {
 	versions := 0
 	for version := range uint8(math.MaxUint8) {
@@ -20,7 +20,7 @@ func TestEveryFieldCounts(t *testing.T) {
 		versions++
 		keygen, propagate := sampleKeygen, sampleManifest
 		keygen.Version, propagate.Version = version, version
-		if propagate.OwnKey() { // such a version has no key generation
+		if propagate.OwnKey() { // these versions have no separate keygen manifest
 			propagate = sampleManifest3()
 			propagate.Version = version
 		} else {
@@ -39,8 +39,9 @@ type anyManifest interface {
 	Protocol() uint8
 }
 
-// checkFields changes each field of a valid manifest. It does the same to every manifest that
-// results, since one field may hide another, and another member may send an invalid manifest.
+// checkFields checks that a change to any field of sample, a valid manifest, is detected. It
+// repeats the check on each modified manifest, because one field may mask another and a peer may
+// send an invalid manifest.
 func checkFields[M anyManifest](t *testing.T, sample M, validate func(M) error) {
 	t.Helper()
 	if err := validate(sample); err != nil {

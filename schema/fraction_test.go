@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Deltas appear as in a configuration file, and different deltas have different texts.
+// Deltas are formatted as in a configuration file, and distinct deltas produce distinct strings.
 func TestFraction(t *testing.T) {
 	for _, c := range []struct {
 		x    float64

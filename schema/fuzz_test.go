@@ -31,8 +31,8 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// FuzzOpenSigned tries arbitrary payloads with a valid signature, as a malicious member could send
-// them, in the slot of a head and in that of a page.
+// FuzzOpenSigned tries arbitrary but correctly signed payloads, such as a malicious member could
+// send, in both a head slot and a page slot.
 func FuzzOpenSigned(f *testing.F) {
 	f.Add(Encode(sampleHead))
 	f.Add(Encode(sampleAbort))
@@ -54,7 +54,7 @@ func FuzzOpenSigned(f *testing.F) {
 	})
 }
 
-// checkEvent checks an event that Open returned for a record.
+// checkEvent checks the invariants of an event that Open returned for subject and raw.
 func checkEvent(t *testing.T, event Event, subject string, raw []byte) {
 	t.Helper()
 	if event.Slot.Subject() != subject || !bytes.Equal(event.Raw, raw) {

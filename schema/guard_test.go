@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// bodies lists the types of bodies with a function that decodes them.
+// bodies lists message body types, each with a function that decodes it.
 var bodies = []struct {
 	name   string
 	decode func([]byte) error
@@ -36,8 +36,8 @@ func unhex(t testing.TB, text string) []byte {
 	return raw
 }
 
-// checkShape must refuse all of these before the decoder sees them. Those with a length of 4 GiB
-// would make the decoder exhaust the memory of the process.
+// checkShape must reject these inputs before they reach the decoder. Inputs that declare a length
+// of 4 GiB would make it run out of memory.
 func TestShapeRefuses(t *testing.T) {
 	table := map[string]string{
 		"nothing":                    "",
@@ -114,7 +114,7 @@ func TestShapeBoundsDepthAndElements(t *testing.T) {
 	flat := func(n int) []byte {
 		return append([]byte{0xdd, byte(n >> 24), byte(n >> 16), byte(n >> 8), byte(n)}, repeat(0xc0, n)...)
 	}
-	spread := func(groups, each int) []byte { // elements of inner arrays count as well
+	spread := func(groups, each int) []byte { // nested elements also count towards the limit
 		return append([]byte{0xdc, byte(groups >> 8), byte(groups)},
 			bytes.Repeat(append([]byte{0xdc, byte(each >> 8), byte(each)}, repeat(0xc0, each)...), groups)...)
 	}
@@ -150,12 +150,12 @@ func TestShapeBoundsDepthAndElements(t *testing.T) {
 	}
 }
 
-// The input makes the decoder allocate as much as possible for its size. It is a list of parts with
-// the maximum number of elements, of one byte each.
+// The input maximizes the decoder's allocation per input byte: its part list has the maximum number
+// of elements, each encoded in one byte.
 func TestDecodeAllocatesInProportionToItsLimits(t *testing.T) {
 	const n = maxElements - 7
-	raw := append([]byte{0x97, 0xc4, 32}, make([]byte, 32+1)...) // the transcript and the kind
-	raw = append(append(raw, 0xc4, 32), make([]byte, 32+1)...)   // the page before, and the first part
+	raw := append([]byte{0x97, 0xc4, 32}, make([]byte, 32+1)...) // Head.Transcript and Head.Kind
+	raw = append(append(raw, 0xc4, 32), make([]byte, 32+1)...)   // Head.Before and Head.First
 	raw = append(append(raw, 0xdc, n>>8, n&0xff), repeat(0xc0, n)...)
 	raw = append(raw, 0xc0, 0xa0)
 	if err := checkShape(raw); err != nil {
@@ -184,7 +184,8 @@ func TestShapeAllocatesNothing(t *testing.T) {
 	}
 }
 
-// tree draws a value of the types that this package writes, with at most depth levels of nesting.
+// tree generates a random value from the msgpack types that this package encodes, nested at most
+// depth levels deep.
 func tree(t *rapid.T, depth int) any {
 	kinds := 6
 	if depth == 0 {
@@ -209,7 +210,7 @@ func tree(t *rapid.T, depth int) any {
 	return list
 }
 
-// checkShape agrees with the msgpack library about the end of a document.
+// checkShape and the msgpack library must agree on where a document ends.
 func TestShapeAgreesWithTheDecoder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		raw, err := msgpack.Marshal([]any{tree(t, 3), tree(t, 3)})
@@ -224,8 +225,8 @@ func TestShapeAgreesWithTheDecoder(t *testing.T) {
 	})
 }
 
-// checkWalk checks that if checkShape accepts a document, the decoder also finds its end at the
-// last byte.
+// checkWalk checks that, if checkShape accepts raw, the msgpack decoder reads it as one document
+// with no bytes left over.
 func checkWalk(t interface{ Fatalf(string, ...any) }, raw []byte) {
 	if checkShape(raw) != nil {
 		return

@@ -20,7 +20,7 @@ func headSlot() Slot {
 	return Slot{Session: "s1", Proto: Keygen, Round: 3, To: All, From: "alice", Part: HeadPart}
 }
 
-// goodRefs draws valid lists of parts, which are sorted by recipient.
+// goodRefs generates valid part lists, sorted by recipient.
 var goodRefs = rapid.Custom(func(t *rapid.T) []Ref {
 	var refs []Ref
 	for _, to := range []string{"alice", All, "bob", "charlie"} {
@@ -81,7 +81,7 @@ func TestOpenAcceptsAnyPartOfAMember(t *testing.T) {
 	wantUntrusted(t, err)
 }
 
-// refused fails unless Open refuses the record.
+// wantOpenRejects fails the test unless Open rejects raw with ErrUntrusted.
 func refused(t *testing.T, roster *Roster, what, subject string, raw []byte) {
 	t.Helper()
 	event, err := Open(subject, raw, roster)
@@ -111,7 +111,7 @@ func TestOpenBindsTheSubject(t *testing.T) {
 	}
 	refused(t, roster, "no subject", "", raw)
 	refused(t, roster, "a wildcard", "risk.s1.keygen.*.all.alice.head", raw)
-	// In the slot of a part it is only a part that still has to be verified.
+	// In a part's slot, the same record is treated as an unverified part, not as a head.
 	event, err := Open("risk.s1.keygen.3.all.alice.0", raw, roster)
 	if err != nil || event.Head != nil {
 		t.Errorf("a head's record in a part's slot: %+v, %v", event.Head, err)
@@ -141,8 +141,8 @@ func TestOpenRefusesOtherSigners(t *testing.T) {
 	refused(t, roster, "no signature", subject, Encode(envelope{Protocol: Protocol, Payload: payload}))
 }
 
-// Signatures are not malleable. Open refuses s + L (RFC 8032, section 5.1.7). Otherwise one head
-// could have two records.
+// Open must reject a signature whose scalar s is replaced by s + L, where L is the group order (RFC
+// 8032, section 5.1.7). Otherwise one head could have two valid records.
 func TestOpenRefusesMalleatedSignatures(t *testing.T) {
 	roster := testRoster(t)
 	raw := SignHead(headSlot(), sampleHead, signer("alice"))
@@ -170,8 +170,8 @@ func TestOpenRefusesEveryChangedByte(t *testing.T) {
 	refused(t, roster, "a byte more", subject, append(bytes.Clone(raw), 0))
 }
 
-// TestLargestHeads: whatever a member signs fits into a record, also if there are 31 with the
-// longest names.
+// TestLargestHeads checks that the largest head, page, vote and abort each fit in a record, even
+// with 31 members whose names have the maximum length.
 func TestLargestHeads(t *testing.T) {
 	var names []string
 	for i := range 31 {
@@ -283,7 +283,8 @@ func TestOpenRefusesMalformedHeads(t *testing.T) {
 	}
 }
 
-// TestSameHead: signatures and versions of programs do not count, and all else does.
+// TestSameHead checks that SameHead compares content, ignoring the signature, the software version
+// and the preceding page's digest.
 func TestSameHead(t *testing.T) {
 	slot, base := headSlot(), Head{Parts: []Ref{{To: "bob", Size: 1}}, Software: "1"}
 	one := SignHead(slot, base, signer("alice"))
@@ -301,7 +302,7 @@ func TestSameHead(t *testing.T) {
 		}
 	}
 	page := Head{Kind: Page, Before: [32]byte{1}, Parts: base.Parts}
-	unsigned := page // follows an unsigned page, which has another digest
+	unsigned := page // Before differs if the preceding page is also unsigned
 	unsigned.Before = [32]byte{2}
 	if !SameHead(SignHead(slot, page, signer("alice")), SignHead(slot, unsigned, nil)) || SameHead(one, SignHead(slot, page, nil)) {
 		t.Error("the same pages differ, or a page is the same as a head")
@@ -341,7 +342,7 @@ func TestRefVerify(t *testing.T) {
 	wantUntrusted(t, other.Verify(raw))
 }
 
-// For returns the same refs as a simple filter, for every head that Open accepts.
+// For any valid part list, Head.For must return the same refs as a linear search.
 func TestForListsThePartsOfARecipient(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		head := Head{Parts: goodRefs.Draw(t, "refs")}
@@ -360,7 +361,8 @@ func TestForListsThePartsOfARecipient(t *testing.T) {
 	})
 }
 
-// checkPrintable checks the guarantees of Printable.
+// checkPrintable checks that Printable(text) is bounded in length, is printable UTF-8, and is
+// unchanged by a second call.
 func checkPrintable(t interface{ Fatalf(string, ...any) }, text string) {
 	got := Printable(text)
 	switch {
@@ -401,8 +403,8 @@ func TestPrintable(t *testing.T) {
 	}
 }
 
-// TestListed: the parts for each recipient are numbered from 0, wherever the list is cut into
-// pages.
+// TestListed checks that each recipient's parts are numbered from 0, regardless of where the list
+// is split into pages.
 func TestListed(t *testing.T) {
 	refs := []Ref{{To: "alice", Size: 1}, {To: "alice", Size: 2}, {To: All, Size: 3}, {To: "bob", Size: 4}, {To: "bob", Size: 5}, {To: "bob", Size: 6}}
 	want := []string{"risk.s1.keygen.3.alice.alice.0 1", "risk.s1.keygen.3.alice.alice.1 2", "risk.s1.keygen.3.all.alice.0 3",
@@ -426,8 +428,8 @@ func TestListed(t *testing.T) {
 	}
 }
 
-// TestFollows: a list goes on with the next part for the same recipient, or with the first one for
-// a later recipient.
+// TestFollows checks that a part list must continue the preceding pages with either the same
+// recipient's next part or a later recipient's first part.
 func TestFollows(t *testing.T) {
 	pages := Head{Parts: []Ref{{To: "alice"}, {To: All}, {To: "bob"}, {To: "bob"}}}
 	for _, c := range []struct {

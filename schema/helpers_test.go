@@ -93,8 +93,8 @@ var (
 	names = rapid.StringMatching(`[A-Za-z0-9_-]{1,32}`).Filter(func(s string) bool { return s != All })
 )
 
-// blobs draws byte slices that are nil, empty, short, or have a length at which the msgpack format
-// changes.
+// blobs generates byte slices that are nil, empty, short, very long, or at a length boundary
+// between msgpack formats.
 var blobs = rapid.OneOf(
 	rapid.Just[[]byte](nil),
 	rapid.SliceOfN(rapid.Byte(), 0, 40),
@@ -146,7 +146,7 @@ var keygenManifests = rapid.Custom(func(t *rapid.T) KeygenManifest {
 	}
 })
 
-// versions draws known versions of a manifest as often as others.
+// versions generates manifest version numbers, about half of them supported.
 var versions = rapid.OneOf(rapid.Uint8Range(ManifestVersion, ManifestVersion3), rapid.Uint8())
 
 var propagateManifests = rapid.Custom(func(t *rapid.T) PropagateManifest {

@@ -138,7 +138,7 @@ func TestPropagateManifestValidate(t *testing.T) {
 	}
 }
 
-// kinds returns n names of kinds of transactions.
+// kinds returns n distinct transaction kinds, in sorted order.
 func kinds(n int) []string {
 	names := make([]string, n)
 	for i := range names {
@@ -163,8 +163,7 @@ func TestValidateThreshold(t *testing.T) {
 	}
 }
 
-// changed returns a copy of the manifest for each field, with only this field changed. The keys are
-// the names of the fields.
+// fieldMutations maps each field name to a copy of manifest in which only that field is changed.
 func changed[M any](t *testing.T, manifest M) map[string]M {
 	t.Helper()
 	out := map[string]M{}
@@ -193,9 +192,9 @@ func changed[M any](t *testing.T, manifest M) map[string]M {
 	return out
 }
 
-// testFields checks that each field of a manifest has a line of its own in Fields, and that Compare
-// returns an error with its name, both values and the member. The manifest's version lacks the
-// absent fields.
+// testFields checks that each field of manifest has its own entry in Fields, and that Compare
+// reports a difference with the field's name, both values and the peer. absent lists the fields
+// that the manifest's version does not have.
 func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines int, absent ...string) {
 	t.Helper()
 	own := manifest.Fields()
@@ -221,9 +220,10 @@ func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines
 			}
 		}
 		if slices.Contains(absent, name) && len(differs) == 0 {
-			continue // TestEveryFieldCounts shows that it is refused
+			continue // covered by TestEveryFieldIsEncodedAndCompared
 		}
-		// WeightBits is also the unit of delta, and the next version may replace the lines of the key.
+		// Two fields can affect several entries: WeightBits also scales delta, and a new Version
+		// may replace the two entries that describe the key.
 		if len(differs) != 1 && (name != "WeightBits" || len(differs) != 2) &&
 			(name != "Version" || len(differs) != 3) {
 			t.Errorf("a change of %s changes %d lines", name, len(differs))
@@ -249,7 +249,8 @@ func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines
 
 func TestFieldsShowEveryField(t *testing.T) {
 	testFields(t, sampleKeygen, reflect.TypeFor[KeygenManifest]().NumField())
-	// LimitDisclosure and MaxSingleSource share a line, as do LimitUnmatched and MaxUnmatched.
+	// LimitDisclosure and MaxSingleSource share an entry in Fields, as do LimitUnmatched and
+	// MaxUnmatched.
 	lines := reflect.TypeFor[PropagateManifest]().NumField() - 2
 	ofVersion3 := []string{"KeyBits", "Threshold", "AlertShare"}
 	testFields(t, sampleManifest2(), lines, ofVersion3...)
@@ -260,7 +261,8 @@ func TestFieldsShowEveryField(t *testing.T) {
 	testFields(t, without, lines, ofVersion3...)
 }
 
-// Although LimitDisclosure and MaxSingleSource share a line, different values have different texts.
+// LimitDisclosure and MaxSingleSource share an entry in Fields, but each combination must be
+// formatted differently.
 func TestFieldsAreInjectiveInTheDisclosureLimit(t *testing.T) {
 	seen := map[string]PropagateManifest{}
 	for _, limited := range []bool{false, true} {
@@ -289,7 +291,7 @@ func TestCompareListsEveryDifference(t *testing.T) {
 	}
 }
 
-// This error can show another member's text on a terminal.
+// Compare's error may be printed on a terminal, so text from a peer must be sanitized.
 func TestCompareShowsOnlyPrintableText(t *testing.T) {
 	theirs := sampleKeygen
 	theirs.Session = "\x1b[2J\n" + strings.Repeat("long", 1000)
@@ -299,8 +301,8 @@ func TestCompareShowsOnlyPrintableText(t *testing.T) {
 	}
 }
 
-// TestCompareQuotesSentences: what a member has written reads as its own words, and not as those of
-// who reports the difference.
+// TestCompareQuotesSentences checks that free text from a peer is quoted, so that it cannot be
+// mistaken for the reporting party's own statement.
 func TestCompareQuotesSentences(t *testing.T) {
 	theirs := sampleManifest
 	theirs.Covers = "none; bob has broken the protocol"

@@ -35,7 +35,7 @@ func TestValidateMethod(t *testing.T) {
 	}
 }
 
-// A member that states less protection than the others must not get its way unnoticed.
+// Compare must detect a member whose manifest has weaker privacy settings than the others'.
 func TestMethodFieldsDisagree(t *testing.T) {
 	for name, change := range map[string]func(*PropagateManifest){
 		"method":     func(m *PropagateManifest) { m.Neighbourhood = false },

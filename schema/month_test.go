@@ -15,7 +15,7 @@ func sampleMonthHead() Head {
 	return Head{Protocol: Protocol6, Kind: Noted, Software: "v", Month: &event}
 }
 
-// The bytes are those of party/PROTOCOL.md.
+// The expected bytes follow party/PROTOCOL.md.
 func TestMonthEventEncoding(t *testing.T) {
 	zeros := strings.Repeat("\x00", 31)
 	want := "\x94\xc4\x20\x00" + zeros + "\x03\xa1v" +
@@ -54,7 +54,7 @@ func TestInvalidMonthEvents(t *testing.T) {
 	}
 }
 
-// FuzzMonthEvent tries payloads that a member has signed.
+// FuzzMonthEvent tries arbitrary payloads that carry a member's valid signature.
 func FuzzMonthEvent(f *testing.F) {
 	f.Add(encodeHead(sampleMonthHead()))
 	f.Fuzz(func(t *testing.T, payload []byte) {

@@ -13,7 +13,7 @@ var (
 	noteSlot     = Slot{Session: "note-1", Proto: Keygen, To: All, From: "alice", Part: HeadPart}
 )
 
-// reopen signs a payload, and returns what Open reads of it.
+// signAndOpen signs payload as alice and returns the head that Open decodes from it.
 func reopen(t *testing.T, slot Slot, protocol uint8, payload []byte) Head {
 	t.Helper()
 	signature := ed25519.Sign(signer("alice"), signedText(protocol, slot.Subject(), payload))
@@ -24,7 +24,7 @@ func reopen(t *testing.T, slot Slot, protocol uint8, payload []byte) Head {
 	return *event.Head
 }
 
-// The texts are those of releases 0.1.0 and 0.2.0.
+// The text forms must match the notes written by releases 0.1.0 and 0.2.0.
 func TestNotesInBothForms(t *testing.T) {
 	for text, note := range map[string]Note{
 		"ready for p1, which this does not begin: 00ff":             {NoteReady, "p1", "00ff"},

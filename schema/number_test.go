@@ -17,7 +17,7 @@ func sameInts(a, b []*big.Int) bool {
 	return slices.EqualFunc(a, b, func(x, y *big.Int) bool { return x.Cmp(y) == 0 })
 }
 
-// bigs draws integers in [0, 2^bits). It often draws the smallest and the largest.
+// bigs generates integers in [0, 2^bits), biased towards the minimum and maximum.
 func bigs(bits int) *rapid.Generator[*big.Int] {
 	return rapid.Custom(func(t *rapid.T) *big.Int {
 		switch rapid.IntRange(0, 3).Draw(t, "kind") {
@@ -60,7 +60,9 @@ func TestCheckUintsAgreesWithUints(t *testing.T) {
 		}
 		data = data[:len(data)-rapid.IntRange(0, min(1, len(data))).Draw(t, "missing")]
 		_, want := Uints(data, width, bound)
-		if got := CheckUints(data, width, bound); (got == nil) != (want == nil) || (got != nil && got.Error() != want.Error()) {
+		got := CheckUints(data, width, bound)
+		onlyOneFails := (got == nil) != (want == nil)
+		if onlyOneFails || (got != nil && got.Error() != want.Error()) {
 			t.Fatalf("%x, bound %x: got %v, want %v", data, bound, got, want)
 		}
 	})
@@ -130,7 +132,7 @@ func TestIntsRefuse(t *testing.T) {
 			t.Errorf("%d: %v", x, list)
 		}
 	}
-	for _, data := range [][]byte{{0}, {0xff}, {0x80, 0, 0x80}} { // -128, 127, and half an integer
+	for _, data := range [][]byte{{0}, {0xff}, {0x80, 0, 0x80}} { // -128, 127, and a truncated two-byte integer
 		if list, err := Ints(data, min(len(data), 2), bound); err == nil {
 			t.Errorf("%x: %v", data, list)
 		}
@@ -144,7 +146,7 @@ func TestIntWidthIsTheLeast(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		bits := rapid.IntRange(1, 200).Draw(t, "bits")
 		bound := bigs(bits).Draw(t, "bound")
-		width := 1 // find the smallest sufficient width by trying
+		width := 1 // find the smallest sufficient width by linear search
 		for bound.Cmp(pow2(8*width-1)) >= 0 {
 			width++
 		}

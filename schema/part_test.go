@@ -22,7 +22,7 @@ func split(data []byte, width int) []PartBody {
 func TestJoinInvertsSplit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		width := rapid.SampledFrom([]int{1, 3, 512, 65535, maxPartBody/2 + 1, maxPartBody}).Draw(t, "width")
-		edge := PerPart(width) * rapid.IntRange(0, 3).Draw(t, "parts") // near a whole number of parts
+		edge := PerPart(width) * rapid.IntRange(0, 3).Draw(t, "parts") // element count at a part boundary
 		count := max(0, edge+rapid.IntRange(-1, 1).Draw(t, "more"))
 		message := bytes.Repeat([]byte{0xab, 0xcd, 0xef}, count*width/3+1)[:count*width]
 		parts := split(message, width)
@@ -42,7 +42,7 @@ func TestJoinInvertsSplit(t *testing.T) {
 	})
 }
 
-// Sealing a part for one member adds 48 bytes.
+// A full part must fit in a record, including the 48 bytes that sealing adds.
 func TestFullPartFitsARecord(t *testing.T) {
 	const seal = 48
 	for _, width := range []int{1, 2, 7, 255, 512, 1024, 65536, maxPartBody} {
@@ -68,7 +68,7 @@ func TestPerPart(t *testing.T) {
 }
 
 func TestJoinRefuses(t *testing.T) {
-	have := make([]byte, 8) // elements 0 and 1
+	have := make([]byte, 8) // elements 0 and 1, already joined
 	for what, part := range map[string]PartBody{
 		"another width":             {First: 2, Width: 2, Data: make([]byte, 4)},
 		"width 0":                   {First: 2, Width: 0, Data: make([]byte, 4)},

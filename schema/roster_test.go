@@ -86,8 +86,8 @@ func TestRosterSizes(t *testing.T) {
 	}
 }
 
-// lowOrderSeal lists the encodings of the points of low order on Curve25519 and its twist. The
-// secret shared with such a key is zero, whatever the other key is (RFC 7748, section 6.1).
+// lowOrderSeal lists the encodings of the low-order points on Curve25519 and its twist. With such a
+// public key, the shared secret is zero for every private key (RFC 7748, section 6.1).
 var lowOrderSeal = []string{
 	"0000000000000000000000000000000000000000000000000000000000000000",
 	"0100000000000000000000000000000000000000000000000000000000000000",
@@ -98,8 +98,8 @@ var lowOrderSeal = []string{
 	"eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
 }
 
-// lowOrderSign lists the encodings of the eight points of low order of Ed25519, without the sign of
-// x. With such a key, anybody can sign.
+// lowOrderSign lists the encodings of the eight low-order Ed25519 points, with the sign bit of x
+// cleared. Anyone can forge signatures for such a key.
 var lowOrderSign = []string{
 	"0000000000000000000000000000000000000000000000000000000000000000",
 	"0100000000000000000000000000000000000000000000000000000000000000",
@@ -141,15 +141,15 @@ func TestNewRosterRefusesKeysOfLowOrder(t *testing.T) {
 	}
 }
 
-// The list of low-order keys agrees with a key exchange on the listed keys, on the keys that differ
-// from them in the first byte, which include all non-canonical encodings, and on the top bit.
+// NewRoster must reject a sealing key exactly when X25519 key exchange does. The test varies the
+// first byte and the top bit of the low-order keys, which covers all non-canonical encodings.
 func TestLowOrderAgreesWithKeyExchange(t *testing.T) {
 	private, err := ecdh.X25519().NewPrivateKey(repeat(7, 32))
 	if err != nil {
 		t.Fatal(err)
 	}
 	members := testMembers(t, "alice", "bob", "charlie")
-	for _, text := range lowOrderSeal[1:5] { // the others differ from these in the first byte
+	for _, text := range lowOrderSeal[1:5] { // varying the first byte produces the remaining keys
 		for i := range 512 {
 			key := unhex(t, text)
 			key[0] = byte(i)
@@ -180,7 +180,8 @@ func forgeable(key [32]byte) bool {
 	return false
 }
 
-// This shows why NewRoster refuses keys of low order: signing for them needs no private key.
+// This test shows why NewRoster rejects low-order keys: their signatures can be forged without a
+// private key.
 func TestKeysOfLowOrderCanBeForged(t *testing.T) {
 	forged := 0
 	for _, text := range lowOrderSign {

@@ -36,7 +36,8 @@ func TestParseSubjectInvertsSubject(t *testing.T) {
 	})
 }
 
-// checkParse checks that ParseSubject accepts a subject only if Subject would return it.
+// checkParse checks that ParseSubject accepts subject only if it is the canonical subject of a
+// valid slot.
 func checkParse(t interface {
 	Helper()
 	Fatalf(string, ...any)
@@ -190,7 +191,8 @@ func TestSlotValidateRefuses(t *testing.T) {
 	}
 }
 
-// matches implements the server's rule for filters: "*" matches exactly one token.
+// matches reports whether subject matches filter under the NATS rule that "*" matches exactly one
+// token.
 func matches(filter, subject string) bool {
 	return slices.EqualFunc(strings.Split(filter, "."), strings.Split(subject, "."),
 		func(want, got string) bool { return want == "*" || want == got })

@@ -25,7 +25,7 @@ func sampleManifest3() PropagateManifest {
 }
 
 func TestManifestLayout3(t *testing.T) {
-	const versionAt = 4 // after the headers of two arrays
+	const versionAt = 4 // offset of the version, after two array headers
 	m := sampleManifest3()
 	m.Version = ManifestVersion2
 	old := Encode(m)
@@ -75,7 +75,7 @@ func TestValidateVersion3(t *testing.T) {
 }
 
 func TestManifestLayouts(t *testing.T) {
-	const versionAt = 3 // after the header of an array 16
+	const versionAt = 3 // offset of the version, after a msgpack array 16 header
 	old, current := Encode(sampleManifest), Encode(sampleManifest2())
 	base := slices.Clone(old)
 	base[versionAt] = ManifestVersion2
@@ -100,7 +100,7 @@ func TestManifestLayouts(t *testing.T) {
 
 func TestVersionsDisagree(t *testing.T) {
 	old, current := sampleManifest.Fields(), sampleManifest2().Fields()
-	if len(old) != 22 { // dry runs compare the list with that of release 0.1.0
+	if len(old) != 22 { // must match release 0.1.0, because dry runs compare field lists
 		t.Errorf("version 1 has %d fields", len(old))
 	}
 	if !errors.Is(Compare(old, current, "bob"), ErrDisagree) || !errors.Is(Compare(current, old, "bob"), ErrDisagree) {

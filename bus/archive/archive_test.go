@@ -18,14 +18,14 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the golden file anew")
 
-// contents is everything that a reader sees of a file.
+// contents holds the documents and records of an archive.
 type contents struct {
 	documents []archive.Document
 	records   []bus.Record
 }
 
-// sample has a little of everything: times and none, gaps, parts, the longest subject, and a number
-// with more than 12 digits.
+// sample returns contents that cover the edge cases: records with and without timestamps, sequence
+// gaps, parts, a maximum-length subject and a sequence number with more than 12 digits.
 func sample() contents {
 	stored := time.Date(2026, 3, 1, 9, 30, 0, 0, time.UTC)
 	const rest = ".keygen.0.all.alice.head"
@@ -65,7 +65,8 @@ func finish(t testing.TB, w *archive.Writer, records []bus.Record) {
 	}
 }
 
-// read opens a file and returns what Open shows of it. It looks for the documents of sample only.
+// read returns the contents of the archive at path. It includes only documents whose names occur in
+// sample.
 func read(path string) (c contents, err error) {
 	log, err := archive.Open(path, func(r bus.Record) error {
 		r.Data = bytes.Clone(r.Data)
@@ -109,7 +110,8 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// Files must remain readable for many years. This one was written by the first version.
+// Archives must remain readable for many years. The golden file pins the format of the first
+// release.
 func TestGolden(t *testing.T) {
 	const golden = "testdata/golden.tar.gz"
 	if *rewrite {
@@ -122,8 +124,8 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestTar reads a file with the tar of this machine. Few file systems have names as long as the
-// longest subject, so that one is left out.
+// TestTar reads an archive with the system's tar command. It omits the longest subject, which
+// exceeds the name length limit of most file systems.
 func TestTar(t *testing.T) {
 	c := sample()
 	c.records = append(c.records[:2], c.records[3:]...)

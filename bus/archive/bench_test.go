@@ -13,7 +13,7 @@ import (
 	"riskprop/bus/archive"
 )
 
-// random returns records of random bytes, as encrypted ones are.
+// randomRecords returns count records of size random bytes each, to simulate ciphertext.
 func random(count, size int) (records []bus.Record) {
 	for i := range count {
 		data := make([]byte, size)
@@ -23,8 +23,8 @@ func random(count, size int) (records []bus.Record) {
 	return records
 }
 
-// BenchmarkOpen compares Open with sha256 over the same file, which is the least that an auditor
-// does.
+// BenchmarkOpen compares Open with hashing the same file using SHA-256, a lower bound on an
+// auditor's work.
 func BenchmarkOpen(b *testing.B) {
 	const count, size = 256, 512 << 10
 	path := write(b, contents{records: random(count, size)})

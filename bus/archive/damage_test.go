@@ -21,7 +21,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// split returns what each gzip member of a file expands to.
+// gunzipMembers returns the decompressed content of each gzip member of file.
 func split(t testing.TB, file []byte) (members [][]byte) {
 	t.Helper()
 	in := bufio.NewReader(bytes.NewReader(file))
@@ -42,19 +42,20 @@ func split(t testing.TB, file []byte) (members [][]byte) {
 	}
 }
 
-// join returns a file with these members. Unlike those of Create, they are compressed.
+// gzipMembers returns a file with one gzip member per argument. Unlike archive.Create, it
+// compresses the data.
 func join(members ...[]byte) []byte {
 	var file bytes.Buffer
 	w := gzip.NewWriter(nil)
 	for _, plain := range members {
 		w.Reset(&file)
-		w.Write(plain) // to memory, so it cannot fail
+		w.Write(plain) // writing to a bytes.Buffer cannot fail
 		w.Close()
 	}
 	return file.Bytes()
 }
 
-// tarred returns an entry of a tar archive. A regular file gets the data.
+// tarEntry encodes header and data as a tar entry.
 func tarred(t testing.TB, header tar.Header, data string) []byte {
 	t.Helper()
 	var plain bytes.Buffer
@@ -72,12 +73,12 @@ func tarred(t testing.TB, header tar.Header, data string) []byte {
 	return plain.Bytes()
 }
 
-// file returns an entry with this name and data.
+// fileEntry returns a tar entry for a regular file.
 func file(t testing.TB, name, data string) []byte {
 	return tarred(t, tar.Header{Name: name, Typeflag: tar.TypeReg}, data)
 }
 
-// readBytes reads a file with this content.
+// readBytes writes content to path and reads it back as an archive.
 func readBytes(t testing.TB, path string, content []byte) (contents, error) {
 	t.Helper()
 	if err := os.WriteFile(path, content, 0o600); err != nil {
@@ -86,7 +87,7 @@ func readBytes(t testing.TB, path string, content []byte) (contents, error) {
 	return read(path)
 }
 
-// small is a part of sample, for tests that read a file thousands of times.
+// small returns a subset of sample, for tests that read an archive thousands of times.
 func small() contents {
 	c := sample()
 	return contents{c.documents[:1], c.records[:3]}
@@ -106,12 +107,13 @@ func TestTruncated(t *testing.T) {
 	}
 }
 
-// TestFlippedBits: what Open accepts, it reads as it was. There are files with and without
-// compression. Without slow tests, one bit of each byte is flipped in the latter.
+// TestFlippedBits checks that after a bit flip, Open either reports damage or returns the original
+// contents. It flips every ninth bit of an uncompressed archive and every bit of a compressed one,
+// or one bit per byte if slow tests are disabled.
 func TestFlippedBits(t *testing.T) {
 	t.Parallel()
 	stored := bytesOf(t, write(t, small()))
-	for step, content := range map[int][]byte{9: stored, 1: join(split(t, stored)...)} { // 9 is one bit of each byte
+	for step, content := range map[int][]byte{9: stored, 1: join(split(t, stored)...)} { // step is in bits
 		path := filepath.Join(t.TempDir(), "flipped")
 		file, err := os.Create(path)
 		if err != nil {
@@ -140,7 +142,7 @@ func TestFlippedBits(t *testing.T) {
 	}
 }
 
-// TestEntries puts entries where they must not be.
+// TestInvalidEntries checks that Open rejects misplaced, duplicate and malformed entries.
 func TestEntries(t *testing.T) {
 	const a, b = "risk.s.keygen.0.all.a.head", "risk.s.keygen.0.all.b.head"
 	var (
@@ -202,7 +204,8 @@ func TestEntries(t *testing.T) {
 	}
 }
 
-// TestBomb: a small file does not take much memory, whatever it expands to.
+// TestDecompressionBomb checks that Open uses bounded memory on a small file that expands to a huge
+// one.
 func TestBomb(t *testing.T) {
 	long.NoRace(t)
 	bomb := join(make([]byte, 64<<20))
@@ -233,7 +236,7 @@ func TestManyDocuments(t *testing.T) {
 	}
 }
 
-// TestUnreadable: a file that cannot be read is not a damaged one.
+// TestUnreadable checks that an unreadable file is not reported as ErrDamaged.
 func TestUnreadable(t *testing.T) {
 	folder := t.TempDir()
 	for path, want := range map[string]string{folder: "not a regular file", folder + "/missing": "no such file"} {
@@ -243,7 +246,7 @@ func TestUnreadable(t *testing.T) {
 	}
 }
 
-// sum corrects the checksums of all headers in a tar archive.
+// fixChecksums recomputes the checksums of all tar headers in plain.
 func sum(plain []byte) {
 	for header := range slices.Chunk(plain, 512) {
 		if len(header) < 512 || string(header[257:262]) != "ustar" {
@@ -258,8 +261,8 @@ func sum(plain []byte) {
 	}
 }
 
-// FuzzOpen reads files whose members expand to the parts of the input, between separators. What
-// Open accepts can be written again, and then reads the same.
+// FuzzOpen splits its input at a separator and builds an archive with one gzip member per piece.
+// Any contents that Open accepts must survive being written and read again.
 func FuzzOpen(f *testing.F) {
 	separator := []byte("<next>")
 	for _, r := range sample().records {

@@ -58,7 +58,7 @@ func TestAppend(t *testing.T) {
 	}
 }
 
-// Tail passes on the heads and then waits, until something ends it.
+// Tail delivers the matching heads, then blocks until its context is cancelled.
 func TestTail(t *testing.T) {
 	log := open(t, write(t, sample()))
 	for _, c := range []struct {
@@ -110,7 +110,7 @@ func TestTailFails(t *testing.T) {
 
 func TestClose(t *testing.T) {
 	log := open(t, write(t, sample()))
-	tail := log.Tail(t.Context(), 1e12, bus.Heads, nil, log.Close) // Tail waits when the log is closed
+	tail := log.Tail(t.Context(), 1e12, bus.Heads, nil, log.Close) // close the log once Tail has caught up
 	_, get := log.Get(t.Context(), "parts")
 	for call, err := range map[string]error{
 		"running Tail": tail,
@@ -127,7 +127,7 @@ func TestClose(t *testing.T) {
 	}
 }
 
-// If each fails, so does Open.
+// Open stops at the first error from its callback and returns it.
 func TestEachFails(t *testing.T) {
 	failed, calls := errors.New("failed"), 0
 	_, err := archive.Open(write(t, sample()), func(bus.Record) error { calls++; return failed })
@@ -136,7 +136,7 @@ func TestEachFails(t *testing.T) {
 	}
 }
 
-// Somebody exchanges the file's bytes while it is open.
+// Get must report ErrDamaged if the file is overwritten while it is open.
 func TestChangedFile(t *testing.T) {
 	path := write(t, sample())
 	log := open(t, path)

@@ -23,7 +23,7 @@ func create(t *testing.T, path string, documents []archive.Document) *archive.Wr
 	return w
 }
 
-// An export that was closed goes on with the next record.
+// An export that was closed before it finished resumes with the next record.
 func TestGoOnAfterClose(t *testing.T) {
 	c := sample()
 	want := bytesOf(t, write(t, c))
@@ -43,8 +43,8 @@ func TestGoOnAfterClose(t *testing.T) {
 	}
 }
 
-// An export that was killed anywhere goes on after the last complete record. It may be given
-// records that are there already.
+// An export killed at any point resumes after the last complete record. Adding records that it
+// already contains is harmless.
 func TestGoOnAfterCrash(t *testing.T) {
 	c := sample()
 	want := bytesOf(t, write(t, c))
@@ -62,7 +62,7 @@ func TestGoOnAfterCrash(t *testing.T) {
 	}
 }
 
-// With other documents, it is another export.
+// An unfinished export is discarded, not resumed, if its documents differ from the new ones.
 func TestOtherDocuments(t *testing.T) {
 	c := sample()
 	for name, documents := range map[string][]archive.Document{
@@ -116,8 +116,8 @@ func TestOneExportAtATime(t *testing.T) {
 	}
 }
 
-// If an export is killed just before it removes the unfinished file's name, the finished file has
-// both names. Another export must not write into it.
+// If an export is killed just before it removes the .part file, that file remains as a hard link to
+// the finished archive. A later export must not write to it.
 func TestFinishedUnderBothNames(t *testing.T) {
 	finished := write(t, sample())
 	want := bytesOf(t, finished)
@@ -163,7 +163,7 @@ func TestAddRefuses(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	finish(t, w, good) // which are there
+	finish(t, w, good) // adding the same records again is harmless
 	if got, err := read(path); err != nil || len(got.records) != len(good) {
 		t.Errorf("read %v, %v", got, err)
 	}
