@@ -15,7 +15,7 @@ import (
 
 var now = time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
 
-// rootsOf returns the CAs in PEM data.
+// rootsOf parses PEM-encoded CA certificates into a pool.
 func rootsOf(t *testing.T, data []byte) *x509.CertPool {
 	t.Helper()
 	roots := x509.NewCertPool()
@@ -34,7 +34,8 @@ func load(t *testing.T, cert, key []byte) tls.Certificate {
 	return pair
 }
 
-// Certificates for development are like those that one can get: for servers alone.
+// Like certificates from a public CA, development certificates are valid only for server
+// authentication.
 func TestDevelopment(t *testing.T) {
 	hosts := []string{"127.0.0.1", "nats.example.com"}
 	ca, pairs, err := Development(hosts, now)
@@ -63,7 +64,7 @@ func TestDevelopment(t *testing.T) {
 	}
 }
 
-// A file for routes has all that a server needs for them, for as long as there may be a server.
+// Each route file holds a server's key, certificate and CA, and stays valid for decades.
 func TestRoutes(t *testing.T) {
 	files, err := Routes([]string{"a.example.com", "b.example.com"}, now)
 	if err != nil || len(files) != 2 {
@@ -86,7 +87,8 @@ func TestRoutes(t *testing.T) {
 	}
 }
 
-// made creates a certificate with changes, issued by parent, or by itself if that is nil.
+// newCertificate creates a certificate from a template modified by change. It is signed by parent,
+// or self-signed if parent is nil.
 func made(t *testing.T, parent *tls.Certificate, change func(*x509.Certificate)) tls.Certificate {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -112,7 +114,8 @@ func made(t *testing.T, parent *tls.Certificate, change func(*x509.Certificate))
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}
 }
 
-// What will not do is refused with the remedy, and what will not do for long is a warning.
+// Check rejects unusable certificates with a suggested remedy, and warns of imminent expiry or a CA
+// that the system does not trust.
 func TestCheck(t *testing.T) {
 	authority := func(c *x509.Certificate) {
 		c.IsCA, c.BasicConstraintsValid, c.KeyUsage, c.ExtKeyUsage = true, true, x509.KeyUsageCertSign, nil
@@ -150,7 +153,9 @@ func TestCheck(t *testing.T) {
 		"for no handshake": {use, signed(func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageKeyEncipherment }), now, "digitalSignature", ""},
 	} {
 		warnings, err := c.use.Check(c.certificate, c.at)
-		if (c.refused == "" && err != nil) || (c.refused != "" && (!errors.Is(err, ErrUseless) || !strings.Contains(err.Error(), c.refused))) {
+		wantRefusal := c.refused != ""
+		refusalMatches := errors.Is(err, ErrUseless) && strings.Contains(err.Error(), c.refused)
+		if (!wantRefusal && err != nil) || (wantRefusal && !refusalMatches) {
 			t.Errorf("%s: %v, want %q", name, err, c.refused)
 		}
 		if got := strings.Join(warnings, "; "); (c.warn == "" && got != "") || !strings.Contains(got, c.warn) {

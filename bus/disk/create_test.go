@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// TestNewFiles: all or nothing, also where a folder cannot be made.
+// CreateAll creates either all files or none, and removes its new folder on failure.
 func TestNewFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	files := []File{{Path: "a", Data: []byte("1"), Mode: Public}, {Path: "b", Data: []byte("2"), Mode: Secret}}
@@ -54,7 +54,7 @@ func TestCreate(t *testing.T) {
 	}
 }
 
-// TestCreateWithAnyName: a name is no pattern.
+// Glob metacharacters in file and folder names are treated literally.
 func TestCreateWithAnyName(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "a[b")
 	if err := CreateAll(folder, []File{{Path: "c[*", Mode: Secret}}); err != nil {
@@ -73,7 +73,7 @@ func TestCreateInTheCurrentFolder(t *testing.T) {
 	alone(t, ".", "file")
 }
 
-// Whatever has the name already stays as it is.
+// Create does not replace an existing file, symlink or folder.
 func TestCreateOverwritesNothing(t *testing.T) {
 	folder := t.TempDir()
 	file, link, dir := filepath.Join(folder, "file"), filepath.Join(folder, "link"), filepath.Join(folder, "dir")
@@ -98,7 +98,7 @@ func TestCreateOverwritesNothing(t *testing.T) {
 	says(t, Create(filepath.Join(folder, "missing", "file"), nil, 0o600), "cannot write", "missing/file")
 }
 
-// Of several writers at once one wins, and its file is whole.
+// Exactly one of several concurrent Create calls succeeds, and its file is complete.
 func TestCreateAtOnce(t *testing.T) {
 	folder := t.TempDir()
 	path := filepath.Join(folder, "file")
@@ -123,7 +123,7 @@ func TestCreateAtOnce(t *testing.T) {
 	alone(t, folder, "file")
 }
 
-// says checks that an error has all the fragments, in one line.
+// wantError checks that err's message is a single line containing all fragments.
 func says(t testing.TB, err error, fragments ...string) {
 	t.Helper()
 	if err == nil {
@@ -140,7 +140,7 @@ func says(t testing.TB, err error, fragments ...string) {
 	}
 }
 
-// alone checks that a folder holds files of these names and nothing else.
+// wantOnlyEntries checks that folder contains exactly the named entries.
 func alone(t testing.TB, folder string, names ...string) {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(folder, "*"))

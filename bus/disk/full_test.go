@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// Like a full disk, a limit of 0 on the size of files still lets empty ones be made.
+// A file size limit of 0 simulates a full disk: files can be created but not written.
 func TestCheckNoticesAFullDisk(t *testing.T) {
-	// The limit applies to the whole process, including go test's own log, so a child sets it.
+	// Set the limit in a child process, because it would also apply to go test's own log file.
 	if !slices.Contains(os.Args, "limited") {
 		out, err := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "limited").CombinedOutput()
 		if err != nil {

@@ -35,12 +35,12 @@ func tree(t *testing.T, dir string) []string {
 	return list
 }
 
-// bankFiles is a file for each of three banks.
+// bankFiles returns one file for each of three banks.
 func bankFiles() []File {
 	return []File{{Path: "alice/f", Data: []byte("1")}, {Path: "bob/f", Data: []byte("2")}, {Path: "charlie/f", Data: []byte("3")}}
 }
 
-// wantTree compares a folder with a list.
+// wantTree checks that tree's listing of dir equals want.
 func wantTree(t *testing.T, dir string, want ...string) {
 	t.Helper()
 	if got := tree(t, dir); !slices.Equal(got, want) {
@@ -58,8 +58,7 @@ func TestWriteReplacesWhatIsThere(t *testing.T) {
 	}
 }
 
-// TestAllOrNothing: each row puts something in the way of the last file. Neither check nor write
-// leaves anything.
+// If the last file cannot be created, Check and Write fail without leaving files behind.
 func TestAllOrNothing(t *testing.T) {
 	for name, block := range map[string]func(dir string) error{
 		"the bank is a file":   func(dir string) error { return os.WriteFile(filepath.Join(dir, "charlie"), nil, 0o600) },
@@ -105,8 +104,7 @@ func TestCheckLeavesNothing(t *testing.T) {
 	wantTree(t, dir)
 }
 
-// TestRenameFails: when the second of three files cannot get its name, the first, which was new, is
-// removed again.
+// If renaming the second of three staged files fails, the newly created first file is removed.
 func TestRenameFails(t *testing.T) {
 	dir := t.TempDir()
 	s := &staged{Output: Output{Dir: filepath.Join(dir, "new")}}
@@ -115,7 +113,8 @@ func TestRenameFails(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := os.MkdirAll(filepath.Join(dir, "new", "bob", "f"), 0o700); err != nil { // since it was looked at
+	// Block the target path after add has checked it.
+	if err := os.MkdirAll(filepath.Join(dir, "new", "bob", "f"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.commit(); err == nil || !strings.Contains(err.Error(), "bob") {
@@ -127,8 +126,8 @@ func TestRenameFails(t *testing.T) {
 	wantTree(t, dir, "new/", "new/bob/", "new/bob/f/")
 }
 
-// TestTwinsShareAFolder: what another copy of a party has put into a folder that this one has made
-// stays, and is no error; nor is it that the other has removed the folder.
+// Two processes of a party can share an output folder. discard keeps the other process's files, and
+// succeeds even if that process has removed the folder.
 func TestTwinsShareAFolder(t *testing.T) {
 	for name, c := range map[string]struct {
 		twin func(folder string) error
@@ -142,7 +141,7 @@ func TestTwinsShareAFolder(t *testing.T) {
 		if err := s.add(File{Path: "alice/f", Data: []byte("x")}); err != nil {
 			t.Fatal(err)
 		}
-		for _, r := range s.pending { // as if a removal of temporary files had come first
+		for _, r := range s.pending { // remove the temporary files before the other process acts
 			r.from.release()
 		}
 		s.pending = nil
@@ -185,7 +184,7 @@ func TestNewOutputLosesARace(t *testing.T) {
 	alone(t, o.Dir, "b")
 }
 
-// Writers of different files make and remove their common parent at the same time.
+// Concurrent writers succeed even though they race to create and remove their common parent folder.
 func TestWritersShareAMissingParent(t *testing.T) {
 	for range 30 {
 		out := Output{Dir: filepath.Join(t.TempDir(), "parent"), New: true}
@@ -201,7 +200,8 @@ func TestWritersShareAMissingParent(t *testing.T) {
 	}
 }
 
-// A dangling link is in the way, unlike a folder that another writer has just removed.
+// A dangling symlink causes fs.ErrExist, and is not mistaken for a folder that another writer just
+// removed.
 func TestDanglingLinkIsNoMissingFolder(t *testing.T) {
 	out := Output{Dir: filepath.Join(t.TempDir(), "link")}
 	if err := os.Symlink("nowhere", out.Dir); err != nil {

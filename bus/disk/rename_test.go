@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 )
 
-// Whatever the file system lacks, exactly one of many writers wins, and the others keep their
-// files.
+// Exactly one concurrent rename succeeds, even without support for hard links or exclusive renames.
+// The other source files remain.
 func TestRenameNew(t *testing.T) {
 	refuse := func(_, _ string) error { return fs.ErrPermission }
 	for name, calls := range map[string][2]func(from, to string) error{

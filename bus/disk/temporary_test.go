@@ -21,7 +21,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// TestMain makes the test binary a writer that stops in the middle, if a folder is named.
+// If STALLED_WRITER names a folder, TestMain starts writing there and blocks midway, instead of
+// running tests.
 func TestMain(m *testing.M) {
 	dir := os.Getenv("STALLED_WRITER")
 	if dir == "" {
@@ -64,7 +65,7 @@ func TestKilledWriter(t *testing.T) {
 
 			must(t, Sweep(dir))
 			must(t, Output{Dir: dir, Shared: true}.Check("f"))
-			if live := tree(t, dir); len(live) != 5 { // two locks, a file, and a folder with a file
+			if live := tree(t, dir); len(live) != 5 { // two lock files, a temporary file, and a staging folder with one file
 				t.Errorf("the live writer has %q", live)
 			}
 			must(t, writer.Process.Kill())
@@ -86,7 +87,8 @@ func TestLeftoversOfEarlierReleases(t *testing.T) {
 	wantTree(t, ".", ".bob-2026-11.lock=", ".f.old.tmp=", ".labels.csv.tmp=", ".notes.2026.tmp=", "f.tmp=")
 }
 
-// Without locks a leftover blocks nothing, and goes by its age. A share's clock may be hours off.
+// Without file locking, leftover temporary files do not block writers and are removed after a day.
+// The delay allows for clock skew on network shares.
 func TestWithoutLocks(t *testing.T) {
 	tryLock = func(*os.File) (bool, error) { return false, errors.ErrUnsupported }
 	defer func() { tryLock = Lock }()
@@ -119,7 +121,8 @@ func TestSweepsSpareLiveWriters(t *testing.T) {
 	wantTree(t, out.Dir, "f=")
 }
 
-// Create links its file, and then removes the temporary name.
+// If a process dies after linking its file into place, the next Create removes the leftover
+// temporary name.
 func TestKillAfterTheLink(t *testing.T) {
 	t.Chdir(t.TempDir())
 	dead, err := reserve("f")

@@ -16,13 +16,14 @@ import (
 	"riskprop/bus/serverconf/servertest"
 )
 
-// hosted is a consortium of alice and bob, with separate accounts.
+// hosted is a test deployment for the members alice and bob, who have separate NATS accounts.
 type hosted struct {
 	*servertest.Site
 	t *testing.T
 }
 
-// newHosted starts servers without a log. limits are those of the log's account.
+// newHosted starts servers without creating a log. limits sets the JetStream limits of the log's
+// account.
 func newHosted(t *testing.T, servers int, limits string) hosted {
 	h := hosted{servertest.New(t, servers, false, "alice", "bob"), t}
 	h.limit(limits)
@@ -69,7 +70,8 @@ func (h hosted) eventually(done func() bool) {
 	}
 }
 
-// Each limit is named before anything is created, and the smallest sufficient value is accepted.
+// Prepare reports an insufficient account limit before creating anything, and accepts the smallest
+// sufficient value.
 func TestAccountLimits(t *testing.T) {
 	t.Parallel()
 	for setting, values := range map[string][2]string{
@@ -137,7 +139,7 @@ func TestSizeOfTheCommonStream(t *testing.T) {
 	h.Join(t, "charlie")
 	prepare(3 * share)
 
-	// alice fills the stream, and Watch makes room for bob.
+	// After alice fills the common stream, Watch enlarges it so that bob's head fits.
 	small := common()
 	small.MaxBytes = 55_000
 	_, err = js.UpdateStream(t.Context(), small)
@@ -157,10 +159,11 @@ func TestSizeOfTheCommonStream(t *testing.T) {
 	}
 }
 
-// A small max_payload is a warning until a record does not fit.
+// A small max_payload causes only a warning, but appending a record that exceeds it fails.
 func TestMaxPayload(t *testing.T) {
 	t.Parallel()
-	for _, setting := range []string{`(?m)(^max_payload:) \d+`, `(, max_payload:) \d+`} { // server, account
+	// Test the server's limit, then the account's.
+	for _, setting := range []string{`(?m)(^max_payload:) \d+`, `(, max_payload:) \d+`} {
 		h := hosted{servertest.New(t, 1, false, "alice", "bob"), t}
 		h.Edit = func(text string) string { return regexp.MustCompile(setting).ReplaceAllString(text, "$1 10064") }
 		h.StartAll(t)
@@ -175,10 +178,11 @@ func TestMaxPayload(t *testing.T) {
 	}
 }
 
-// A lowered connection limit is named to the party that it disconnects, and to a new one.
+// After max_connections is lowered, both disconnected and newly connecting clients get ErrCrowded.
 func TestConnectionLimits(t *testing.T) {
 	t.Parallel()
-	for _, setting := range []string{`(?m)(^max_connections:) \d+`, `(\{max_connections:) \d+`} { // server, account
+	// Test the server's limit, then the account's.
+	for _, setting := range []string{`(?m)(^max_connections:) \d+`, `(\{max_connections:) \d+`} {
 		h := hosted{servertest.New(t, 1, true, "alice", "bob"), t}
 		h.Start(t, 0)
 		logs := []*jet.Log{h.Open(t, "alice"), h.Open(t, "alice")}
@@ -198,7 +202,7 @@ func TestConnectionLimits(t *testing.T) {
 	}
 }
 
-// The quota that a refusal suggests is accepted.
+// When Prepare rejects a quota as too large, the quota suggested in its error works.
 func TestSuggestedQuotaFits(t *testing.T) {
 	t.Parallel()
 	h := newHosted(t, 1, "max_file: 500000000")

@@ -16,7 +16,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// operatorOver starts a server with an empty log, and connects its operator over a link.
+// operatorOverLink starts a server with an empty log, and connects as the operator over a simulated
+// link of mbit Mbit/s.
 func operatorOver(t *testing.T, mbit float64) (*servertest.Site, *jet.Conn) {
 	t.Helper()
 	s := servertest.New(t, 1, false, "alice")
@@ -35,7 +36,7 @@ func operatorOver(t *testing.T, mbit float64) (*servertest.Site, *jet.Conn) {
 	return s, nc
 }
 
-// Snapshots pass a slow line in both directions without starving the connection's pings.
+// Save and Restore work over a slow link without starving the connection's pings.
 func TestBackupOverASlowLine(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -75,7 +76,7 @@ func TestBackupOverASlowLine(t *testing.T) {
 			}
 		}
 	}
-	var cases sync.WaitGroup // they only wait, so they need not take turns
+	var cases sync.WaitGroup // the cases mostly wait, so run them all concurrently
 	for down, up := range map[float64]float64{1: 100, 10: 10, 100: 1} {
 		cases.Go(func() { t.Run(fmt.Sprint(down, " down, ", up, " up"), func(t *testing.T) { roundTrip(t, down, up) }) })
 	}

@@ -14,7 +14,7 @@ import (
 	"riskprop/bus/jet"
 )
 
-// save saves a log, and returns the records of each of its streams as well.
+// save backs up the log and returns each stream's snapshot and set of record subjects.
 func save(t *testing.T, nc *jet.Conn) (streams []jet.Saved, records map[string]map[string]bool) {
 	t.Helper()
 	names, err := jet.SavedStreams(t.Context(), nc, description)
@@ -39,7 +39,7 @@ func save(t *testing.T, nc *jet.Conn) (streams []jet.Saved, records map[string]m
 	return streams, records
 }
 
-// replace starts the server again, without its streams.
+// restartEmpty restarts the server with an empty store.
 func (s *site) replace(t *testing.T) {
 	t.Helper()
 	s.stop()
@@ -49,8 +49,8 @@ func (s *site) replace(t *testing.T) {
 
 func ignore(string, int64) {}
 
-// TestRestore: a log is saved while a member writes, and restored on an empty server. All heads that
-// readers get have their parts, and the log goes on.
+// A backup taken during writes can be restored on an empty server. Every restored head has its
+// parts, and the log accepts new records.
 func TestRestore(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -96,7 +96,7 @@ func TestRestore(t *testing.T) {
 	}
 
 	s.replace(t)
-	if err := jet.Prepare(t.Context(), operator, description); err != nil { // an empty log may be there
+	if err := jet.Prepare(t.Context(), operator, description); err != nil { // Restore may overwrite an empty log
 		t.Fatal(err)
 	}
 	broken := append([]jet.Saved(nil), streams...)
@@ -147,7 +147,7 @@ func TestRestore(t *testing.T) {
 	tail(t, s.open(t)).expect(t, 0, n)
 }
 
-// TestSnapshotRefuses: what is no snapshot of a log's stream, or not all of one.
+// ReadSnapshot rejects snapshots that are malformed, truncated or from another stream.
 func TestSnapshotRefuses(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -199,7 +199,7 @@ func TestSnapshotRefuses(t *testing.T) {
 	}
 }
 
-// TestCheckSaved: the streams of a backup are those of one log.
+// CheckSaved requires the log's common stream, followed by each member's heads and parts streams.
 func TestCheckSaved(t *testing.T) {
 	for names, ok := range map[string]bool{
 		"RISK": true, "RISK RISK-HEADS-a RISK-PARTS-a": true, "RISK RISK-HEADS-a RISK-PARTS-a RISK-HEADS-b RISK-PARTS-b": true,

@@ -11,14 +11,14 @@ import (
 	"riskprop/bus/jet"
 )
 
-// Whatever the operator does with a log, another application's stream with a name like that of the
-// log's streams keeps its settings, its messages and its consumers.
+// Administering a log does not modify another application's stream, even if it is named like one of
+// the log's streams.
 func TestForeignStreamsAreLeftAlone(t *testing.T) {
 	t.Parallel()
 	source := &jetstream.StreamSource{Name: "ORDERS"}
 	for name, c := range map[string]struct {
 		stream jetstream.StreamConfig
-		needed bool // the log needs its name
+		needed bool // the name collides with one of the log's streams
 	}{
 		"common":      {jetstream.StreamConfig{Name: "APP", Subjects: []string{"risk.>"}}, true},
 		"sourcing":    {jetstream.StreamConfig{Name: "APP", Sources: []*jetstream.StreamSource{source}}, true},

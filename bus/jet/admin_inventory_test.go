@@ -15,7 +15,8 @@ import (
 	"riskprop/bus/jet"
 )
 
-// listing returns a connection to a server that lists one stream a page, and some as unavailable.
+// fakeStreamList connects to a fake server that lists names, one stream per page, and reports the
+// streams in missing as unavailable.
 func listing(t *testing.T, names []string, missing ...string) *nats.Conn {
 	t.Helper()
 	nc := jet.ConnectBare(t)
@@ -35,7 +36,8 @@ func listing(t *testing.T, names []string, missing ...string) *nats.Conn {
 	return nc
 }
 
-// A cluster lists a stream whose replicas are all down as empty, and names it under "missing".
+// When all replicas of a stream are down, a cluster lists it as empty and includes it in the
+// reply's "missing" field.
 func TestUnavailableStreams(t *testing.T) {
 	t.Parallel()
 	names := []string{"RISK", "RISK-HEADS-a", "RISK-PARTS-a"}
@@ -53,7 +55,8 @@ func TestUnavailableStreams(t *testing.T) {
 	}
 }
 
-// The common stream tells which streams must exist, even for a former member with a copied source.
+// Lost streams are detected from the common stream's sources, even for a former member whose source
+// Retake has replaced with a copy.
 func TestLostStreams(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -82,7 +85,7 @@ func TestLostStreams(t *testing.T) {
 	}
 }
 
-// Retake keeps an earlier copy that has heads which the member's own stream has lost.
+// Retake must not delete an earlier copy of a member's heads stream if the original has lost heads.
 func TestRetakeKeepsTheLastCopy(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -37,7 +37,8 @@ func TestShrinkMakesRoom(t *testing.T) {
 	}
 }
 
-// Until a restarted cluster has elected its leaders, it answers as if it had no streams.
+// A restarted cluster appears to have no streams until it elects leaders. Answers must not report
+// the log as missing.
 func TestStartingClusterHasItsLog(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

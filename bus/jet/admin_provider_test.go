@@ -14,7 +14,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// newCluster starts three servers without a log, with replacements in their configuration.
+// newCluster starts three servers without creating a log. replacements are old, new string pairs
+// applied to their configuration.
 func newCluster(t *testing.T, replacements ...string) hosted {
 	h := hosted{servertest.New(t, 3, false, "alice", "bob"), t}
 	h.Edit = strings.NewReplacer(replacements...).Replace
@@ -30,7 +31,7 @@ func (h hosted) jetStream() jetstream.JetStream {
 	return js
 }
 
-// wantLimit checks that an error is due to a limit, and names its setting.
+// wantLimit checks that err wraps ErrLimit and mentions setting.
 func wantLimit(t *testing.T, err error, setting string) {
 	t.Helper()
 	if p, _ := errors.AsType[*jet.Problem](err); !errors.Is(err, jet.ErrLimit) || !strings.Contains(p.Error(), setting) {
@@ -38,7 +39,7 @@ func wantLimit(t *testing.T, err error, setting string) {
 	}
 }
 
-// In an account without tiers, every stream counts once for each of its own replicas.
+// In an account without tiers, each replica of a stream counts towards the storage limit.
 func TestStorageLimitCountsReplicas(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -48,7 +49,8 @@ func TestStorageLimitCountsReplicas(t *testing.T) {
 	next.Name, next.Quota = "NEXT", 1e8
 	h.must(h.prepare(1e8))
 	other := jetstream.StreamConfig{Name: "APP", MaxBytes: 2500000000 - 2*perLog}
-	// The stream's server can answer before the leader, which reports the account, applies a change.
+	// Account usage comes from the cluster leader, which may apply a stream change after it was
+	// acknowledged.
 	js := h.jetStream()
 	accounted := func() bool {
 		info, err := js.AccountInfo(ctx)
@@ -61,14 +63,15 @@ func TestStorageLimitCountsReplicas(t *testing.T) {
 	if states, _ := jet.Check(ctx, h.operator(), next); len(states) > 0 {
 		t.Errorf("half a log was made: %+v", states)
 	}
-	other.MaxBytes -= 3 // the server counts a stream without a size as one byte
+	other.MaxBytes -= 3 // the server reserves one byte per replica for an unlimited stream
 	_, err = js.UpdateStream(ctx, other)
 	h.must(err)
 	h.eventually(accounted)
 	h.must(jet.Prepare(ctx, h.operator(), next))
 }
 
-// A provider can lower the limit below what is reserved. Then no stream can be changed.
+// CheckAccount reports a storage limit that was lowered below the reserved amount, which blocks all
+// stream updates.
 func TestLoweredStorageLimit(t *testing.T) {
 	t.Parallel()
 	nc := jet.ConnectBare(t)
@@ -77,7 +80,7 @@ func TestLoweredStorageLimit(t *testing.T) {
 	wantLimit(t, jet.CheckAccount(t.Context(), nc, jet.LogConfig{Name: "R"}), "max_file")
 }
 
-// A cluster answers only after four seconds if any stream in the account is silent.
+// Logs tolerates the four seconds that a cluster takes to list streams when one is unresponsive.
 func TestSilentStreamOfAnotherApplication(t *testing.T) {
 	t.Parallel()
 	nc := jet.ConnectBare(t)
@@ -92,7 +95,8 @@ func TestSilentStreamOfAnotherApplication(t *testing.T) {
 	}
 }
 
-// A log of two members takes five streams and three consumers. The limit can stop either.
+// A two-member log needs five streams and three consumers. max_ha_assets can block the creation of
+// either kind.
 func TestMaxHAAssets(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -103,7 +107,7 @@ func TestMaxHAAssets(t *testing.T) {
 	wantLimit(t, jet.Prepare(t.Context(), h.operator(), next), "max_ha_assets")
 }
 
-// The streams of a new log, and of a new member, go where the provider has put the others.
+// Streams for a new log or member inherit the placement of the existing common stream.
 func TestPlacementIsInherited(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -131,7 +135,8 @@ func TestPlacementIsInherited(t *testing.T) {
 	}
 }
 
-// A server without JetStream is named at once, and a party that waits for ever is told why.
+// Without JetStream, Prepare fails immediately, and a party that retries indefinitely sees the
+// cause in Outage.
 func TestNoJetStream(t *testing.T) {
 	t.Parallel()
 	nc := jet.ConnectBare(t)
@@ -150,8 +155,8 @@ func TestNoJetStream(t *testing.T) {
 	})
 }
 
-// A leaf node has no JetStream of its own, but reaches that of its hub. A missing log is then only
-// missing, in a party's own account and in a shared one.
+// A leaf node uses its hub's JetStream, so a missing log must not be reported as missing JetStream.
+// This applies to both separate and shared accounts.
 func TestMissingLogBehindALeafNode(t *testing.T) {
 	t.Parallel()
 	for _, prefix := range []string{jet.MemberAPIPrefix, jet.DefaultAPIPrefix} {
@@ -169,7 +174,7 @@ func TestMissingLogBehindALeafNode(t *testing.T) {
 	}
 }
 
-// respond answers the requests to a subject, after a delay.
+// respond replies to each request on subject with answer, after delay.
 func respond(t *testing.T, nc *jet.Conn, subject, answer string, delay time.Duration) {
 	t.Helper()
 	_, err := nc.Subscribe(subject, func(m *nats.Msg) {

@@ -18,7 +18,7 @@ import (
 
 const repaired = "RISK-PARTS-alice"
 
-// newReplicated starts three servers that all have six parts.
+// newReplicated starts three servers, appends six parts and waits until they are replicated.
 func newReplicated(t *testing.T) hosted {
 	h := newHosted(t, 3, "")
 	h.must(h.prepare(0))
@@ -49,7 +49,7 @@ func (h hosted) corrupt(server int) {
 	h.Start(h.t, server)
 }
 
-// A stopped server is only a warning, and one that has just started is verified.
+// Verify only warns about a stopped server, but waits for a newly started one and checks it.
 func TestRepairWaitsForReplica(t *testing.T) {
 	t.Parallel()
 	h := newReplicated(t)
@@ -63,7 +63,8 @@ func TestRepairWaitsForReplica(t *testing.T) {
 	}
 }
 
-// An empty server cannot get everything from a damaged leader. The third server repairs both.
+// With one replica empty and the leader damaged, Verify recommends the third server. Copying that
+// server's store repairs both.
 func TestRepairFromOneServer(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -117,7 +118,8 @@ func TestRepairOfMissingLog(t *testing.T) {
 	})
 }
 
-// A member without its stream of parts cannot write, although its heads are in order.
+// Watch reports a deleted parts stream, which stops its member from writing even though the heads
+// stream is intact.
 func TestWatchMissesParts(t *testing.T) {
 	t.Parallel()
 	h := newHosted(t, 1, "")

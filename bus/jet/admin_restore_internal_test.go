@@ -12,7 +12,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// A restore repeats its first chunk until the subject has a subscriber, and keeps the order.
+// sendSnapshot retries the first chunk until the subject has a subscriber, without reordering
+// chunks.
 func TestRestoreWaitsForTheSubscriber(t *testing.T) {
 	nc := ConnectBare(t)
 	snapshot := make([]byte, 3*chunkSize)
@@ -23,14 +24,14 @@ func TestRestoreWaitsForTheSubscriber(t *testing.T) {
 		reply := new(nats.Msg)
 		switch refusals--; {
 		case refusals >= 0:
-			reply.Header = nats.Header{statusHeader: {"503"}} // no responders
+			reply.Header = nats.Header{statusHeader: {"503"}} // NATS "no responders" status
 		case len(m.Data) == 0:
 			received <- chunks
 			reply.Data = []byte("{}")
 		default:
 			chunks = append(chunks, m.Data...)
 		}
-		_ = m.RespondMsg(reply) // the sender reports a lost reply
+		_ = m.RespondMsg(reply) // a lost reply makes sendSnapshot fail
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -47,7 +48,8 @@ func TestRestoreWaitsForTheSubscriber(t *testing.T) {
 	}
 }
 
-// A restore is repeated, but not for ever, if the server cannot create the stream's directory.
+// A restore is retried a limited number of times if the server cannot create the stream's
+// directory.
 func TestRestoreRacesWithCleanup(t *testing.T) {
 	const refusal = `{"error":{"code":500,"err_code":10062,"description":"could not create storage directory"}}`
 	for failures, ok := range map[int]bool{1: true, 100: false} {
@@ -66,7 +68,8 @@ func TestRestoreRacesWithCleanup(t *testing.T) {
 	}
 }
 
-// A restore waits until a new cluster's leader has heard from all servers, but not for disk space.
+// A restore is retried while cluster peers are unknown or offline, but fails if storage is
+// insufficient.
 func TestRestoreWaitsForPeers(t *testing.T) {
 	const refusal = `{"error":{"code":400,"err_code":10005,"description":"no suitable peers for placement%s"}}`
 	for reason, waits := range map[string]bool{"": true, ", peer offline": true, ", insufficient storage": false} {
@@ -84,15 +87,15 @@ func TestRestoreWaitsForPeers(t *testing.T) {
 	}
 }
 
-// restoreAgainst restores a stream to a fake server. For the request and for each chunk, refuse
-// returns the server's reply, or "" to accept it.
+// restoreAgainst restores a stream to a fake server. The server calls refuse for the initial
+// request and each chunk; refuse returns an error reply, or "" to accept.
 func restoreAgainst(t *testing.T, refuse func(request bool) string) error {
 	t.Helper()
 	nc := ConnectBare(t)
 	_, err := nc.Subscribe(DefaultAPIPrefix+".STREAM.>", func(m *nats.Msg) {
 		const accepted = `{"deliver_subject":"` + DefaultAPIPrefix + `.STREAM.chunks"}`
 		reply := cmp.Or(refuse(strings.HasSuffix(m.Subject, ".RESTORE.RISK")), accepted)
-		_ = m.Respond([]byte(reply)) // the sender reports a lost reply
+		_ = m.Respond([]byte(reply)) // a lost reply shows up as an error in restore
 	})
 	if err != nil {
 		t.Fatal(err)

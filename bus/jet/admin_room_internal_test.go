@@ -7,8 +7,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// TestNoRoom: the operator learns that the disks are too small, as one server says it and as a
-// cluster does. One server says so at once.
+// Insufficient storage gets the same explanation whether a single server or a cluster reports it.
+// The single server's error is not retried.
 func TestNoRoom(t *testing.T) {
 	one := &jetstream.APIError{Code: 500, ErrorCode: codeNoRoom, Description: "insufficient storage resources available"}
 	cluster := &jetstream.APIError{Code: 400, ErrorCode: codeNoPeers, Description: "no suitable peers for placement, insufficient storage"}

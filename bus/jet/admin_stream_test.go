@@ -33,7 +33,8 @@ func TestDescriptionIsChecked(t *testing.T) {
 	}
 }
 
-// Prepare corrects a stream and a consumer, and keeps what an operator may choose.
+// Prepare fixes a misconfigured stream and recreates a deleted consumer, but preserves a custom
+// stream description.
 func TestPrepareCorrects(t *testing.T) {
 	nc := newSite(t).connect(t, "operator")
 	js, err := jetstream.New(nc)
@@ -61,7 +62,7 @@ func TestPrepareCorrects(t *testing.T) {
 	}
 }
 
-// What the server does not let Prepare correct is an error that names every field.
+// If the server rejects a stream update, Prepare's error lists every field that differs.
 func TestPrepareNamesEveryField(t *testing.T) {
 	nc := newSite(t).connect(t, "operator")
 	js, err := jetstream.New(nc)
@@ -97,7 +98,7 @@ func TestPrepareNamesEveryField(t *testing.T) {
 	}
 }
 
-// A log whose common stream takes records itself was made by an earlier version.
+// A common stream with its own subjects indicates an older, incompatible log layout.
 func TestOldLogIsRefused(t *testing.T) {
 	nc := newSite(t).connect(t, "operator")
 	js, err := jetstream.New(nc)
@@ -116,14 +117,13 @@ func TestOldLogIsRefused(t *testing.T) {
 	}
 }
 
-// A new member joins a log that is in use. Everybody reads its heads, and it reads the earlier
-// ones.
+// A member that joins an active log can read earlier heads, and existing readers receive its heads.
 func TestAMemberJoins(t *testing.T) {
 	s := newSite(t)
 	x := tail(t, s.open(t))
 	write(t, s.open(t), 1, 3)
 	x.expect(t, 1, 3)
-	joined := jet.LogConfig{Name: stream, Members: []string{"c"}} // the others keep what they have
+	joined := jet.LogConfig{Name: stream, Members: []string{"c"}} // existing members keep their streams
 	if err := jet.Prepare(t.Context(), s.connect(t, "operator"), joined); err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestAMemberJoins(t *testing.T) {
 	x.expect(t, 4, 4)
 }
 
-// Delete deletes one log with all of its streams, and no other.
+// Delete removes all streams of a log, but leaves similarly named logs and unrelated streams.
 func TestDelete(t *testing.T) {
 	nc := newSite(t).connect(t, "operator")
 	js, err := jetstream.New(nc)
@@ -174,8 +174,8 @@ func TestDelete(t *testing.T) {
 	}
 }
 
-// After the common stream has taken the heads of a member again, readers get them once, and later
-// ones.
+// After Retake copies a member's heads into the common stream again, readers skip the duplicates
+// and still receive new heads.
 func TestRetake(t *testing.T) {
 	s := newSite(t)
 	nc := s.connect(t, "operator")
@@ -200,7 +200,8 @@ func TestRetake(t *testing.T) {
 	tail(t, s.open(t)).expect(t, 1, 7)
 }
 
-// The copy of a member's heads has a quota if their stream has one, also if the caller names none.
+// Retake derives its copy's quota from the original heads stream, even if LogConfig specifies no
+// quota.
 func TestCopiesHaveAQuota(t *testing.T) {
 	nc := newSite(t).connect(t, "operator")
 	limited := description
@@ -225,8 +226,8 @@ func TestCopiesHaveAQuota(t *testing.T) {
 	}
 }
 
-// Prepare waits for a cluster that has created a stream, while the server that answers has not
-// heard of it.
+// Prepare retries if a stream exists in the cluster but the responding server does not know of it
+// yet.
 func TestPrepareWaitsForTheCluster(t *testing.T) {
 	nc := jet.ConnectBare(t)
 	var mu sync.Mutex

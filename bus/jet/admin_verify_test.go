@@ -14,7 +14,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// A flipped bit is traced to its server, stream and message. In a cluster, an empty store cures it.
+// Verify identifies the server, stream and message with a flipped bit. In a cluster, restarting
+// that server with an empty store repairs it.
 func TestVerify(t *testing.T) {
 	t.Parallel()
 	damage := map[string]int{"RISK": 3, "RISK-HEADS-alice": 1, "RISK-PARTS-alice": 6}
@@ -24,7 +25,7 @@ func TestVerify(t *testing.T) {
 		}
 		t.Run(fmt.Sprint(servers), func(t *testing.T) {
 			t.Parallel()
-			h := newHosted(t, servers, "max_ack_pending: 4") // two batches
+			h := newHosted(t, servers, "max_ack_pending: 4") // makes Verify scan six messages in two batches
 			h.must(h.prepare(0))
 			alice, victim := h.Open(t, "alice"), servers-1
 			for i := 1; i <= 6; i++ {

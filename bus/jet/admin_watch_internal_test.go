@@ -8,8 +8,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// The log is mended for a member when nothing was taken for some time although there is more. A
-// member whose heads are always missing makes that happen less and less often.
+// A repair is triggered when copying a member's heads to the common stream stalls. Attempts back
+// off if the stall persists.
 func TestDue(t *testing.T) {
 	t.Parallel()
 	w := make(watcher)
@@ -20,7 +20,7 @@ func TestDue(t *testing.T) {
 		all := map[string]Progress{
 			"busy":  {Written: at + 1, Taken: at},
 			"never": {Written: 2, Taken: 1},
-			"once":  {Written: 2, Taken: 1 + at/30}, // until 30 s
+			"once":  {Written: 2, Taken: 1 + at/30}, // stalled for the first 30 s
 		}
 		for member, attempt := range w.dueRepairs(begin.Add(time.Duration(second)*time.Second), all) {
 			if got[member] = append(got[member], second); len(got[member]) != attempt {
@@ -33,7 +33,8 @@ func TestDue(t *testing.T) {
 	}
 }
 
-// An idle log is looked at every ten seconds, and one that changes, lags or fails every second.
+// Checks of an idle log slow to one every ten seconds. An active, lagging or failing log is checked
+// every second.
 func TestNextLook(t *testing.T) {
 	t.Parallel()
 	idle := map[string]Progress{"a": {Written: 3, Taken: 3}}
@@ -57,7 +58,7 @@ func TestNextLook(t *testing.T) {
 	}
 }
 
-// A cluster that refuses to let another server lead has not mended anything.
+// repair reports failure if the cluster rejects the leader step-down request.
 func TestRefusedStepDown(t *testing.T) {
 	nc := ConnectBare(t)
 	answer := `{"error":{"code":500,"err_code":10076,"description":"no candidate"}}`

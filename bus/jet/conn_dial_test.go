@@ -19,7 +19,8 @@ import (
 	"riskprop/bus/serverconf/servertest"
 )
 
-// stranger listens on a port, passes every connection to handle, and returns its address.
+// serveTCP listens on a loopback port, passes each connection to handle, and returns the listener's
+// address.
 func stranger(t *testing.T, handle func(net.Conn)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -42,7 +43,7 @@ func stranger(t *testing.T, handle func(net.Conn)) string {
 	return l.Addr().String()
 }
 
-// The error of Dial names each server and the reason why it cannot be used.
+// Dial's error names each server and explains why connecting to it failed.
 func TestDialExplainsErrors(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 1, true, "alice")
@@ -84,7 +85,7 @@ func TestDialExplainsErrors(t *testing.T) {
 		"another host name":   {alice, strings.Replace(url, "127.0.0.1", "localhost", 1), jet.ErrCertificate},
 		"unknown key":         {unknown, url, jet.ErrNotAdmitted},
 		"nobody there":        {alice, closed, jet.ErrUnreachable},
-		"no such host":        {alice, "tls://host..invalid:4222", jet.ErrUnreachable}, // without a DNS query
+		"no such host":        {alice, "tls://host..invalid:4222", jet.ErrUnreachable}, // fails without a DNS query
 		"it hangs up":         {alice, hasty, jet.ErrUnreachable},
 		"it says nothing":     {alice, mute, jet.ErrUnreachable},
 		"it has no TLS":       {alice, strings.Replace(plain.URLs()[0], "nats:", "tls:", 1), jet.ErrNoTLS},
@@ -145,7 +146,8 @@ func TestDialExplainsErrors(t *testing.T) {
 	}
 }
 
-// The end of a certificate is known even if it has ended, and nobody connects any more.
+// CertificateEnd returns the expiry time even if the certificate has expired and the handshake
+// fails.
 func TestCertificateEnd(t *testing.T) {
 	t.Parallel()
 	begin := time.Now().AddDate(-2, 0, 0).Truncate(time.Second)
@@ -168,8 +170,8 @@ func TestCertificateEnd(t *testing.T) {
 	}
 }
 
-// Dial ends with its context, even if a server does not answer. The connection that it returns does
-// not.
+// Cancelling the context aborts Dial, even if a server is unresponsive, but does not close an
+// established connection.
 func TestDialContext(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -203,8 +205,8 @@ func TestDialContext(t *testing.T) {
 	}
 }
 
-// If its server stops, a connection moves to another server of the list, although no server
-// advertises it.
+// When its server stops, a connection fails over to another configured server, even one that is not
+// advertised.
 func TestDialFindsAnotherServer(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 3, true, "alice")

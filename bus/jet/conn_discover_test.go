@@ -13,8 +13,8 @@ import (
 	"riskprop/bus/linktest"
 )
 
-// A party that knows only the first server of a cluster moves to the second if it may discover
-// servers, and if that one meets the same TLS rules.
+// A party configured with one server fails over to an advertised one only if discovery is enabled
+// and that server meets the same TLS requirements.
 func TestDiscovery(t *testing.T) {
 	t.Parallel()
 	ca, pairs, err := certificate.Development([]string{"localhost", "other.example"}, time.Now())
@@ -31,9 +31,11 @@ func TestDiscovery(t *testing.T) {
 	}
 	named, misnamed := configs[0], configs[1]
 	for name, c := range map[string]struct {
-		tls                  [2]*tls.Config
-		host                 string // that the second server advertises
-		first, fixed, follow bool   // TLS first; no discovery; the expected result
+		tls    [2]*tls.Config
+		host   string // host advertised by the second server
+		first  bool   // the TLS handshake precedes the server's greeting
+		fixed  bool   // server discovery is disabled
+		follow bool   // the client is expected to fail over
 	}{
 		"on this machine":          {host: "127.0.0.1", follow: true},
 		"a fixed list":             {host: "127.0.0.1", fixed: true},
@@ -83,7 +85,7 @@ func TestDiscovery(t *testing.T) {
 				until(t, moved)
 				return
 			}
-			time.Sleep(2 * time.Second) // several attempts to reconnect
+			time.Sleep(2 * time.Second) // long enough for several reconnect attempts
 			if moved() {
 				t.Error("the party has connected to the advertised server")
 			}

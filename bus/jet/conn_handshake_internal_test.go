@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A greeting is accepted only if it offers TLS, and no byte is lost around it.
+// greetedConn accepts a server's INFO greeting only if it offers TLS, and preserves all remaining
+// input.
 func FuzzGreeting(f *testing.F) {
 	f.Add([]byte("INFO {}\r\n"))
 	f.Add([]byte{recordHandshake, 3, 3})
@@ -18,7 +19,8 @@ func FuzzGreeting(f *testing.F) {
 		if err != nil || (c.line == nil && len(rest) == 0) {
 			return
 		}
-		if !bytes.Equal(slices.Concat(c.line, rest), data) || (c.line != nil && !c.info.TLSRequired && !c.info.TLSAvailable) {
+		acceptedWithoutTLS := c.line != nil && !c.info.TLSRequired && !c.info.TLSAvailable
+		if !bytes.Equal(slices.Concat(c.line, rest), data) || acceptedWithoutTLS {
 			t.Errorf("greeting %q, then %q", c.line, rest)
 		}
 	})

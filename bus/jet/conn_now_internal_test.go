@@ -9,7 +9,9 @@ import (
 
 func TestVersions(t *testing.T) {
 	for version, want := range map[string]bool{"2.14.0": true, "2.15.2": true, "3.0.0-beta": true, "2.9.25": false, "1.99.0": false, "": false, "new": false} {
-		if err := versionProblem(version, false, false); (err == nil) != want || (err != nil && !errors.Is(err, ErrVersion)) {
+		err := versionProblem(version, false, false)
+		wrongError := err != nil && !errors.Is(err, ErrVersion)
+		if (err == nil) != want || wrongError {
 			t.Errorf("%q: %v", version, err)
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"riskprop/bus/jet"
 )
 
-// Get and Tail continue after an outage, however long it lasts. During the outage the log reports
-// that it does not answer. Afterwards Tail calls caughtUp again although there are no new records,
-// because what the party found at the end of the log may have been stale.
+// With RetryFor set to Forever, Get and Tail resume after an outage, which Outage reports while it
+// lasts. Tail then calls caughtUp again even without new records, because its earlier view may have
+// been stale.
 func TestOutage(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -54,7 +54,7 @@ func TestOutage(t *testing.T) {
 	}
 }
 
-// until waits until ok returns true.
+// waitUntil polls until ok returns true, failing the test after 30 seconds.
 func until(t *testing.T, ok func() bool) {
 	t.Helper()
 	tick, end := time.NewTicker(5*time.Millisecond), time.After(30*time.Second)

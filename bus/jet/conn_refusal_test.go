@@ -19,7 +19,8 @@ import (
 	"riskprop/bus/serverconf/servertest"
 )
 
-// A reset is retried, and nothing that follows the handshake is blamed on TLS.
+// Dial reports connection resets as retryable, and does not report failures after the handshake as
+// ErrNoTLS.
 func TestDialInterrupted(t *testing.T) {
 	t.Parallel()
 	ca, certificates, err := certificate.Development([]string{"127.0.0.1"}, time.Now())
@@ -67,7 +68,7 @@ func TestDialInterrupted(t *testing.T) {
 	}
 	dials.Wait()
 
-	// The server refuses and hangs up before the client has finished writing.
+	// The server rejects the login and disconnects before the client has finished writing.
 	reset := make(chan struct{})
 	server := "tls://" + stranger(t, func(conn net.Conn) {
 		defer close(reset)
@@ -90,7 +91,7 @@ func TestRefusedWebsocketLogin(t *testing.T) {
 	}
 }
 
-// The server gives no reason for refusing a JWT, but the JWT says whether it has expired.
+// The server does not say why it rejects a JWT, so Dial checks the token's expiry itself.
 func TestRefusedJWT(t *testing.T) {
 	t.Parallel()
 	s, server, _ := listening(t, "greeting")
@@ -107,7 +108,8 @@ func TestRefusedJWT(t *testing.T) {
 	}
 }
 
-// Each side waits for the other to speak. The remedy does not depend on which one gives up first.
+// Dialling a WebSocket port with tls:// leaves both sides waiting. The error suggests wss://
+// whichever side times out first.
 func TestNATSOnTheWebsocketPort(t *testing.T) {
 	t.Parallel()
 	for first, timeout := range map[string]string{"server": `"2s"`, "client": `"1m"`} {
@@ -125,7 +127,8 @@ func TestNATSOnTheWebsocketPort(t *testing.T) {
 	}
 }
 
-// A direct connection hides a proxy's refusal, but failed logins can lock the account at the proxy.
+// Probe reports a rejected proxy login even if a direct connection works, because repeated failures
+// can lock the proxy account.
 func TestProbeReportsBypassedProxy(t *testing.T) {
 	t.Parallel()
 	_, server, _ := listening(t, "websocket")

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// A party leaves a server that gives no answer, but not while Tail hears from the log there.
+// A party fails over when requests keep timing out, unless Tail is still receiving from the server.
 func TestNoAnswer(t *testing.T) {
 	for name, heard := range map[string]time.Duration{"Tail hears from the log": 0, "Tail hears nothing": failoverTimeout} {
 		t.Run(name, func(t *testing.T) {

@@ -33,7 +33,8 @@ func unusedAddress(t *testing.T) *net.TCPAddr {
 	return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port}
 }
 
-// splice connects a client to a server until either closes. It reads the client's bytes from r.
+// splice relays data between client and address until either side closes. It reads the client's
+// data from r.
 func splice(client net.Conn, r io.Reader, address string) {
 	defer client.Close()
 	server, err := net.Dial("tcp", address)
@@ -49,7 +50,7 @@ func proxyAt(scheme, address string) jet.Proxy {
 	return jet.Proxy{URL: func(string) (*url.URL, error) { return u, nil }}
 }
 
-// tunnelTo starts a proxy whose tunnels all lead to one address, and counts them.
+// tunnelTo starts a proxy that forwards every tunnel to address. It also returns a tunnel counter.
 func tunnelTo(t *testing.T, scheme, address string) (jet.Proxy, *atomic.Int32) {
 	tunnels := new(atomic.Int32)
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -74,7 +75,7 @@ func tunnelTo(t *testing.T, scheme, address string) (jet.Proxy, *atomic.Int32) {
 	return proxy, tunnels
 }
 
-// answering starts a proxy that always sends the same reply.
+// fixedReplyProxy starts a proxy that answers every request with reply.
 func answering(t *testing.T, reply string) jet.Proxy {
 	return proxyAt("http", stranger(t, func(conn net.Conn) {
 		_, _ = http.ReadRequest(bufio.NewReader(conn))
@@ -82,7 +83,8 @@ func answering(t *testing.T, reply string) jet.Proxy {
 	}))
 }
 
-// listening starts a server of a kind, and returns its URL and its host:port.
+// startServer starts a server whose transport or handshake is selected by kind, and returns it with
+// its URL and host:port.
 func listening(t *testing.T, kind string) (s *servertest.Site, server, address string) {
 	s = servertest.New(t, 1, true, "alice")
 	if kind == "websocket" {
@@ -106,7 +108,8 @@ func listening(t *testing.T, kind string) (s *servertest.Site, server, address s
 	return s, "tls://" + address, address
 }
 
-// On every route the certificate is verified, and a connection comes back after it was renewed.
+// With each transport and proxy type, the client verifies the server's certificate and can
+// reconnect after its renewal.
 func TestRoutes(t *testing.T) {
 	t.Parallel()
 	for kind, schemes := range map[string][]string{
@@ -148,7 +151,8 @@ func TestRoutes(t *testing.T) {
 	}
 }
 
-// A broken proxy is explained if it is mandatory, and does no harm if it is optional.
+// Dial returns a descriptive error if a mandatory proxy is broken, and connects directly if the
+// proxy is optional.
 func TestBrokenProxies(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"greeting", "websocket"} {

@@ -66,7 +66,7 @@ func TestVersionByUse(t *testing.T) {
 	}
 }
 
-// A leaf node announces its own name as that of a cluster, and can keep only one replica.
+// A leaf node reports its own name as the cluster name, but supports only one replica.
 func TestReplicasOnALeafNode(t *testing.T) {
 	for cluster, want := range map[string]int{"": 1, greeterName: 1, "east": clusterReplicas} {
 		nc, err := ConnectInProcess(greeter{"2.15.2", cluster}, "operator")
@@ -80,8 +80,8 @@ func TestReplicasOnALeafNode(t *testing.T) {
 	}
 }
 
-// New checks only the first server. A party can reach an older one later, by failover or a
-// downgrade.
+// New checks only the first server's version, so Outage must report an outdated server reached
+// after a failover or downgrade.
 func TestOutageNamesAnOldServer(t *testing.T) {
 	for version, old := range map[string]bool{"2.12.9": true, "2.14.1": true, "2.14.4": false} {
 		nc, err := ConnectInProcess(greeter{version: version}, "alice")

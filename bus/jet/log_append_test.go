@@ -67,8 +67,8 @@ func TestClosedConnection(t *testing.T) {
 	}
 }
 
-// A stream that does not exist looks like a cluster without a leader: there is no answer. So calls
-// fail only after RetryFor.
+// A missing stream is indistinguishable from a leaderless cluster, since neither responds. Calls
+// therefore fail only after RetryFor.
 func TestRetriesEnd(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -97,8 +97,7 @@ func TestRetriesEnd(t *testing.T) {
 	}
 }
 
-// If the server refuses a record for another reason than its subject, here its size, Append does
-// not retry.
+// Append does not retry a record that the server rejects as too large.
 func TestARefusalIsFinal(t *testing.T) {
 	s := newSite(t)
 	limit(t, s.connect(t, "operator"), 1000)
@@ -108,7 +107,8 @@ func TestARefusalIsFinal(t *testing.T) {
 	}
 }
 
-// limit changes the maximum size of a's heads.
+// setMaxHeadSize sets the message size limit of member a's heads stream, and gives the stream a
+// description.
 func limit(t *testing.T, operator *nats.Conn, size int32) {
 	t.Helper()
 	js, err := jetstream.New(operator)
@@ -126,8 +126,8 @@ func limit(t *testing.T, operator *nats.Conn, size int32) {
 	}
 }
 
-// A member that has filled its own stream is told so, writes again once the operator has raised the
-// quota, and does not disturb another member.
+// A member that exhausts its quota sees an ErrFull outage, and resumes writing once the quota is
+// raised. Other members are unaffected.
 func TestQuota(t *testing.T) {
 	s := newSite(t)
 	operator := s.connect(t, "operator")

@@ -18,11 +18,11 @@ import (
 
 const stream = "RISK"
 
-// description is that of the log in these tests.
+// testLogConfig is the log configuration shared by these tests.
 var description = jet.LogConfig{Name: stream, Members: bustest.Members,
 	Auditors: []string{"party0", "party1", "party2", "party3", "twin"}}
 
-// site is a server in this process that hosts a log. Connections to it survive a restart.
+// site is an in-process server that hosts a log. Its clients reconnect after a restart.
 type site struct {
 	dir    string
 	opened int
@@ -42,7 +42,6 @@ func newSite(t testing.TB) *site {
 	return s
 }
 
-// start starts the server.
 func (s *site) start(t testing.TB) {
 	t.Helper()
 	server, err := natsserver.Start(natsserver.Config{StoreDir: s.dir, Name: "test"})
@@ -54,7 +53,6 @@ func (s *site) start(t testing.TB) {
 	s.server = server
 }
 
-// stop stops the server.
 func (s *site) stop() { s.server.Shutdown() }
 
 // InProcessConn connects to the current server.
@@ -64,7 +62,7 @@ func (s *site) InProcessConn() (net.Conn, error) {
 	return s.server.InProcessConn()
 }
 
-// connect returns a connection that ends with the test.
+// connect returns a connection that is closed when the test ends.
 func (s *site) connect(t testing.TB, name string) *nats.Conn {
 	t.Helper()
 	nc, err := jet.ConnectInProcess(s, name)
@@ -75,7 +73,7 @@ func (s *site) connect(t testing.TB, name string) *nats.Conn {
 	return nc
 }
 
-// open returns a new handle for one of four parties.
+// open returns a new log handle, cycling through four auditor identities.
 func (s *site) open(t testing.TB) *jet.Log {
 	t.Helper()
 	s.opened++
@@ -83,7 +81,7 @@ func (s *site) open(t testing.TB) *jet.Log {
 	return s.handle(t, s.connect(t, party), jet.Config{Stream: stream, Party: party, Auditor: true, ReplicaLag: 50 * time.Millisecond})
 }
 
-// handle returns a handle on nc.
+// handle returns a log handle that uses the connection nc.
 func (s *site) handle(t testing.TB, nc *nats.Conn, cfg jet.Config) *jet.Log {
 	t.Helper()
 	log, err := jet.New(context.Background(), nc, cfg)

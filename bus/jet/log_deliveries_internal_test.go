@@ -14,7 +14,7 @@ import (
 	"riskprop/bus"
 )
 
-// ConnectBare returns a connection to a server without JetStream, which a test plays itself.
+// ConnectBare connects to a new server without JetStream, so that tests can fake the JetStream API.
 func ConnectBare(t *testing.T) *nats.Conn {
 	t.Helper()
 	s, err := server.NewServer(&server.Options{DontListen: true, NoLog: true, NoSigs: true})
@@ -31,11 +31,11 @@ func ConnectBare(t *testing.T) *nats.Conn {
 	return nc
 }
 
-// receiver is a reader for party a that gets its messages from a test.
+// receiver wraps a reader for party "a" so that tests can feed it messages directly.
 type receiver struct {
 	*reader
 	t   *testing.T
-	got []string // the rounds that were delivered
+	got []string // round numbers of the delivered heads
 }
 
 func newReceiver(t *testing.T, nc *nats.Conn) *receiver {
@@ -48,7 +48,7 @@ func newReceiver(t *testing.T, nc *nats.Conn) *receiver {
 	return r
 }
 
-// take handles messages of the common stream, which have these numbers in the stream of a's heads.
+// feed passes the reader one head for each of rounds, with stream sequence numbers starting at seq.
 func (r *receiver) take(seq uint64, numbers ...int) {
 	r.t.Helper()
 	for i, n := range numbers {
@@ -69,7 +69,7 @@ func (r *receiver) expect(want string, synced bool) {
 	}
 }
 
-// The common stream can hold a block of heads twice. The second copies have no effect.
+// The reader skips duplicate heads in the common stream.
 func TestSecondCopies(t *testing.T) {
 	r := newReceiver(t, nil)
 	r.take(1, 1, 2, 3, 2, 3, 4)
@@ -79,8 +79,8 @@ func TestSecondCopies(t *testing.T) {
 	}
 }
 
-// What comes twice, or for another process of the party, is ignored. After a gap, everything is
-// asked for again from the last message, which must be unchanged.
+// The reader ignores redeliveries, including those for another process of the party. After a gap,
+// it rereads from its last handled message, which must be unchanged.
 func TestGaps(t *testing.T) {
 	r := newReceiver(t, nil)
 	r.take(1, 1, 2)
@@ -88,8 +88,8 @@ func TestGaps(t *testing.T) {
 	r.expect("1 2", true)
 	r.take(4, 4)
 	r.expect("1 2", false)
-	r.synced, r.verified = true, false // as reset leaves them
-	r.take(5, 5)                       // was under way
+	r.synced, r.verified = true, false // simulate a consumer reset
+	r.take(5, 5)                       // already in flight before the reset
 	r.take(1, 1, 2, 3, 4)
 	r.expect("1 2 3 4", true)
 
@@ -101,8 +101,8 @@ func TestGaps(t *testing.T) {
 	}
 }
 
-// The server's reports show what was lost at the end of the log, and ask whether the reader keeps
-// up. It answers also if that was asked of a process that has gone.
+// The reader uses heartbeats to detect missed messages at the end of the log. It also answers flow
+// control requests, including any left unanswered by an exited process.
 func TestReports(t *testing.T) {
 	nc := ConnectBare(t)
 	answers, err := nc.SubscribeSync("$JS.FC.>")
@@ -136,8 +136,8 @@ func TestReports(t *testing.T) {
 	}
 }
 
-// A server that is cut off may know an earlier head as the party's last one. A reader that goes on
-// at another server must ask again, or it calls caughtUp before it has seen all heads of its own.
+// A partitioned server may report a stale last head for the party. After a failover the reader must
+// look it up again, or it would call caughtUp before seeing all of its own heads.
 func TestOwnHeadsAtAnotherServer(t *testing.T) {
 	nc := ConnectBare(t)
 	var asked atomic.Int32
@@ -169,7 +169,7 @@ func TestOwnHeadsAtAnotherServer(t *testing.T) {
 	if r.sub, err = nc.SubscribeSync(Deliveries("RISK", "a")); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the first server answers, but delivers nothing
+	for range 2 { // sync twice, as if the first server had delivered nothing
 		if err := r.sync(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -184,8 +184,8 @@ func TestOwnHeadsAtAnotherServer(t *testing.T) {
 	}
 }
 
-// A heartbeat never moves the end of the log back. Unless flow control explains the pause, the
-// reader asks the server again.
+// A heartbeat that arrives before the expected end of the log does not lower r.end. The reader
+// resyncs unless flow control has paused delivery.
 func TestHeartbeatBeforeTheEnd(t *testing.T) {
 	nc := ConnectBare(t)
 	for stalled, synced := range map[string]bool{"$JS.FC.RISK.a.1": true, "": false} {

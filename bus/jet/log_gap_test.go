@@ -33,7 +33,8 @@ func flipBitOfHead(t *testing.T, store string, i int) {
 	}
 }
 
-// A message that the server skips is named, and nothing after it is delivered.
+// If the server skips a damaged message, Tail reports its sequence number and delivers nothing
+// after it.
 func TestGapIsNamed(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup

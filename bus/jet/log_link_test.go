@@ -21,7 +21,7 @@ const (
 	partSize  = 512 << 10
 )
 
-// partNumber is a broadcast part of member a.
+// partNumber identifies one part of a message broadcast by member "a".
 type partNumber int
 
 func (p partNumber) Subject() string { return fmt.Sprintf("risk.s.p.0.all.a.%d", p) }
@@ -32,7 +32,7 @@ func startConsortium(t testing.TB) *servertest.Site {
 	return s
 }
 
-// overLink returns a handle of member a that reaches the server over a link.
+// overLink returns a log handle for member "a" that connects over a simulated network link.
 func overLink(t testing.TB, s *servertest.Site, mbit float64, retryFor time.Duration) (*jet.Log, *linktest.Link) {
 	t.Helper()
 	link := linktest.New(linktest.Shape{Mbit: mbit, RoundTrip: roundTrip})
@@ -74,7 +74,7 @@ func countHeads(t testing.TB, log bus.Log, filter string) (n int) {
 	return n
 }
 
-// concurrently calls f for n parts at once.
+// concurrently calls f in parallel for parts 0 to n-1 and waits for it to finish.
 func concurrently(t *testing.T, n int, f func(partNumber) error) {
 	var running sync.WaitGroup
 	for p := range partNumber(n) {
@@ -87,7 +87,8 @@ func concurrently(t *testing.T, n int, f func(partNumber) error) {
 	running.Wait()
 }
 
-// Parts that take longer than all timeouts cross the link once, and do not interrupt a reader.
+// On a link so slow that transfers outlast the timeouts, parts are not resent and Tail is not
+// interrupted.
 func TestSlowLink(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -113,7 +114,7 @@ func TestSlowLink(t *testing.T) {
 	}
 }
 
-// A link that silently stops passing data is an outage, after which the transfers complete.
+// A silently stalled link is reported as an outage. Pending transfers complete once it recovers.
 func TestCutLink(t *testing.T) {
 	t.Parallel()
 	log, link := overLink(t, startConsortium(t), 0, jet.Forever)
@@ -131,7 +132,7 @@ func TestCutLink(t *testing.T) {
 	x.expect(t, 1, 1)
 }
 
-// After a reconnect, a transfer does not give up while it waits for its next turn.
+// After a reconnect, a retried transfer does not time out while queued behind other parts.
 func TestRetryBehindOtherParts(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -146,8 +147,8 @@ func TestRetryBehindOtherParts(t *testing.T) {
 	link.Reset()
 }
 
-// A fast process of the same party, which answers flow control, does not make a slow one download
-// the log twice.
+// A slow reader downloads the log only once, even if a faster process of the same party answers
+// their shared consumer's flow control requests.
 func TestSlowReaderBesideAFastOne(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -161,7 +162,7 @@ func TestSlowReaderBesideAFastOne(t *testing.T) {
 	}
 }
 
-// A handle downloads each head once, however often it reads and wherever a reader stops.
+// A log handle downloads each head only once across repeated reads, even if one stops early.
 func TestHeadsAreDownloadedOnce(t *testing.T) {
 	t.Parallel()
 	s := startConsortium(t)
@@ -169,7 +170,7 @@ func TestHeadsAreDownloadedOnce(t *testing.T) {
 	log, link := overLink(t, s, 100, 0)
 	stop := errors.New("stop")
 	err := bus.ReadAll(t.Context(), log, 0, bus.Heads, func(r bus.Record) error {
-		clear(r.Data) // the receiver owns them
+		clear(r.Data) // the callback owns r.Data and may modify it
 		return stop
 	})
 	if err != stop {
@@ -188,7 +189,7 @@ func TestHeadsAreDownloadedOnce(t *testing.T) {
 	}
 }
 
-// A new Tail shows the log as it is, not as an earlier one has cached it.
+// After the log is replaced, a new Tail delivers the new heads instead of the cached ones.
 func TestCacheOfAReplacedLog(t *testing.T) {
 	t.Parallel()
 	for _, heads := range []int{0, 2, 3, 4} {
@@ -218,8 +219,8 @@ func TestCacheOfAReplacedLog(t *testing.T) {
 	}
 }
 
-// BenchmarkHistory reads the last of twelve sessions three times, as a command does. x-download
-// is that time divided by the time that the heads of all sessions take at the rate of the link.
+// BenchmarkHistory reads the last of twelve sessions three times, as a command does. The x-download
+// metric is the elapsed time relative to downloading all sessions' heads once at link speed.
 func BenchmarkHistory(b *testing.B) {
 	const heads = 80
 	s := startConsortium(b)
@@ -243,7 +244,8 @@ func BenchmarkHistory(b *testing.B) {
 	}
 }
 
-// New heads queue behind the old ones that a starting twin asks for.
+// Current is false while another process of the same party replays the log, because new heads queue
+// behind the replay.
 func TestNotCurrentDuringATwinsReplay(t *testing.T) {
 	t.Parallel()
 	s := startConsortium(t)
@@ -259,7 +261,7 @@ func TestNotCurrentDuringATwinsReplay(t *testing.T) {
 	until(t, log.Current)
 
 	link.Set(linktest.Shape{Mbit: 0.2}) // the replay would take 40 s
-	// The link's pending read still has the old segment size.
+	// Make a round trip to complete the link's pending read, which is still sized for the old rate.
 	if _, err := log.Now(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -23,13 +23,13 @@ import (
 
 var oldBinary = flag.String("nats-server", "", "binary of a nats-server before 2.14, for the tests TestOldServer…")
 
-// oldSite is a log on one or three processes of an old nats-server.
+// oldSite hosts a log on one or three processes of a nats-server older than 2.14.
 type oldSite struct {
 	t         *testing.T
 	dir       string
 	urls      []string
 	processes []*exec.Cmd
-	routes    map[[2]int]*linktest.Link // by the two servers that they connect
+	routes    map[[2]int]*linktest.Link // cluster links, keyed by source and destination server index
 }
 
 func newOldSite(t *testing.T, servers int) *oldSite {
@@ -43,7 +43,7 @@ func newOldSite(t *testing.T, servers int) *oldSite {
 	for i := range servers {
 		s.urls = append(s.urls, fmt.Sprint("nats://127.0.0.1:", port+i))
 		text := fmt.Sprintf("listen: 127.0.0.1:%d\nserver_name: n%d\njetstream {store_dir: store%[2]d}\n", port+i, i)
-		text += "max_payload: 4MB\n" // for bus.MaxRecord, which is more than a party writes
+		text += "max_payload: 4MB\n" // fits bus.MaxRecord; real parties write smaller records
 		var routes []string
 		for other := range servers {
 			if other != i {
@@ -64,7 +64,7 @@ func newOldSite(t *testing.T, servers int) *oldSite {
 		t.Cleanup(func() { s.kill(i) })
 	}
 	err = jet.Prepare(t.Context(), s.connect("operator", s.urls...), description)
-	// A new cluster of 2.10 sometimes forms without its third server: see docs/nats.md#older-servers.
+	// A new 2.10 cluster sometimes forms without its third server: see docs/nats.md#older-servers.
 	for try := 0; err != nil && servers > 1 && try < 2; try++ {
 		t.Logf("restarting the servers: %v", err)
 		for i := range servers {
@@ -125,7 +125,8 @@ func (s *oldSite) open(party string, retryFor time.Duration, urls ...string) *je
 	return log
 }
 
-// leader returns the server that leads the common stream, and all addresses, beginning with its own.
+// leader returns the index of the common stream's leader, and all server URLs with the leader's
+// first.
 func (s *oldSite) leader() (server int, urls []string) {
 	states, err := jet.Check(s.t.Context(), s.connect("operator", s.urls...), description)
 	s.must(err)
@@ -143,7 +144,8 @@ type collector struct {
 
 func collect(t *testing.T, log *jet.Log) *collector { return &collector{tailing: tail(t, log)} }
 
-// await returns all subjects so far, once there are n or Tail has failed.
+// await waits until n subjects have arrived or Tail fails, and returns all subjects received so
+// far.
 func (c *collector) await(n int) ([]string, error) {
 	timeout := time.After(3 * time.Minute)
 	for c.err == nil && (len(c.subjects) < n || len(c.records) > 0 || len(c.done) > 0) {
@@ -158,7 +160,7 @@ func (c *collector) await(n int) ([]string, error) {
 	return c.subjects, c.err
 }
 
-// writeRounds writes a head of each member in the rounds from first up to end.
+// writeRounds writes one head per member for each round in [first, end).
 func (s *oldSite) writeRounds(log *jet.Log, first, end int) {
 	for round := first; round < end; round++ {
 		for _, member := range bustest.Members {
@@ -167,7 +169,7 @@ func (s *oldSite) writeRounds(log *jet.Log, first, end int) {
 	}
 }
 
-// wantSameOrder checks that all tails deliver the heads of so many rounds once, and in one order.
+// wantSameOrder checks that all tails deliver one head per member and round, in the same order.
 func (s *oldSite) wantSameOrder(rounds int, tails ...*collector) {
 	s.t.Helper()
 	n := rounds * len(bustest.Members)
@@ -224,8 +226,8 @@ func TestOldServerLeaderIsKilled(t *testing.T) {
 	s.wantSameOrder(20, tails[0], collect(t, s.open("c", 2*time.Minute, urls[0])))
 }
 
-// A party whose server is cut off must neither take its view for current, nor a record for absent:
-// monthly would continue without an honest bank.
+// A party on a partitioned server must not consider its view current or a record absent. Otherwise
+// riskprop monthly would exclude an honest bank.
 func TestOldServerPartition(t *testing.T) {
 	t.Parallel()
 	s := newOldSite(t, 3)
@@ -238,7 +240,7 @@ func TestOldServerPartition(t *testing.T) {
 	until(t, stuck.Current)
 
 	s.isolate(leader, true)
-	time.Sleep(4 * time.Second) // from now on, the others may have a new leader
+	time.Sleep(4 * time.Second) // long enough for the other servers to start an election
 	if err := bus.ReadAll(t.Context(), stuck, 0, bus.Heads, func(bus.Record) error { return nil }); err == nil {
 		t.Error("a reader has caught up with a leader that has no quorum")
 	}

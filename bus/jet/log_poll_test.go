@@ -13,8 +13,8 @@ import (
 	"riskprop/bus/jet"
 )
 
-// TestOperatorTails: the operator reads what a consumer delivers, downloads it once, and notices a
-// rollback.
+// The operator's polling Tail delivers the same records as a consumer, downloads each once, and
+// detects rollbacks.
 func TestOperatorTails(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -9,8 +9,8 @@ import (
 	"riskprop/bus/serverconf/servertest"
 )
 
-// A server without a quorum cannot know that a record is absent. A reader that keeps asking gets
-// an outage, and so does not end a session for a part that the other servers have.
+// A server without a quorum cannot know that a record is absent. Repeated Gets lead to an outage
+// instead, so a party does not abort a session over a part that other servers hold.
 func TestAbsenceNeedsAQuorum(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 3, true, "a", "b", "c")
@@ -23,7 +23,7 @@ func TestAbsenceNeedsAQuorum(t *testing.T) {
 		_, err := log.Get(t.Context(), partNumber(0).Subject())
 		return errors.Is(err, bus.ErrNone)
 	}
-	for range 150 { // round trips, which outlast one confirmation
+	for range 150 { // enough round trips to trigger Get's quorum check
 		if !absent() {
 			t.Fatal("a healthy cluster does not report the absence")
 		}

@@ -10,8 +10,9 @@ import (
 	"riskprop/bus"
 )
 
-// All processes of a party share one consumer, whose delivery count restarts when one moves it.
-// A reader that answered such a jump with a reset would interrupt the other process in turn.
+// A party's processes share one consumer, whose sequence number restarts whenever one of them moves
+// it. The reader must distinguish this from lost messages, since resetting the consumer would
+// interrupt the other process.
 func TestReaderTellsJumpsApart(t *testing.T) {
 	t.Parallel()
 	type outcome struct {
@@ -19,7 +20,7 @@ func TestReaderTellsJumpsApart(t *testing.T) {
 		reset, damaged bool
 	}
 	for name, c := range map[string]struct {
-		deliveries [][2]uint64 // consumer and stream sequence
+		deliveries [][2]uint64 // consumer and stream sequence numbers of each delivery
 		want       outcome
 	}{
 		"parked":             {[][2]uint64{{1, 1}, {1, 5}, {2, 6}}, outcome{last: 1}},

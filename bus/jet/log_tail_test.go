@@ -16,10 +16,10 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// slot returns the subject of record i.
+// slot returns the subject of member a's head in round i.
 func slot(i int) string { return fmt.Sprintf("risk.s.p.%d.all.a.head", i) }
 
-// write appends records first to last. Their data is their subject.
+// write appends heads for rounds first through last, using each subject as the data.
 func write(t testing.TB, log *jet.Log, first, last int) {
 	t.Helper()
 	for i := first; i <= last; i++ {
@@ -29,7 +29,7 @@ func write(t testing.TB, log *jet.Log, first, last int) {
 	}
 }
 
-// tailing is a Tail in the background.
+// tailing holds the output of a Tail call running in the background.
 type tailing struct {
 	records  chan bus.Record
 	caughtUp chan struct{} // holds a value after Tail has caught up
@@ -61,7 +61,7 @@ func tail(t testing.TB, log *jet.Log) *tailing {
 	return x
 }
 
-// expect fails unless the next records are first to last.
+// expect checks that the next records are the heads for rounds first through last.
 func (x *tailing) expect(t testing.TB, first, last int) {
 	t.Helper()
 	for i := first; i <= last; i++ {
@@ -76,7 +76,7 @@ func (x *tailing) expect(t testing.TB, first, last int) {
 	}
 }
 
-// nothingMore waits until Tail has caught up, and fails if there are more records.
+// expectNoMore waits until Tail has caught up, and fails if there are more records.
 func (x *tailing) nothingMore(t testing.TB) {
 	t.Helper()
 	<-x.caughtUp
@@ -107,8 +107,8 @@ func TestTailAndAppendSurviveARestartOfTheServer(t *testing.T) {
 	}
 }
 
-// rolledBack runs a Tail over ten records, restores the server from a backup with five, calls then,
-// and returns Tail's error.
+// tailAcrossRollback tails ten records, restores the server from a five-record backup, calls
+// afterRestore, and returns Tail's error.
 func rolledBack(t *testing.T, then func(*jet.Log)) error {
 	s := newSite(t)
 	x, writer := tail(t, s.open(t)), s.open(t)
@@ -161,7 +161,8 @@ func TestTailContinuesIfTheLogIsUnchanged(t *testing.T) {
 	x.nothingMore(t)
 }
 
-// heartbeats returns a function that counts the heartbeats that a party's readers have got since.
+// heartbeats starts counting the heartbeats sent to party's readers, and returns a function that
+// reports the count.
 func heartbeats(t *testing.T, s *site, party string) func() uint64 {
 	nc := s.connect(t, party)
 	sub, err := nc.SubscribeSync(jet.Deliveries(stream, party))
@@ -182,9 +183,9 @@ func heartbeats(t *testing.T, s *site, party string) func() uint64 {
 	}
 }
 
-// Any number of processes of one party can read at the same time. Each gets all records in order,
-// and none interrupts another. Only a heartbeat can: between a twin's parking and rewinding, it
-// looks as if that twin had died.
+// Concurrent processes of one party each receive all records in order, without interrupting each
+// other. The exception is a heartbeat sent after one process parks the shared consumer at the end
+// of the log and before it rewinds it: the others assume that it died, and resync.
 func TestTwinsRead(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{2, 3, 4, 5} {
@@ -214,7 +215,8 @@ func TestTwinsRead(t *testing.T) {
 	}
 }
 
-// A process can die between parking the party's consumer and rewinding it.
+// Tail recovers if another process moves the party's shared consumer forward and dies before
+// rewinding it.
 func TestTwinDiesAfterParking(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -234,7 +236,7 @@ func TestTwinDiesAfterParking(t *testing.T) {
 	x.nothingMore(t)
 }
 
-// Records for a single party cannot be tailed, nor can a filter that includes them.
+// Tail rejects filters that can match anything other than broadcast heads.
 func TestOnlySharedRecordsAreTailed(t *testing.T) {
 	t.Parallel()
 	log := newSite(t).open(t)
@@ -245,7 +247,7 @@ func TestOnlySharedRecordsAreTailed(t *testing.T) {
 	}
 }
 
-// Records have a time, and it is the same for all readers.
+// All readers see the same timestamp for a record.
 func TestRecordsHaveTheLogsTime(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -260,7 +262,7 @@ func TestRecordsHaveTheLogsTime(t *testing.T) {
 	}
 }
 
-// publish publishes a message in the stream of a's heads, which Append would not write.
+// publish writes a raw message to a heads stream, bypassing Append's validation.
 func publish(t *testing.T, s *site, subject string, data []byte, headers ...string) {
 	t.Helper()
 	m := &nats.Msg{Subject: jet.HeadsPrefix + stream + "." + subject, Data: data, Header: nats.Header{}}
@@ -298,8 +300,8 @@ func TestNoiseIsSkippedAndCounted(t *testing.T) {
 	}
 }
 
-// Headers of a message do not change what a record is, nor what Tail takes for a report of the
-// server.
+// Headers set by a publisher cannot alter a record or make Tail mistake it for a server status
+// message.
 func TestHeadersMeanNothing(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -322,8 +324,8 @@ func TestHeadersMeanNothing(t *testing.T) {
 	x.nothingMore(t)
 }
 
-// A member cannot write a head that seems to be another's, whatever headers it adds. The server
-// refuses a header that names the source of a message, but overlooks it after certain others.
+// A member cannot use headers to attribute its head to another member. The server normally rejects
+// a Nats-Stream-Source header, but misses it after certain other headers.
 func TestHeadersDoNotChangeWhoseAHeadIs(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -336,7 +338,7 @@ func TestHeadersDoNotChangeWhoseAHeadIs(t *testing.T) {
 		"X":  {from + from},
 		from: {jet.HeadsStream(stream, "a") + " 1000 > > " + jet.HeadsPrefix + stream + "." + slot(1)},
 	}}
-	for i := 0; ; i++ { // until the client sends the headers in the order that deceives the server
+	for i := 0; ; i++ { // header order varies, so retry until the server accepts the message
 		forged.Subject = fmt.Sprintf("%s%s.risk.s.p.%d.all.b.head", jet.HeadsPrefix, stream, i)
 		if _, err := js.PublishMsg(t.Context(), forged); err == nil {
 			break
@@ -354,8 +356,8 @@ func TestHeadersDoNotChangeWhoseAHeadIs(t *testing.T) {
 	}
 }
 
-// TestReportsPileUp: a party computes for a long time while the server reports once a second, and
-// loses its connection meanwhile. It must read on at once, and not ask again for each old report.
+// If heartbeats queue up and the connection drops during a slow callback, Tail must resume promptly
+// instead of resetting its consumer for each stale heartbeat.
 func TestReportsPileUp(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -397,7 +399,7 @@ func TestReportsPileUp(t *testing.T) {
 func TestReadAllThroughFlowControl(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	const heads = 300 // several windows, which start at 2 MB and double
+	const heads = 300 // spans several flow control windows, which start at 2 MB and double
 	writer := s.open(t)
 	for i := range heads {
 		if err := writer.Append(t.Context(), slot(i), make([]byte, bus.MaxHead)); err != nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// On a simulated link whose rate changes, the window fills the link and keeps the queue short.
+// As a simulated link's rate changes, the transfer window adapts to keep the link busy and the
+// queue short.
 func TestWindowFollowsTheLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const size, parts = 512 << 10, 400

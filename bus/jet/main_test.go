@@ -7,13 +7,13 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Most tests here wait for a timeout or a slow link, so by default more run at once than there are
-// cores.
+// Most tests here wait on timeouts or slow links, so run six in parallel by default, regardless of
+// core count.
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "6"); err != nil {
 		panic(err)
 	}
-	if long.Sampled() { // for the model of TestConformance
+	if long.Sampled() { // shorten the model-based test in TestConformance
 		if err := flag.Set("rapid.checks", "10"); err != nil {
 			panic(err)
 		}

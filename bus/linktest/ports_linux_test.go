@@ -7,7 +7,8 @@ import (
 )
 
 func TestProbeLeavesThePortFreeWhileChildrenStart(t *testing.T) {
-	// Before a process's first child, Go forks once without ForkLock, to probe for pidfd.
+	// Start one child in advance: the first time, Go forks without holding ForkLock to probe for
+	// pidfd support.
 	if err := exec.Command("true").Run(); err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ func TestFreePorts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Nobody listens on them yet, and they are not given out again.
+	// Reserved ports are not handed out again, even before anything listens on them.
 	for range 20 {
 		if port, err := FreePorts(1); err != nil || (first <= port && port < first+6) || port >= 32768 {
 			t.Fatalf("after %d to %d: %d, %v", first, first+5, port, err)
