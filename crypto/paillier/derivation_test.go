@@ -11,8 +11,9 @@ import (
 	"riskprop/crypto/shamir"
 )
 
-// In each pass the S_i must be an integer sharing of Δ⁴·φ·β. The key shares must be
-// an integer sharing of (Δ⁴·φ·β - P(0))/N with P(0) = Δ^-1 mod N, and nothing may exceed its bound.
+// In both passes of the derivation, the parties' sums S_i must be an integer sharing of Δ⁴·φ·β. The
+// key shares must be an integer sharing of (Δ⁴·φ·β - P(0))/N, where P(0) = Δ^-1 mod N, and must
+// stay within their public bounds.
 func TestKeySharesShareTheSecretKey(t *testing.T) {
 	for _, c := range []struct{ n, t int }{{3, 1}, {4, 1}, {5, 2}, {7, 3}} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
@@ -39,7 +40,8 @@ func TestKeySharesShareTheSecretKey(t *testing.T) {
 	}
 }
 
-// checkSharing checks that any t+1 of the shares give Δ times the secret.
+// checkSharing checks that every subset of t+1 shares interpolates to want. The integer Lagrange
+// coefficients are scaled by Δ, so want must be Δ times the shared value.
 func (s *session) checkSharing(t *testing.T, shares []*big.Int, want *big.Int) {
 	t.Helper()
 	for points := range shamir.Subsets(s.Parties, s.Threshold+1) {
@@ -72,7 +74,7 @@ func TestPhiSumsToPhi(t *testing.T) {
 	mustPanic(t, "party 4", func() { d.Phi(4, one, one) })
 }
 
-// repeater is a stream that repeats the same bytes.
+// repeater is an io.Reader that repeats data endlessly.
 type repeater struct {
 	data []byte
 	at   int
@@ -86,8 +88,8 @@ func (r *repeater) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// largest returns the stream from which the coefficients for secrets of this bound are the largest
-// possible.
+// maxCoefficientStream returns a stream that makes every random polynomial coefficient as large as
+// possible when a secret with the given bound is shared.
 func largest(d paillier.Derivation, bound *big.Int) io.Reader {
 	delta := new(big.Int).MulRange(1, int64(d.Parties))
 	mask := delta.Mul(delta, delta)
@@ -96,8 +98,8 @@ func largest(d paillier.Derivation, bound *big.Int) io.Reader {
 	return &repeater{data: mask.Sub(mask, one).Bytes()}
 }
 
-// anyDerivation returns a derivation for a modulus with the right residue that is not a biprime.
-// The arithmetic does not depend on that.
+// anyDerivation returns a Derivation whose modulus passes Validate but need not be a product of two
+// primes, since the share arithmetic does not require that.
 func anyDerivation(bits, parties, threshold int) paillier.Derivation {
 	n := new(big.Int).Lsh(one, uint(bits-1))
 	n.Sub(n, new(big.Int).Mod(n, new(big.Int).MulRange(1, 31)))
@@ -111,7 +113,8 @@ func TestBoundsHoldAtTheExtremes(t *testing.T) {
 	} {
 		sharing := shamir.Integer{Parties: d.Parties, Threshold: d.Threshold, Kappa: d.Kappa}
 		for _, phi := range []*big.Int{d.N, new(big.Int).Neg(d.N)} {
-			// The stream gives the smallest coefficients. Package shamir tests the largest ones.
+			// An all-zero stream yields the smallest coefficients. Package shamir tests the
+			// largest.
 			for _, share := range d.Share(&repeater{data: []byte{0}}, phi) {
 				if share.CmpAbs(d.ShareBound()) > 0 {
 					t.Errorf("%d parties: a share from Share exceeds its bound", d.Parties)
@@ -125,8 +128,8 @@ func TestBoundsHoldAtTheExtremes(t *testing.T) {
 	}
 }
 
-// productBound returns the bound on the secrets that Reshare shares: the largest |L_j| times the
-// square of the largest sum.
+// productBound returns max|L_j|·(n·ShareBound)², a bound on the products that Reshare splits into
+// shares.
 func productBound(d paillier.Derivation) *big.Int {
 	largest := new(big.Int)
 	sharing := shamir.Integer{Parties: d.Parties, Threshold: d.Threshold, Kappa: d.Kappa}
@@ -251,8 +254,8 @@ func TestDerivationValidate(t *testing.T) {
 	}
 }
 
-// After the second pass, values that lie on another polynomial must be refused, and so must those
-// of a polynomial with another value at 0.
+// CheckRescaled must reject published values whose polynomial is not Δ^-1 mod N at 0, such as the
+// first pass's values, or the second pass's values plus 1.
 func TestCheckRescaled(t *testing.T) {
 	s := newSession(t, 5, 2)
 	published := residues(s.last.shares, s.N)

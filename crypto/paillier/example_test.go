@@ -32,16 +32,16 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	key := results[0].Key // the public key, the same for all
+	key := results[0].Key // all parties have the same public key
 
 	encrypt := func(m int64) *modular.Vector {
 		return key.Rerandomize(rand.Reader, key.Embed([]*big.Int{big.NewInt(m)}))
 	}
 	sum := encrypt(9).Mul(encrypt(5)) // multiplying ciphertexts adds their plaintexts
-	tripled := sum.Exp(big.NewInt(3)) // a power multiplies the plaintext
+	tripled := sum.Exp(big.NewInt(3)) // exponentiation multiplies the plaintext by a constant
 
-	// The owner keeps the ciphertext, and publishes only its residue, which is independent of the
-	// plaintext. Alice and charlie check the residue, and answer with partial decryptions.
+	// The ciphertext's owner publishes only its residue modulo N, which is independent of the
+	// plaintext. Alice and Charlie validate the residue and reply with partial decryptions.
 	ciphertext := key.Rerandomize(rand.Reader, tripled)
 	residue := key.Residues(ciphertext)
 	if err := key.Check(residue); err != nil {

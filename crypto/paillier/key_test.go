@@ -16,8 +16,8 @@ import (
 	"riskprop/crypto/shamir"
 )
 
-// Any threshold+1 parties can decrypt. Products of ciphertexts encrypt sums, and powers encrypt
-// multiples.
+// Any threshold+1 parties can decrypt. Multiplying ciphertexts adds their plaintexts, and raising a
+// ciphertext to a power multiplies its plaintext by the exponent.
 func TestEverySubsetDecrypts(t *testing.T) {
 	for _, c := range []struct{ n, t int }{{3, 1}, {4, 1}, {5, 2}, {7, 3}} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
@@ -53,7 +53,8 @@ func TestEverySubsetDecrypts(t *testing.T) {
 	}
 }
 
-// tooFew checks that threshold parties cannot decrypt with the same formula.
+// checkTooFewParties checks that t parties, one fewer than required, cannot compute an N-th root of
+// v's first ciphertext by interpolating their key shares.
 func tooFew(t *testing.T, s *session, v *modular.Vector) {
 	t.Helper()
 	for points := range shamir.Subsets(s.Parties, s.Threshold) {
@@ -61,7 +62,7 @@ func tooFew(t *testing.T, s *session, v *modular.Vector) {
 		for k, l := range s.sharing().Lagrange(points) {
 			exponent.Add(exponent, new(big.Int).Mul(l, s.shares[points[k]-1]))
 		}
-		// x = v^((exponent+w)·N+1) for -500 ≤ w < 500
+		// Try nearby exponents too: x = v^((exponent+w)·N+1) for -500 ≤ w < 500.
 		e := exponent.Sub(exponent, big.NewInt(500))
 		x, step := power(v.At(0), e.Mul(e, s.N).Add(e, one), s.N), power(v.At(0), s.N, s.N)
 		for range 1000 {
@@ -105,8 +106,8 @@ func TestRerandomized(t *testing.T) {
 	}
 }
 
-// The results must match the definitions, computed with math/big and with the randomness read in
-// the documented order.
+// Rerandomize and RerandomizeFull must match a math/big implementation of their formulas that reads
+// the random stream in the documented order.
 func TestRerandomizeMatchesTheFormula(t *testing.T) {
 	s := newSession(t, 3, 1)
 	square := new(big.Int).Mul(s.N, s.N)
@@ -182,7 +183,7 @@ func TestDecryptFindsWrongPartials(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		x    func(part *modular.Vector) *big.Int
-		want []error // by the party whose partial decryption is replaced
+		want []error // want[i] is the expected error when partial decryption i is corrupted
 	}{
 		{"wrong share", func(part *modular.Vector) *big.Int { return part.Mul(s.key.Residues(v)).At(index) },
 			[]error{paillier.ErrPartials, paillier.ErrPartials}},
@@ -191,8 +192,8 @@ func TestDecryptFindsWrongPartials(t *testing.T) {
 		{"random", func(*modular.Vector) *big.Int { return sample.Unit(r, s.N) },
 			[]error{paillier.ErrPartials, paillier.ErrPartials}},
 		{"wrong sign", func(part *modular.Vector) *big.Int { return new(big.Int).Neg(part.At(index)) }, []error{nil, nil}},
-		// λ_4 = -1 and λ_2 = 2. A zero from party 4 has to be inverted, which fails; a zero from
-		// party 2 makes the product zero.
+		// The Lagrange coefficients are λ_4 = -1 and λ_2 = 2. A zero from party 4 must therefore be
+		// inverted, which fails, whereas a zero from party 2 makes the product zero.
 		{"zero", func(*modular.Vector) *big.Int { return new(big.Int) },
 			[]error{modular.ErrNotUnit, paillier.ErrPartials}},
 	} {
@@ -212,14 +213,15 @@ func TestDecryptFindsWrongPartials(t *testing.T) {
 			}
 		}
 	}
-	// A ciphertext with the same plaintext and another root.
+	// The partial decryptions must be rejected for a re-randomized ciphertext, even though its
+	// plaintext is the same.
 	other := modular.Concat(v.Slice(0, index), s.key.Rerandomize(r, v.Slice(index, index+1)), v.Slice(index+1, v.Len()))
 	if _, err := s.key.Decrypt(other, points, honest); !errors.Is(err, paillier.ErrPartials) {
 		t.Errorf("another ciphertext: %v", err)
 	}
 }
 
-// The residue that everybody sees must not depend on the plaintext.
+// A ciphertext's residue modulo N is published, so it must not depend on the plaintext.
 func TestResiduesHideThePlaintext(t *testing.T) {
 	s := newSession(t, 3, 1)
 	ms := s.messages(stream("residues"))
@@ -316,7 +318,8 @@ func TestKeyKeepsCopies(t *testing.T) {
 	}
 }
 
-// Several goroutines use one key, and the first ones compete to build the table of h_s.
+// Several goroutines share a fresh key, so they race to build its table of precomputed powers of
+// h_s.
 func TestKeyIsSafeForConcurrentUse(t *testing.T) {
 	s := newSession(t, 3, 1)
 	plain := s.key.Embed(s.messages(stream("concurrent")))
@@ -333,8 +336,8 @@ func TestKeyIsSafeForConcurrentUse(t *testing.T) {
 	}
 }
 
-// The benchmark measures the re-randomization of 16 ciphertexts, one party's contribution to their
-// decryption, the proof, its verification, and what the owner does.
+// BenchmarkBatchOf16At2048Bits measures re-randomization, partial decryption, proof generation,
+// proof verification and final decryption for a batch of 16 ciphertexts.
 func BenchmarkBatchOf16At2048Bits(b *testing.B) {
 	k, shares := pailliertest.Deal(stream("benchmark"), 2048, 3, 1)
 	v := k.Rerandomize(stream("benchmark"), k.Embed(make16()))

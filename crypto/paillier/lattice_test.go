@@ -8,13 +8,12 @@ import (
 	"riskprop/crypto/sample"
 )
 
-// This file contains the tools of the adversary in leak_test.go: a small lattice reduction and
+// This file implements the algorithms used by the attack in leak_test.go: lattice reduction, and
 // Coppersmith's method for quadratic polynomials modulo N.
 
-// reduce is the LLL reduction (Lenstra, Lenstra and Lovász) with parameter 3/4 in integer
-// arithmetic. It follows [Cohen, A Course in Computational Algebraic Number Theory, algorithm
-// 2.6.7], without the transformation matrix. The rows of b must be linearly independent. They are
-// replaced.
+// reduce applies LLL (Lenstra, Lenstra and Lovász) reduction with parameter 3/4 to b in place,
+// using integer arithmetic. It follows [Cohen, A Course in Computational Algebraic Number Theory,
+// algorithm 2.6.7], without the transformation matrix. The rows of b must be linearly independent.
 func reduce(b [][]*big.Int) {
 	l := newLattice(b)
 	for k := 1; k < len(b); {
@@ -85,7 +84,8 @@ func (l *lattice) sizeReduce(k, j int) {
 	l.lambda[k][j].Sub(l.lambda[k][j], new(big.Int).Mul(q, l.d[j+1]))
 }
 
-// swapNeeded reports whether d_{k+1}·d_{k-1} < 3/4·d_k² - λ².
+// swapNeeded reports whether rows k-1 and k violate the Lovász condition, that is, whether
+// d_{k+1}·d_{k-1} < 3/4·d_k² - λ².
 func (l *lattice) swapNeeded(k int) bool {
 	left := new(big.Int).Mul(l.d[k+1], l.d[k-1])
 	left.Add(left, new(big.Int).Mul(l.lambda[k][k-1], l.lambda[k][k-1])).Lsh(left, 2)
@@ -114,14 +114,14 @@ func (l *lattice) swap(k int) {
 	l.d[k] = d
 }
 
-// smallRoots returns integers y in [0, limit) with y² + b·y + c ≡ 0 (mod n), found by Coppersmith's
-// method with powers of the polynomial up to 4. It finds all of them if limit is well below
-// n^(4/9).
+// smallRoots returns candidate solutions y in [0, limit] of f(y) = y² + b·y + c ≡ 0 (mod n), using
+// Coppersmith's method with powers of f up to 4. If limit is well below n^(4/9), the candidates
+// include every solution in that range.
 func smallRoots(b, c, n, limit *big.Int) []*big.Int {
 	const powers = 5
 	modulus := new(big.Int).Exp(n, big.NewInt(powers-1), nil)
 	var basis [][]*big.Int
-	power := []*big.Int{modulus} // f^i·n^(powers-1-i), starting with the constant term
+	power := []*big.Int{modulus} // coefficients of f^i·n^(powers-1-i), constant term first
 	for range powers {
 		for shift := range 2 {
 			row := zeros(2 * powers)
@@ -144,7 +144,9 @@ func smallRoots(b, c, n, limit *big.Int) []*big.Int {
 		power = next
 	}
 	reduce(basis)
-	short := make([]*big.Int, 2*powers) // g(y), which is 0 over the integers where f is 0 modulo n
+	// The first reduced row gives a polynomial that is 0 over the integers at the small roots of f
+	// modulo n.
+	short := make([]*big.Int, 2*powers)
 	scale := big.NewInt(1)
 	for k := range short {
 		short[k] = new(big.Int).Quo(basis[0][k], scale)
@@ -153,8 +155,8 @@ func smallRoots(b, c, n, limit *big.Int) []*big.Int {
 	return integerRoots(short, limit)
 }
 
-// integerRoots returns the integers in [0, limit] at which the polynomial is 0. The constant term
-// comes first in poly.
+// integerRoots returns the integer roots of poly in [0, limit]. The coefficients in poly start with
+// the constant term.
 func integerRoots(poly []*big.Int, limit *big.Int) []*big.Int {
 	var roots []*big.Int
 	for _, x := range changes(poly, limit) {
@@ -165,10 +167,10 @@ func integerRoots(poly []*big.Int, limit *big.Int) []*big.Int {
 	return roots
 }
 
-// changes returns integers in [0, limit] in ascending order. They include every integer root of
-// poly, and for every other root the integers on both sides of it. They are found by bisection
-// between the corresponding integers for the derivative: poly is monotonic between two of those
-// that are more than 1 apart.
+// bracketRoots returns sorted integers in [0, limit] that include each integer root of poly and the
+// two integers around each other root. It first brackets the roots of the derivative. Between
+// consecutive results that are more than 1 apart, poly is monotonic, so bisection finds any root
+// there.
 func changes(poly []*big.Int, limit *big.Int) []*big.Int {
 	points := []*big.Int{new(big.Int), limit}
 	if len(poly) <= 1 {

@@ -14,11 +14,11 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// party/PROTOCOL.md, section 2.9: the products w_j = f_φ(j)·f_β(j) lie on a polynomial of degree 2t
-// that must never be opened, not even modulo N. If it were, the coalition's own shares together
-// with the opened values would give a quadratic equation modulo N whose small root is p+q-1, within
-// reach of Coppersmith's method. The tests below run that attack. They also show that the
-// transcript of the actual derivation does not determine what the attack needs.
+// The products w_j = f_φ(j)·f_β(j) lie on a polynomial of degree 2t that must never be opened, not
+// even modulo N (party/PROTOCOL.md, section 2.9). Otherwise, colluding parties could combine the
+// opened values with their own shares into a quadratic equation modulo N whose small root, p+q-1,
+// Coppersmith's method can find. The tests below run that attack, and show that the transcript of
+// the real derivation does not determine the attack's inputs.
 //
 // # The attack
 //
@@ -63,11 +63,11 @@ import (
 // The second pass multiplies every β_i by the public z = (Δ·θ)^-1 modulo N. Since φ'·zβ' ≡ φ·zβ,
 // the same argument applies to it, with fresh coefficients.
 //
-// This argument covers sections 2.8 to 2.10. TestPartialDecryptionsFollowFromTheRoot covers what
-// the key shares are used for.
+// This argument covers sections 2.8 to 2.10. TestPartialDecryptionsFollowFromTheRoot covers the
+// later use of the key shares in decryption.
 
-// opened is what the attack needs: the coalition's shares, and the values of W at 0 and at the
-// point of an honest party.
+// attackInput holds the inputs to the factoring attack: the coalition's shares, and the product
+// polynomial W evaluated at 0 and at one honest party's point.
 type opened struct {
 	n                *big.Int
 	parties          int
@@ -78,7 +78,7 @@ type opened struct {
 	m0, firstResidue int64
 }
 
-// quadratic returns the coefficients of X², X and 1.
+// quadratic returns the coefficients of the attack's quadratic equation in X, highest degree first.
 func (o opened) quadratic() [3]*big.Int {
 	points := append([]int{0}, o.coalition...)
 	l := basis(points, 0, o.point, o.n)
@@ -96,7 +96,7 @@ func (o opened) quadratic() [3]*big.Int {
 	return [3]*big.Int{first.Mod(first, o.n), middle.Mod(middle, o.n), last.Mod(last, o.n)}
 }
 
-// basis returns the value at x of the k-th Lagrange basis polynomial for the points, modulo n.
+// basis evaluates the k-th Lagrange basis polynomial for points at x, modulo n.
 func basis(points []int, k, x int, n *big.Int) *big.Int {
 	value := big.NewInt(1)
 	for i, j := range points {
@@ -108,7 +108,7 @@ func basis(points []int, k, x int, n *big.Int) *big.Int {
 	return value
 }
 
-// fits reports whether X = Δ·φ is a root of the quadratic.
+// isConsistentWith reports whether X = Δ·phi solves the attack's quadratic equation.
 func (o opened) fits(phi *big.Int) bool {
 	q := o.quadratic()
 	x := new(big.Int).MulRange(1, int64(o.parties))
@@ -122,7 +122,8 @@ func (o opened) fits(phi *big.Int) bool {
 func (o opened) factor() []*big.Int {
 	q := o.quadratic()
 	delta := new(big.Int).MulRange(1, int64(o.parties))
-	// Write s = s0 + m0·y, where s0 is the first number from 2√N-1 on with the right residue.
+	// Write s = p+q-1 as s0 + m0·y, where s0 is the smallest integer ≥ ⌊2√N⌋-1 that is congruent to
+	// s modulo m0.
 	m0, s0 := big.NewInt(o.m0), new(big.Int).Sqrt(new(big.Int).Lsh(o.n, 2))
 	s0.Sub(s0, one)
 	s0.Add(s0, new(big.Int).Mod(new(big.Int).Sub(big.NewInt(o.firstResidue), s0), m0))
@@ -158,10 +159,12 @@ func (o opened) factor() []*big.Int {
 	return nil
 }
 
-// toy returns a modulus of 96 bits with the form of party/PROTOCOL.md, section 2.4, and every
-// party's pieces of p and q: p ≡ q ≡ -1 modulo m0, between √½·2^48 and 2^48. The unknown y of the
-// attack has up to 39 bits. An exhaustive search for it, which amounts to Fermat factorization and
-// needs no leak, takes far longer than these tests, so it cannot explain their success.
+// toyDerivation returns a Derivation with a 96-bit modulus, and each party's additive pieces of its
+// factors p and q. As in party/PROTOCOL.md, section 2.4, p ≡ q ≡ -1 (mod m0); both lie between
+// √½·2^48 and 2^48.
+//
+// The attack's unknown y has up to 39 bits. Exhaustive search (Fermat factorization) would find it
+// without a leak, but takes far longer than these tests, so it cannot explain the attack's success.
 func toy(parties int, label string) (d paillier.Derivation, p, q []*big.Int) {
 	const bits = 48
 	m0, _ := formOf(parties)
@@ -190,13 +193,15 @@ func toy(parties int, label string) (d paillier.Derivation, p, q []*big.Int) {
 	return d, split(r, x), split(r, y)
 }
 
-// formOf returns m0 and the residue of s = p+q-1 modulo m0.
+// formOf returns the modulus m0 for which candidate primes satisfy p ≡ q ≡ -1, and the resulting
+// value of p+q-1 mod m0.
 func formOf(parties int) (m0, residue int64) {
 	m0 = map[int]int64{3: 12, 5: 60, 7: 420}[parties]
 	return m0, m0 - 3
 }
 
-// attack prepares the attack of a coalition on a derivation, given two values of W.
+// attack collects the inputs for coalition's factoring attack, taking atZero as W(0) and atPoint as
+// W(point).
 func attack(
 	d paillier.Derivation, a *arithmetic, coalition []int, atZero *big.Int, point int, atPoint *big.Int,
 ) opened {
@@ -209,8 +214,8 @@ func attack(
 	return o
 }
 
-// unmasked returns the values that the parties would publish without re-sharing, w_j mod N, and
-// W(0), to which they open.
+// unmasked returns the products w_j mod N that the parties would publish if they skipped
+// re-sharing, and the value W(0) interpolated from them.
 func unmasked(d paillier.Derivation, a *arithmetic) (values []*big.Int, atZero *big.Int) {
 	for j := range d.Parties {
 		values = append(values, new(big.Int).Mul(a.phi[j], a.betas[j]))
@@ -229,10 +234,10 @@ func honest(parties int, coalition []int) (list []int) {
 	return list
 }
 
-// For every tested coalition of t parties, the attack finds the factors from the opened products.
-// It finds nothing from the values that the actual derivation makes available. The test tries each
-// of them in place of W(x): S_i mod N of other parties, S(x) scaled to the size of W(x), the
-// coalition's own products, its key shares, the shares it received from Reshare, and zero.
+// Each tested coalition of t parties must be able to factor N if the products are opened. The
+// attack must fail if W(x) is replaced by a value that the real derivation reveals, such as another
+// party's S_i mod N (scaled or not), a coalition member's own product or sum S_c, a share received
+// from Reshare, or zero.
 func TestOnlyOpenedProductsRevealTheFactors(t *testing.T) {
 	long.Test(t)
 	for _, c := range []struct {
@@ -272,8 +277,8 @@ func phiOf(d paillier.Derivation, p, q []*big.Int) *big.Int {
 	return phi.Sub(phi, sum(p)).Sub(phi, sum(q))
 }
 
-// substitutes returns every value known to the coalition or the public after section 2.10 that
-// could be taken for W(x).
+// substitutes returns plausible guesses for W(point), built from values that the coalition knows
+// after section 2.10 of party/PROTOCOL.md.
 func substitutes(t *testing.T, d paillier.Derivation, a *arithmetic, coalition []int, point int) map[string]*big.Int {
 	t.Helper()
 	public := residues(a.shares, d.N)
@@ -304,7 +309,7 @@ func substitutes(t *testing.T, d paillier.Derivation, a *arithmetic, coalition [
 	return list
 }
 
-// overLagrange returns x/L_j mod N.
+// divideByLagrange divides x by party j's integer Lagrange coefficient L_j, modulo N.
 func overLagrange(d paillier.Derivation, x *big.Int, j int) *big.Int {
 	l := shamir.Integer{Parties: d.Parties, Threshold: d.Threshold, Kappa: d.Kappa}.Lagrange(shamir.Points(2*d.Threshold + 1))[j-1]
 	inverse := new(big.Int).ModInverse(new(big.Int).Mod(l, d.N), d.N)
@@ -314,15 +319,15 @@ func overLagrange(d paillier.Derivation, x *big.Int, j int) *big.Int {
 // coins holds every random number that the parties draw for Share and Reshare, so that tests can
 // change them.
 type coins struct {
-	beta             []*big.Int   // β_i
-	phiCoefficients  [][]*big.Int // of party i in Share, starting with that of x
+	beta             []*big.Int   // each party's random piece β_i
+	phiCoefficients  [][]*big.Int // each party's coefficients of x, x², ... for sharing φ_i
 	betaCoefficients [][]*big.Int
-	reshare          [][]*big.Int // of party j in Reshare
+	reshare          [][]*big.Int // each party's polynomial coefficients for Reshare
 	rescale          [][]*big.Int // like betaCoefficients, in the second pass
 	reshareAgain     [][]*big.Int // like reshare, in the second pass
 }
 
-// drawCoins draws the numbers of an honest run.
+// drawCoins draws from r all the random values that honest parties use in a derivation.
 func drawCoins(d paillier.Derivation, r io.Reader) *coins {
 	secretRange, productRange := maskRange(d, d.N), maskRange(d, productBound(d))
 	draw := func(limit *big.Int) (list []*big.Int) {
@@ -345,15 +350,16 @@ func drawCoins(d paillier.Derivation, r io.Reader) *coins {
 	return c
 }
 
-// maskRange returns 2^κ·Δ²·bound.
+// maskRange returns 2^κ·Δ²·bound, the exclusive upper limit on a sharing polynomial's random
+// coefficients.
 func maskRange(d paillier.Derivation, bound *big.Int) *big.Int {
 	delta := new(big.Int).MulRange(1, int64(d.Parties))
 	limit := delta.Mul(delta, delta)
 	return limit.Mul(limit, bound).Lsh(limit, uint(d.Kappa))
 }
 
-// stream returns the streams from which derive and rescale draw exactly these numbers. The test
-// fails if a number is out of range, because the package would never draw it.
+// stream returns a stream factory that makes derive and rescale draw exactly the values in c. It
+// fails the test if a value is out of range, because a real party could never draw it.
 func (c *coins) stream(t *testing.T, d paillier.Derivation) func(string, ...int) io.Reader {
 	return func(label string, parts ...int) io.Reader {
 		var data []byte
@@ -404,7 +410,7 @@ func vanishing(parties int, points []int) []*big.Int {
 	return coefficients[1:]
 }
 
-// move returns coefficients + difference·vanishing.
+// addScaled returns coefficients + difference·vanishing, computed element by element.
 func move(coefficients []*big.Int, difference *big.Int, vanishing []*big.Int) []*big.Int {
 	moved := make([]*big.Int, len(coefficients))
 	for k := range moved {
@@ -417,7 +423,7 @@ func move(coefficients []*big.Int, difference *big.Int, vanishing []*big.Int) []
 // passes holds both passes of a derivation.
 type passes struct{ first, last *arithmetic }
 
-// run runs both passes with these coins.
+// run executes both passes of the derivation with the random values in c.
 func (c *coins) run(t *testing.T, d paillier.Derivation, p, q []*big.Int) passes {
 	t.Helper()
 	first := derive(d, p, q, c.stream(t, d))
@@ -433,8 +439,9 @@ func thetaOf(t *testing.T, d paillier.Derivation, a *arithmetic) *big.Int {
 	return theta
 }
 
-// other returns coins that give the coalition the same view although φ is larger by difference. An
-// honest party k absorbs the difference; other also returns the changed pieces of p.
+// forOtherPhi returns random values and pieces of p for a derivation in which φ is larger by
+// difference but the coalition's view is unchanged. The difference is added to the last honest
+// party's piece of φ.
 func (c *coins) other(
 	t *testing.T, d paillier.Derivation, p, q []*big.Int, a passes, coalition []int, difference *big.Int,
 ) (*coins, []*big.Int) {
@@ -468,9 +475,9 @@ func (c *coins) other(
 	return v, pieces
 }
 
-// otherReshare returns the coefficients for Reshare in one pass when φ and β move by these
-// differences. The sums f_φ and f_β then change in the same way as the polynomials of the party
-// that absorbs them.
+// otherReshare adjusts one pass's Reshare coefficients so that the coalition receives the same
+// shares after φ and β increase by phi and beta. One honest party absorbs both increases, so the
+// sums f_φ and f_β change exactly as that party's polynomials do.
 func otherReshare(d paillier.Derivation, a *arithmetic, coefficients [][]*big.Int, coalition []int, phi, beta *big.Int) (moved [][]*big.Int) {
 	lagrange := shamir.Integer{Parties: d.Parties, Threshold: d.Threshold, Kappa: d.Kappa}.Lagrange(shamir.Points(2*d.Threshold + 1))
 	for j, l := range lagrange {
@@ -484,7 +491,7 @@ func otherReshare(d paillier.Derivation, a *arithmetic, coefficients [][]*big.In
 	return moved
 }
 
-// vanishingAt returns Δ·∏ (1 - x/c).
+// vanishingAt returns Δ·∏ (1 - x/c), where c ranges over points.
 func vanishingAt(parties int, points []int, x int) *big.Int {
 	value := new(big.Int).MulRange(1, int64(parties))
 	for _, c := range points {
@@ -496,8 +503,8 @@ func vanishingAt(parties int, points []int, x int) *big.Int {
 	return value
 }
 
-// view returns everything that a coalition sees in one pass of sections 2.8 to 2.10 without knowing
-// it already, and its own sums.
+// view lists the values that coalition sees in one pass (party/PROTOCOL.md, sections 2.8 to 2.10):
+// the shares it receives, their sums, and the published S_i mod N.
 func view(d paillier.Derivation, a *arithmetic, coalition []int) []string {
 	var seen []string
 	for _, c := range coalition {
@@ -514,14 +521,14 @@ func view(d paillier.Derivation, a *arithmetic, coalition []int) []string {
 	return append(seen, fmt.Sprint("public: ", residues(a.shares, d.N)))
 }
 
-// view returns the view of both passes.
+// view lists the values that coalition sees in both passes.
 func (a passes) view(d paillier.Derivation, coalition []int) []string {
 	return append(view(d, a.first, coalition), view(d, a.last, coalition)...)
 }
 
-// For every coalition of t parties the derivation must produce exactly the same view with φ and
-// with φ'. The values of φ' are neighbours of φ and random ones. Opened products would distinguish
-// the two runs, because each is consistent only with its own φ.
+// The view of any coalition of t parties must be equally consistent with the real φ and with a
+// different φ'. The test tries φ±1 and random values. Opening the products would distinguish the
+// two runs, because each run's products match only its own φ.
 func TestViewOfDerivationFitsEveryPhi(t *testing.T) {
 	for _, parties := range []int{3, 5, 7} {
 		d, p, q := toy(parties, "view")
@@ -549,8 +556,8 @@ func TestViewOfDerivationFitsEveryPhi(t *testing.T) {
 	}
 }
 
-// compareRuns checks that W(x) of each run is consistent with the φ of that run and not with the
-// other, although W(0) is the same.
+// compareRuns checks that each run's product W(x) is consistent with that run's φ but not with the
+// other run's, even though both have the same W(0).
 func compareRuns(t *testing.T, d paillier.Derivation, runs [2]*arithmetic, coalition []int, phis [2]*big.Int) {
 	t.Helper()
 	for _, x := range honest(d.Parties, coalition) {

@@ -15,22 +15,21 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// These tests check statements of party/PROTOCOL.md, sections 2.8 to 2.13, that the other files do
-// not cover. For every subset of t+1 parties, key_test.go checks that it can decrypt. The values of
-// the key shares and θ are checked in derivation_test.go, and section 2.9 in leak_test.go.
+// These tests check the claims in party/PROTOCOL.md, sections 2.8 to 2.13, that other files do not
+// cover. See key_test.go for decryption by every subset of t+1 parties, derivation_test.go for the
+// key shares and θ, and leak_test.go for section 2.9.
 
-// whole returns pieces for n parties where party 1 has the whole number.
+// trivialPieces splits x into n additive pieces: x for party 1 and zero for the others.
 func whole(x int64, n int) []*big.Int {
 	pieces := zeros(n)
 	pieces[0].SetInt64(x)
 	return pieces
 }
 
-// party/PROTOCOL.md, section 2.10: gcd(θ, N) = 1 implies the condition gcd(N, p+q-1) = 1 of [BF97],
-// because φ(N) ≡ -(p+q-1) (mod N); otherwise N is discarded. Checked for all products of two
-// numbers ≡ 3 (mod 4) up to 150 that Derivation accepts, prime or not. Theta must discard N if and
-// only if N has a common factor with p+q-1 or with β. The latter has a probability of about
-// 1/p + 1/q.
+// Theta must discard N if and only if N shares a factor with p+q-1 or with β; the latter has
+// probability about 1/p + 1/q. Since φ(N) ≡ -(p+q-1) (mod N), requiring gcd(θ, N) = 1 enforces the
+// condition gcd(N, p+q-1) = 1 of [BF97] (party/PROTOCOL.md, section 2.10). The test covers all p ≡
+// q ≡ 3 (mod 4) up to 150, prime or not, whose product Derivation accepts.
 func TestThetaDiscardsExactlyTheCommonFactors(t *testing.T) {
 	discarded, kept := 0, 0
 	for p := int64(7); p < 150; p += 4 {
@@ -88,12 +87,12 @@ func TestThetaDiscardsCompositesThatPassForEveryBase(t *testing.T) {
 	}
 }
 
-// party/PROTOCOL.md, section 2.13: any t+1 parties can decrypt, and t colluding ones cannot.
-// Combine takes t+1 partial decryptions, so t parties have to forge one. They try everything they
-// have: no share, a share of 1, their own shares under another number, public exponents, and the
-// residue modulo N of the missing share, which was published. Checked for n = 3, 5 and 7, for every
-// coalition of t parties and every party whose contribution they forge. Without slow tests, n = 7
-// takes the first and every seventh of its 35 coalitions.
+// Any t+1 parties can decrypt, but t colluding parties cannot (party/PROTOCOL.md, section 2.13).
+// Decrypt needs t+1 partial decryptions, so the coalition must forge one. In place of the missing
+// key share it tries 0, 1, its own shares, and public values such as the missing party's S_i mod N.
+//
+// The test covers every coalition and missing party for n = 3, 5 and 7. Unless slow tests are
+// enabled, n = 7 uses only the first and every seventh of its 35 coalitions.
 func TestThresholdPartiesCannotDecrypt(t *testing.T) {
 	for _, c := range []struct{ n, t int }{{3, 1}, {5, 2}, {7, 3}} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
@@ -116,7 +115,7 @@ func TestThresholdPartiesCannotDecrypt(t *testing.T) {
 							t.Errorf("parties %v decrypt with %s in place of party %d", coalition, name, missing)
 						}
 					}
-					// The real contribution is all that they lack: with it they can decrypt.
+					// As a control, decryption must succeed with the genuine partial decryption.
 					genuine := s.partials([]int{missing}, ciphertext)
 					got, err := s.key.Decrypt(ciphertext, points, append(slices.Clone(own), genuine...))
 					if err != nil || got[0].Cmp(secret[0]) != 0 {
@@ -128,8 +127,8 @@ func TestThresholdPartiesCannotDecrypt(t *testing.T) {
 	}
 }
 
-// forged returns the values that a coalition can use in place of another party's partial
-// decryption.
+// forged returns the coalition's attempts at forging the missing party's partial decryption, keyed
+// by description.
 func (s *session) forged(coalition []int, missing int, ciphertext *modular.Vector) map[string]*modular.Vector {
 	residue, published := s.key.Residues(ciphertext), residues(s.last.shares, s.N)[missing-1]
 	list := map[string]*modular.Vector{
@@ -151,9 +150,9 @@ func (s *session) forged(coalition []int, missing int, ciphertext *modular.Vecto
 }
 
 // Until the verification keys are published, the view of t colluding parties is consistent with
-// other keys. Let S_c be their sums; S_i mod N is public for all i. For every d' ≡ d (mod Δ·N) the
-// polynomial S(x) + (d'-d)·∏ (1 - x/c) has the same S_c and the same S_i mod N but shares d'. Its
-// coefficients are integers, because Δ divides d'-d and clears the denominators.
+// keys other than the real key d. They know their own sums S_c and every party's S_i mod N. For any
+// d' ≡ d (mod Δ·N), the polynomial S(x) + (d'-d)·∏ (1 - x/c) yields those same values but is a
+// sharing of d'. Its coefficients are integers, because Δ divides d'-d and clears the denominators.
 func TestThresholdKeySharesFitOtherKeys(t *testing.T) {
 	for _, c := range []struct{ n, t int }{{3, 1}, {5, 2}, {7, 3}} {
 		s := newSession(t, c.n, c.t)
@@ -189,8 +188,8 @@ func TestThresholdKeySharesFitOtherKeys(t *testing.T) {
 	}
 }
 
-// Whatever the parties decrypt together must be what the factors of N give by Paillier's formula,
-// m = (c^φ mod N² - 1)/N·φ^-1 mod N.
+// Threshold decryption must agree with Paillier's formula, m = (c^φ mod N² - 1)/N·φ^-1 mod N,
+// computed from the factors of N.
 func TestDecryptionMatchesTheFormula(t *testing.T) {
 	for _, c := range []struct{ n, t int }{{3, 1}, {5, 2}} {
 		s := newSession(t, c.n, c.t)
@@ -212,14 +211,8 @@ func TestDecryptionMatchesTheFormula(t *testing.T) {
 	}
 }
 
-// party/PROTOCOL.md, section 3.5: the partial decryptions of everybody else follow from the root r
-// and the sums S_c of t parties. With M_j = ∏ (1 - j/c), the number I_j = S_j - Δ⁴·φ·β·M_j depends
-// on the S_c alone. It is an integer, because Δ divides out the denominators. As φ vanishes in the
-// exponent of r,
-//
-//	R^u_j = r^(S_j - P(j)) = r^(I_j - P(j)).
-//
-// So no number of partial decryptions reveals more about the key than the roots themselves.
+// Partial decryptions therefore reveal no more about the key than the roots do, however many are
+// published.
 func TestPartialDecryptionsFollowFromTheRoot(t *testing.T) {
 	for _, c := range []struct{ n, t int }{{3, 1}, {4, 1}, {5, 2}, {7, 3}} {
 		s := newSession(t, c.n, c.t)

@@ -13,7 +13,8 @@ import (
 	"riskprop/crypto/sample"
 )
 
-// statement returns what party 2 claims about n random residues, and its proof.
+// statement returns a Statement with party 2's partial decryptions of n random residues, and a
+// valid proof for it.
 func statement(s *session, n int) (paillier.Statement, []byte) {
 	roots := make([]*big.Int, n)
 	for i := range roots {
@@ -51,7 +52,7 @@ func TestProofs(t *testing.T) {
 	}
 }
 
-// A statement is decoded piece by piece. Values of all pieces must count.
+// A long statement is decoded in chunks. An invalid value must be detected even in the last chunk.
 func TestLongStatement(t *testing.T) {
 	s := newSession(t, 3, 1)
 	claim, _ := statement(s, 16)
@@ -75,8 +76,8 @@ func TestLongStatement(t *testing.T) {
 	}
 }
 
-// Whatever a cheat changes, the proof of the right values must not hold for the wrong ones, and no
-// proof that it makes itself may either.
+// Verify must reject altered partial decryptions, whether the malicious party reuses the original
+// proof or generates a new one.
 func TestWrongPartialsHaveNoProof(t *testing.T) {
 	s := newSession(t, 5, 2)
 	claim, proof := statement(s, 4)
@@ -137,8 +138,8 @@ func TestProofsHoldForOneStatement(t *testing.T) {
 	}
 }
 
-// The stream of the nonce must depend on the statement. This is why: with one nonce for two
-// statements, anybody can compute the key share.
+// Reusing a nonce for two statements lets anyone compute the key share. This is why the nonce
+// stream must depend on the statement.
 func TestOneNonceForTwoStatementsRevealsTheShare(t *testing.T) {
 	s := newSession(t, 3, 1)
 	fixed := func([32]byte) io.Reader { return stream("fixed") }

@@ -19,12 +19,12 @@ const (
 	testKappa = 80
 )
 
-// session is a key derivation that runs all parties in one place, so that tests know the secrets
-// that no party may know.
+// session holds the result of a key derivation simulated for all parties, including secrets that no
+// real party may know.
 type session struct {
 	paillier.Derivation
 	key         *paillier.Key
-	first, last *arithmetic // the two passes
+	first, last *arithmetic // values from the derivation's first and second pass
 	shares      []*big.Int  // key shares; shares[i] belongs to party i+1
 	p, q        *big.Int
 }
@@ -43,7 +43,7 @@ func sum(xs []*big.Int) *big.Int {
 	return total
 }
 
-// candidate returns the pieces of all parties for one candidate prime.
+// candidate draws a candidate prime and returns its additive pieces, one per party.
 func candidate(f *biprime.Form, r io.Reader) []*big.Int {
 	pieces, rest := make([]*big.Int, f.Parties), sample.Unit(r, f.M)
 	for i := range pieces[1:] {
@@ -55,7 +55,7 @@ func candidate(f *biprime.Form, r io.Reader) []*big.Int {
 	return pieces
 }
 
-// isBiprime runs the parties' biprimality test of n with one base.
+// isBiprime reports whether n passes the distributed biprimality test for a single base.
 func isBiprime(n, base *big.Int, p, q []*big.Int) bool {
 	bases, exps := make([]*big.Int, len(p)), make([]*big.Int, len(p))
 	for i := range p {
@@ -64,8 +64,8 @@ func isBiprime(n, base *big.Int, p, q []*big.Int) bool {
 	return biprime.Passes(n, modular.ExpBatch(bases, exps, []*big.Int{n}))
 }
 
-// findModulus searches for a modulus as the protocol does (party/PROTOCOL.md, sections 2.2 to 2.7)
-// and returns the pieces of the primes of all parties.
+// findModulus searches for a modulus as the protocol does (party/PROTOCOL.md, sections 2.2 to 2.7).
+// It returns the modulus and each party's additive pieces of the two prime factors.
 func findModulus(t testing.TB, r io.Reader, parties int) (n *big.Int, p, q []*big.Int) {
 	t.Helper()
 	f, err := biprime.NewForm(testBits, parties)
@@ -126,21 +126,21 @@ func sessionOf(t testing.TB, d paillier.Derivation, p, q []*big.Int) *session {
 	return s
 }
 
-// arithmetic holds everything that the parties compute in one pass of sections 2.8 to 2.10 of
-// party/PROTOCOL.md.
+// passValues holds the values that all parties compute in one pass of the key derivation
+// (party/PROTOCOL.md, sections 2.8 to 2.10).
 type arithmetic struct {
-	pieces     []*big.Int   // β_i
+	pieces     []*big.Int   // each party's piece β_i of β
 	phi, betas []*big.Int   // f_φ(j) and f_β(j), the sums of the shares that party j received
-	secrets    [][]*big.Int // dealt by party i with Share: shares of φ_i, in the first pass, then of β_i
-	reshares   [][]*big.Int // dealt by party j with Reshare
-	shares     []*big.Int   // S_i
+	secrets    [][]*big.Int // each party's output from Share: shares of φ_i (first pass only), then of β_i
+	reshares   [][]*big.Int // output of Reshare for parties 1..2t+1
+	shares     []*big.Int   // S_i, the sum of the shares that party i received from Reshare
 }
 
-// beta returns Σβ_i.
+// beta returns β, the sum of the parties' pieces β_i.
 func (a *arithmetic) beta() *big.Int { return sum(a.pieces) }
 
-// derive runs the first pass for all parties, given their pieces of p and q. The parties draw from
-// the streams "secrets" and "reshare" with their numbers, which count from 0 here.
+// derive runs the first pass for all parties, given their pieces of p and q. The party with
+// zero-based index i reads its randomness from stream("secrets", i) and stream("reshare", i).
 func derive(d paillier.Derivation, p, q []*big.Int, stream func(label string, parts ...int) io.Reader) *arithmetic {
 	a := &arithmetic{phi: zeros(d.Parties)}
 	for i := range d.Parties {
@@ -154,8 +154,8 @@ func derive(d paillier.Derivation, p, q []*big.Int, stream func(label string, pa
 	return a
 }
 
-// rescale runs the second pass for all parties. They draw from the streams "rescale" and "reshare
-// again".
+// rescale runs the second pass for all parties, reading randomness from the streams labelled
+// "rescale" and "reshare again".
 func rescale(d paillier.Derivation, first *arithmetic, theta *big.Int, stream func(label string, parts ...int) io.Reader) *arithmetic {
 	a := &arithmetic{phi: first.phi}
 	for i, beta := range first.pieces {
@@ -166,7 +166,8 @@ func rescale(d paillier.Derivation, first *arithmetic, theta *big.Int, stream fu
 	return a
 }
 
-// multiply runs Reshare for all parties, with the last shares that each has dealt.
+// multiply computes the shares S_i of Δ⁴·φ·β. It sums the shares of β that each party received,
+// then runs Reshare for parties 1..2t+1.
 func (a *arithmetic) multiply(d paillier.Derivation, stream func(j int) io.Reader) {
 	a.betas, a.shares = zeros(d.Parties), zeros(d.Parties)
 	for _, dealt := range a.secrets {
@@ -186,7 +187,7 @@ func residues(xs []*big.Int, n *big.Int) []*big.Int {
 	return out
 }
 
-// partials returns the partial decryptions of ciphertexts by the parties with the given numbers.
+// partials returns a partial decryption of v from each party listed in points.
 func (s *session) partials(points []int, v *modular.Vector) []*modular.Vector {
 	out := make([]*modular.Vector, len(points))
 	for i, point := range points {
@@ -195,7 +196,7 @@ func (s *session) partials(points []int, v *modular.Vector) []*modular.Vector {
 	return out
 }
 
-// decrypt returns the plaintexts as decrypted by the first threshold+1 parties.
+// decrypt decrypts v with the key shares of the first threshold+1 parties.
 func (s *session) decrypt(t testing.TB, v *modular.Vector) []*big.Int {
 	t.Helper()
 	points := shamir.Points(s.Threshold + 1)
@@ -211,7 +212,7 @@ func (s *session) sharing() shamir.Integer {
 	return shamir.Integer{Parties: s.Parties, Threshold: s.Threshold, Kappa: s.Kappa}
 }
 
-// secretKey returns Δ⁴·φ(N)·β, which a pass shares.
+// secretKey returns Δ⁴·φ(N)·β, the secret of which the parties hold shares after pass.
 func (s *session) secretKey(pass *arithmetic) *big.Int {
 	d := new(big.Int).Mul(new(big.Int).Sub(s.p, one), new(big.Int).Sub(s.q, one))
 	d.Mul(d, pass.beta())

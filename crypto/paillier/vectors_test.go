@@ -17,9 +17,10 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
 
-// TestVectors compares a decryption with a file that other implementations can use: the numbers of
-// a key of 256 bits for three parties, two of which decrypt a ciphertext, with their proofs. All
-// randomness comes from streams that the file names. All numbers are hexadecimal.
+// TestVectors compares each step of a threshold decryption with a golden file that other
+// implementations can test against. The file lists, in hexadecimal, a 256-bit key for three
+// parties, a ciphertext, and two partial decryptions with their proofs. All randomness comes from
+// the fixed streams below.
 func TestVectors(t *testing.T) {
 	const path = "testdata/vectors.txt"
 	key, shares := pailliertest.Deal(sample.Hash("vectors key"), 256, 3, 1)
@@ -65,8 +66,9 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-// proofSteps follows party/PROTOCOL.md, section 2.14, for a proof about one residue. It must reach
-// the proof's challenge, and returns the lines with s, ω and A.
+// proofSteps recomputes the challenge of a single-residue proof as specified in party/PROTOCOL.md,
+// section 2.14, and checks that it matches. It returns golden-file lines for the digest s, nonce ω
+// and commitments A.
 func proofSteps(t *testing.T, key *paillier.Key, share *big.Int, claim paillier.Statement, proof []byte) string {
 	t.Helper()
 	number := func(data []byte) *big.Int { return new(big.Int).SetBytes(data) }

@@ -34,7 +34,8 @@ func TestQuantileAgainstTables(t *testing.T) {
 	}
 }
 
-// p2047 names a bound like a modulus: its top byte is not full, so Below sometimes rejects.
+// p2047 describes the bound returned by wide, for use in test case names. Like a real modulus, the
+// bound is not a power of two, so Below rejects some draws.
 const p2047 = "3·2^2045 + 12345"
 
 func wide() *big.Int {
@@ -42,8 +43,8 @@ func wide() *big.Int {
 	return x.Add(x, big.NewInt(12345))
 }
 
-// The documentation promises uniform integers. So every part of a draw must be uniform, and one
-// draw must say nothing about the next.
+// The samplers are documented as uniform, so the high bits, low bits and residues of their output
+// must be uniform, and consecutive draws must be independent.
 func TestEveryPartOfADrawIsUniform(t *testing.T) {
 	const draws = 40000
 	slice := new(big.Int).Quo(wide(), big.NewInt(96))
@@ -93,7 +94,7 @@ func TestEveryPartOfADrawIsUniform(t *testing.T) {
 	}
 }
 
-// unitsOf numbers the units of Z_m.
+// unitsOf maps each unit (invertible element) of Z_m to a consecutive index starting at 0.
 func unitsOf(m int64) map[int64]int {
 	numbers := map[int64]int{}
 	for x := range m {
@@ -104,9 +105,9 @@ func unitsOf(m int64) map[int64]int {
 	return numbers
 }
 
-// Every value of a range must appear, including the first and the last, and no other. When d values
-// are drawn from a range of v, the probability that some value is missing is below v·exp(-d/v),
-// here 256·e^-40.
+// A sampler must produce every value in its range, including both ends, and none outside it. After
+// d draws from v possible values, the probability of missing one is below v·exp(-d/v), here at most
+// 256·e^-40.
 func TestRangesAreExact(t *testing.T) {
 	for _, values := range []int{
 		1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 15, 16, 17, 30, 31, 32, 33, 63, 64, 65, 100, 127, 128, 129, 255, 256,

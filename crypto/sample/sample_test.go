@@ -83,7 +83,7 @@ func TestUnitRejectsNonUnits(t *testing.T) {
 	}
 }
 
-// belowLiterally implements the documentation of Below literally, bit by bit.
+// referenceBelow is a naive, bit-by-bit implementation of the algorithm documented for Below.
 func belowLiterally(r io.ByteReader, bound *big.Int) *big.Int {
 	bits := new(big.Int).Sub(bound, big.NewInt(1)).BitLen()
 	for {
@@ -138,8 +138,8 @@ func chiSquare(counts []int) float64 {
 	return sum
 }
 
-// A uniform source exceeds each threshold, a quantile of the chi-square distribution, for one
-// stream in 10,000. The streams are fixed by name.
+// Each threshold is the chi-square value that a uniform sampler exceeds with probability 1 in
+// 10,000. The streams are seeded with the case names, so the test is deterministic.
 func TestSamplersAreUniform(t *testing.T) {
 	const draws = 20000
 	for _, c := range []struct {

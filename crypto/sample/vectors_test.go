@@ -14,8 +14,8 @@ import (
 	"riskprop/crypto/sample"
 )
 
-// Every random number of a session comes from these functions, so any change to their output is a
-// change of the protocol. The vectors were computed from the documentation with another
+// Every random number in a session comes from the functions tested here, so changing their output
+// changes the protocol. The test vectors were computed from the documentation with an independent
 // implementation of AES-CTR and SHA-256.
 
 // vectors reads testdata/<name>: a header line that names the fields, then at least three lines

@@ -16,7 +16,7 @@ import (
 // key returns the private key of a test party.
 func key(name string) *PrivateKey { return NewPrivateKey(sha256.Sum256([]byte(name))) }
 
-// pair returns the pair of two test parties, seen from the first.
+// pair returns the Pair that the test party own uses to communicate with peer.
 func pair(t interface{ Fatal(...any) }, own, peer string) *Pair {
 	p, err := NewPair(key(own), key(peer).Public())
 	if err != nil {
@@ -33,7 +33,7 @@ var (
 func TestOpenInvertsSeal(t *testing.T) {
 	ends := [][2]*Pair{
 		{pair(t, "alice", "bob"), pair(t, "bob", "alice")},
-		{pair(t, "alice", "alice"), pair(t, "alice", "alice")}, // a party's own message
+		{pair(t, "alice", "alice"), pair(t, "alice", "alice")}, // a party sealing a message to itself
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		pairs := rapid.SampledFrom(ends).Draw(t, "pair")
@@ -70,7 +70,7 @@ func TestSealAndOpenLeaveTheirArgumentsAlone(t *testing.T) {
 	}
 }
 
-// sealed fails the test if the box opens.
+// mustNotOpen checks that p.Open rejects box with ErrOpen and returns no plaintext.
 func sealed(t *testing.T, what string, p *Pair, box []byte, context ...[]byte) {
 	t.Helper()
 	text, err := p.Open(box, context...)
@@ -99,8 +99,9 @@ func TestOpenRefusesEveryChange(t *testing.T) {
 	sealed(t, "the vector of another box", p, append(bytes.Clone(one[:sha256.Size]), two[sha256.Size:]...), context)
 }
 
-// The other end knows the keys, so it could make a box with a vector of its choice instead of the
-// prescribed one. One plaintext could then have many boxes, and two plaintexts the same key.
+// The peer knows the keys, so it could seal a box with an arbitrary IV instead of the synthetic
+// one. Open must reject such boxes; otherwise one plaintext could have many boxes, and two
+// plaintexts could share a key.
 func TestOpenRefusesChosenVectors(t *testing.T) {
 	p := pair(t, "alice", "bob")
 	context := [][]byte{[]byte("slot")}
@@ -126,8 +127,8 @@ func TestOpenRefusesOtherPairs(t *testing.T) {
 	}
 }
 
-// A pair has no direction of its own. The context provides it, because a slot names sender and
-// recipient.
+// A Pair is symmetric, so the context must bind a box to its direction. It does so through the
+// slot's subject, which names the sender and the recipient.
 func TestContextGivesTheDirection(t *testing.T) {
 	alice, bob := pair(t, "alice", "bob"), pair(t, "bob", "alice")
 	there, back := []byte("risk.s.keygen.1.bob.alice.0"), []byte("risk.s.keygen.1.alice.bob.0")
@@ -151,7 +152,7 @@ func TestContextIsInjective(t *testing.T) {
 	})
 }
 
-// sameList reports whether two lists hold the same parts. A nil part equals an empty one.
+// sameList reports whether a and b hold equal byte slices, treating nil and empty slices as equal.
 func sameList(a, b [][]byte) bool {
 	if len(a) != len(b) {
 		return false
@@ -164,8 +165,8 @@ func sameList(a, b [][]byte) bool {
 	return true
 }
 
-// Two different plaintexts under the same key and nonce would reveal both. The key is derived from
-// the vector, so no two boxes may share a vector unless they are identical.
+// Encrypting two different plaintexts under the same key and nonce would expose both. The key is
+// derived from the synthetic IV, so different boxes must have different IVs.
 func TestNoKeyServesTwoTexts(t *testing.T) {
 	p := pair(t, "alice", "bob")
 	seen := map[[32]byte]string{}
@@ -193,8 +194,8 @@ func TestNoKeyServesTwoTexts(t *testing.T) {
 	}
 }
 
-// lowOrder lists the encodings of the points that give the shared secret zero with every private
-// key (RFC 7748, section 6.1).
+// lowOrder lists encodings of low-order points, which yield an all-zero shared secret with every
+// private key (RFC 7748, section 6.1).
 var lowOrder = []string{
 	"0000000000000000000000000000000000000000000000000000000000000000",
 	"0100000000000000000000000000000000000000000000000000000000000000",
@@ -217,8 +218,8 @@ func TestNewPairRefusesKeysOfLowOrder(t *testing.T) {
 	}
 }
 
-// Another encoding of the same point counts as another party: the secret depends on the bytes of
-// the public key.
+// The shared secret depends on the exact bytes of the public key, so a different encoding of the
+// same curve point is treated as a different party.
 func TestPairBindsTheEncodingOfThePeer(t *testing.T) {
 	peer := key("bob").Public()
 	peer[31] ^= 0x80
@@ -312,7 +313,7 @@ func BenchmarkSeal(b *testing.B) {
 	}
 }
 
-// TestTagger: a tag does not depend on those before it.
+// A reused Tagger must return the same tags as Tag, regardless of earlier calls.
 func TestTagger(t *testing.T) {
 	key := sha256.Sum256([]byte("key"))
 	tagger := NewTagger(key)

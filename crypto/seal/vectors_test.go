@@ -14,7 +14,8 @@ import (
 	"testing"
 )
 
-// vector is one line of a data file. Its fields are hexadecimal; "-" is an empty field.
+// vector holds the decoded fields of one line of a test vector file. In the file, fields are
+// hexadecimal and "-" represents an empty field.
 type vector [][]byte
 
 // vectors reads testdata/<name>. The first line of the file must be the given header, which names
@@ -43,9 +44,9 @@ func vectors(t *testing.T, name, header string) []vector {
 	return out
 }
 
-// Boxes are stored on logs and must open for as long as the logs are kept, so any change to these
-// bytes requires a new protocol version. The vectors were computed from the package's description
-// with another implementation of X25519, HKDF, HMAC and AES-GCM.
+// Boxes must remain decryptable for as long as the logs that store them are kept, so any change to
+// these bytes requires a new protocol version. The test vectors were computed from the package
+// documentation with an independent implementation of X25519, HKDF, HMAC and AES-GCM.
 func TestKnownBoxes(t *testing.T) {
 	for i, v := range vectors(t, "boxes.txt", "own_seed peer_seed context_0 context_1 plaintext box") {
 		own, peer := NewPrivateKey([32]byte(v[0])), NewPrivateKey([32]byte(v[1]))
@@ -81,7 +82,7 @@ func TestKnownKeysAndTags(t *testing.T) {
 	}
 }
 
-// Bob's keys from RFC 7748, section 6.1.
+// The test vector is Bob's key pair from RFC 7748, section 6.1.
 func TestPublicKeyOfRFC7748(t *testing.T) {
 	private := unhex(t, "5dab087e624a8a4b79e17f8b83800ee66f3bb1292618b6fd1c2f8b27ff88e0eb")
 	public := unhex(t, "de9edb7d7b7dc1b4d35b61c2ece435373f8343c85b78674dadfc7e146f882b4f")
@@ -90,7 +91,7 @@ func TestPublicKeyOfRFC7748(t *testing.T) {
 	}
 }
 
-// plainDerive is HKDF-SHA-256 for a single block of output, following RFC 5869, sections 2.2 and
+// referenceDerive computes one block of HKDF-SHA-256 output, following RFC 5869, sections 2.2 and
 // 2.3.
 func plainDerive(secret []byte, parts ...[]byte) []byte {
 	prk := plainMAC(make([]byte, 32), secret)
@@ -108,7 +109,8 @@ func plainMAC(key, text []byte) []byte {
 	return mac.Sum(nil)
 }
 
-// plainSeal makes the box of a vector step by step, following the description of the package.
+// referenceSeal computes the box for test vector v directly from standard library primitives,
+// following the package documentation.
 func plainSeal(t *testing.T, v vector) []byte {
 	t.Helper()
 	own, err := ecdh.X25519().NewPrivateKey(v[0])

@@ -62,8 +62,8 @@ func TestIntegerLagrangeSumsToDelta(t *testing.T) {
 	}
 }
 
-// The documented bound is attained by the share of the last party when all draws are the largest
-// possible. The smallest possible share is -Δ·bound.
+// The last party's share equals ShareBound when the secret and all random coefficients are at their
+// maximum. The smallest possible share is -Δ·bound.
 func TestShareBoundIsAttained(t *testing.T) {
 	for _, s := range []shamir.Integer{
 		{Parties: 2, Threshold: 1, Kappa: 40}, {Parties: 3, Threshold: 1, Kappa: 80}, {Parties: 5, Threshold: 2, Kappa: 80}, {Parties: 31, Threshold: 15, Kappa: 80},
@@ -87,9 +87,10 @@ func TestShareBoundIsAttained(t *testing.T) {
 	}
 }
 
-// This checks the proof of secrecy in the documentation of Integer: Σ e_k <= T for the reciprocals
-// of any T points, so the coefficients move by at most 2T·Δ·bound; and 2T <= Δ, so that is at most
-// a fraction 2^-Kappa of the range 2^Kappa·Δ²·bound.
+// This test checks the two inequalities in the secrecy proof documented on Integer. First, Σ e_k <=
+// t for the reciprocals of any t points, so changing the secret shifts the coefficients by at most
+// 2t·Δ·bound. Second, 2t <= Δ, so that shift is at most a fraction 2^-Kappa of their range,
+// 2^Kappa·Δ²·bound.
 func TestMaskingOutweighsEveryOtherSecret(t *testing.T) {
 	for n := 2; n <= 8; n++ {
 		for threshold := 1; threshold < n; threshold++ {
@@ -109,14 +110,14 @@ func TestMaskingOutweighsEveryOtherSecret(t *testing.T) {
 	}
 }
 
-// T shares of one secret are also T shares of any other: the polynomial that shares the other
-// secret and agrees at the T points has integer coefficients.
+// Any t shares of one secret are also consistent with any other secret: the polynomial that passes
+// through those shares and encodes the other secret has integer coefficients.
 func TestThresholdIntegerSharesFitOtherSecrets(t *testing.T) {
 	bound := big.NewInt(1 << 40)
 	shares := integer.Share(sample.Hash("hide"), big.NewInt(17), bound)
 	for points := range shamir.Subsets(integer.Parties, integer.Threshold) {
-		// f(x) + Δ·(s'-s)·∏(1 - x/c) has integer coefficients, equals f at the points c and shares
-		// s'.
+		// To replace secret s with s', use f(x) + Δ·(s'-s)·∏(1 - x/c). It has integer coefficients
+		// and equals f at each point c.
 		other := big.NewRat(-12345678-17, 1)
 		other.Mul(other, new(big.Rat).SetInt(integer.Delta()))
 		moved := func(x int64) *big.Rat {

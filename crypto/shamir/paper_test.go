@@ -12,11 +12,11 @@ import (
 	"riskprop/crypto/shamir"
 )
 
-// These tests check the statements about secret sharing that party/PROTOCOL.md and the papers it
-// cites rely on.
+// These tests check the properties of secret sharing that are assumed by party/PROTOCOL.md and the
+// papers it cites.
 
-// scripted returns a stream from which sample.Below(bound) draws the given values in turn. Each
-// value has as many bytes as Below reads for this bound.
+// scripted returns a stream that makes successive calls to sample.Below with this bound return
+// values in order. Each value is padded to the number of bytes that Below reads.
 func scripted(bound *big.Int, values ...*big.Int) io.Reader {
 	width := (new(big.Int).Sub(bound, big.NewInt(1)).BitLen() + 7) / 8
 	var data []byte
@@ -26,10 +26,10 @@ func scripted(bound *big.Int, values ...*big.Int) io.Reader {
 	return bytes.NewReader(data)
 }
 
-// party/PROTOCOL.md, section 2.3, and [GRR98, section 3]: units are multiplied pairwise in a tree,
-// with one round of degree reduction after each level. Parties 1..2t+1 share their local products
-// again with degree t. Combining these subshares with the Lagrange coefficients for degree 2t gives
-// shares of the product with degree t. M is composite, as in the sieve.
+// The sieve multiplies secret-shared units pairwise in a tree, with a degree reduction after each
+// level (party/PROTOCOL.md, section 2.3; [GRR98, section 3]). Parties 1..2t+1 re-share their local
+// products with degree t. Combining these subshares with the Lagrange coefficients for degree 2t
+// must give degree-t shares of the product. As in the sieve, the modulus is composite.
 func TestDegreeReductionModuloM(t *testing.T) {
 	m := big.NewInt(11 * 13 * 17 * 19 * 23)
 	for _, c := range []struct{ n, t int }{{3, 1}, {5, 2}, {6, 2}, {7, 3}, {9, 3}} {
@@ -52,7 +52,8 @@ func TestDegreeReductionModuloM(t *testing.T) {
 	}
 }
 
-// multiplyAndReduce is one multiplication with degree reduction [GRR98] over Z_m.
+// multiplyAndReduce multiplies the sharings x and y over Z_m and reduces the degree of the result
+// to threshold [GRR98].
 func multiplyAndReduce(r io.Reader, m *big.Int, threshold int, x, y []*big.Int) []*big.Int {
 	n, multipliers := len(x), shamir.Points(2*threshold+1)
 	reduced := zeroInts(n)
@@ -73,10 +74,10 @@ func zeroInts(n int) []*big.Int {
 	return zeros
 }
 
-// party/PROTOCOL.md, sections 2.4 and 2.5, and [BF97, section 2]: each party adds its share of a
-// zero, shared with degree 2t, to the product of its shares before it publishes the result. The
-// published values then interpolate to N = p·q, and they are uniform among all vectors that do,
-// whatever p, q and their shares are. Checked over all zero-sharings in Z_7 with t = 1 and n = 3.
+// Before publishing the product of its shares, each party masks it with a degree-2t share of zero
+// (party/PROTOCOL.md, sections 2.4 and 2.5; [BF97, section 2]). The published values must be
+// uniformly distributed over all vectors that interpolate to N = p·q, regardless of p, q and their
+// shares. The test enumerates all sharings of zero in Z_7 with t = 1 and n = 3.
 func TestZeroMasksLeaveNothingButTheProduct(t *testing.T) {
 	const m, n, threshold = 7, 3, 1
 	field := big.NewInt(m)
@@ -99,8 +100,8 @@ func TestZeroMasksLeaveNothingButTheProduct(t *testing.T) {
 				counts[fmt.Sprint(published)]++
 			}
 		}
-		// There are 7³ vectors, 7² of which open to p·q. Each must come from exactly one of the 7²
-		// zero-sharings.
+		// Of the 7³ possible vectors, 7² interpolate to p·q. Each of these must result from exactly
+		// one of the 7² sharings of zero.
 		if len(counts) != m*m {
 			t.Errorf("%v·%v: the published values take %d of the %d values that open to the product",
 				p, q, len(counts), m*m)
@@ -116,12 +117,12 @@ func TestZeroMasksLeaveNothingButTheProduct(t *testing.T) {
 //
 //	v·p² + (W_2 - N - u·v)·p + u·N = 0,
 //
-// a quadratic equation over a prime field. It leaves at most two values of p, unless u = v = 0.
-// Checked in Z_7 for all p and q with pq = 6 and all their sharings.
+// a quadratic equation over a prime field. It has at most two solutions for p, unless u = v = 0.
+// The test enumerates all p and q in Z_7 with pq = 6, and all their sharings.
 func TestUnmaskedProductsAreDeterminedByTheShares(t *testing.T) {
 	const m = 7
 	field := big.NewInt(m)
-	views := map[string]map[int64]bool{} // maps the view of party 1 to the values of p that fit it
+	views := map[string]map[int64]bool{} // maps party 1's view to the values of p consistent with it
 	for p := int64(1); p < m; p++ {
 		q := new(big.Int).ModInverse(big.NewInt(p), field)
 		q.Mul(q, big.NewInt(6)).Mod(q, field)
@@ -151,9 +152,9 @@ func TestUnmaskedProductsAreDeterminedByTheShares(t *testing.T) {
 	}
 }
 
-// party/PROTOCOL.md, section 2.8, and [TNO19, section 4]: secrets are shared over the integers by
-// f(x) = Δ·secret + Σ a_k·x^k with a_k uniform in [0, 2^κ·Δ²·bound). The expected shares are
-// computed here from the formula, without the package.
+// Integer.Share must evaluate f(x) = Δ·secret + Σ a_k·x^k, with a_k uniform in [0, 2^κ·Δ²·bound)
+// (party/PROTOCOL.md, section 2.8; [TNO19, section 4]). The test computes the expected shares
+// directly from this formula.
 func TestIntegerSharingIsTheDocumentedPolynomial(t *testing.T) {
 	for _, s := range []shamir.Integer{
 		{Parties: 3, Threshold: 1, Kappa: 40}, {Parties: 5, Threshold: 2, Kappa: 80}, {Parties: 7, Threshold: 3, Kappa: 80}, {Parties: 9, Threshold: 8, Kappa: 128},
@@ -168,7 +169,7 @@ func TestIntegerSharingIsTheDocumentedPolynomial(t *testing.T) {
 		for k := range coefficients {
 			coefficients[k] = sample.Below(r, limit)
 		}
-		// This coefficient is the largest in the documented range.
+		// Set the last coefficient to the maximum of the documented range.
 		coefficients[s.Threshold-1].Sub(limit, big.NewInt(1))
 		shares := s.Share(scripted(limit, coefficients...), secret, bound)
 		for j, got := range shares {
@@ -184,10 +185,10 @@ func TestIntegerSharingIsTheDocumentedPolynomial(t *testing.T) {
 	}
 }
 
-// [TNO19, section 4]: up to t colluding parties learn nothing about an integer secret. For any t
-// shares of one secret and every other secret within the bound, there is a valid polynomial that
-// gives the same t shares: its coefficients are integers in [0, 2^κ·Δ²·bound). The test deals both
-// secrets with Share and compares the shares.
+// An integer sharing statistically hides its secret from up to t colluding parties [TNO19, section
+// 4]. Given t shares and any other secret within the bound, some polynomial for that secret yields
+// the same shares. Its coefficients are integers and, except with probability 2^-κ, lie in the
+// valid range [0, 2^κ·Δ²·bound). The test splits both secrets with Share and compares the shares.
 func TestThresholdSharesFitEverySecretWithinTheRange(t *testing.T) {
 	for _, s := range []shamir.Integer{{Parties: 3, Threshold: 1, Kappa: 80}, {Parties: 5, Threshold: 2, Kappa: 80}, {Parties: 7, Threshold: 3, Kappa: 80}} {
 		bound := new(big.Int).Lsh(big.NewInt(1), 128)
@@ -244,10 +245,10 @@ func movedCoefficients(s shamir.Integer, coefficients []*big.Int, points []int, 
 	return moved
 }
 
-// party/PROTOCOL.md, section 2.9: parties 1..2t+1 multiply their local product w_j by the integer
-// Lagrange coefficient L_j and share the result again with a new integer polynomial of degree t.
-// This is [GRR98] over the integers. The sums of the subshares are an integer sharing of degree t
-// of Δ²·f_x(0)·f_y(0) = Δ⁴·x·y, because f(0) = Δ·secret.
+// Parties 1..2t+1 multiply their local product w_j by the integer Lagrange coefficient L_j and
+// re-share the result with a new integer polynomial of degree t (party/PROTOCOL.md, section 2.9).
+// This is [GRR98] over the integers. Since f(0) = Δ·secret, the sums of the subshares must be a
+// degree-t sharing of Δ²·f_x(0)·f_y(0) = Δ⁴·x·y.
 func TestDegreeReductionOverTheIntegers(t *testing.T) {
 	for _, s := range []shamir.Integer{
 		{Parties: 3, Threshold: 1, Kappa: 80}, {Parties: 5, Threshold: 2, Kappa: 80}, {Parties: 7, Threshold: 2, Kappa: 80}, {Parties: 7, Threshold: 3, Kappa: 80},
@@ -279,8 +280,8 @@ func TestDegreeReductionOverTheIntegers(t *testing.T) {
 	}
 }
 
-// party/PROTOCOL.md, section 2.9: the local products w_j lie on a polynomial of degree 2t. Any 2t+1
-// of them open the product, and fewer do not.
+// The local products w_j lie on a polynomial of degree 2t (party/PROTOCOL.md, section 2.9).
+// Interpolating any 2t+1 of them recovers the product, but interpolating fewer does not.
 func TestLocalProductsNeedTwiceTheDegree(t *testing.T) {
 	s := shamir.Integer{Parties: 7, Threshold: 2, Kappa: 80}
 	bound := big.NewInt(1 << 30)

@@ -14,7 +14,8 @@ import (
 	"riskprop/crypto/shamir"
 )
 
-// rational interpolates at 0 over the rationals. It is a simple second implementation.
+// interpolateRat interpolates shares at 0 over the rationals. It serves as an independent reference
+// implementation.
 func rational(points []int, shares []*big.Int) *big.Rat {
 	sum := new(big.Rat)
 	for k, p := range points {
@@ -29,7 +30,7 @@ func rational(points []int, shares []*big.Int) *big.Rat {
 	return sum
 }
 
-// pick returns the elements of all at the given points, which count from 1.
+// pick returns all[p-1] for each p in points.
 func pick(all []*big.Int, points []int) []*big.Int {
 	picked := make([]*big.Int, len(points))
 	for k, p := range points {
@@ -49,7 +50,8 @@ func mustPanic(t *testing.T, f func()) {
 	f()
 }
 
-// moduli lists primes, a prime power and composites without prime factors up to 31.
+// moduli lists the test moduli: primes, a prime power and a product of two primes. None has a prime
+// factor of 31 or less.
 var moduli = []string{
 	"37", "1369", "2147483647", "1517",
 	"170141183460469231731687303715884105727", "79228162514264337593543950397",
@@ -208,7 +210,7 @@ func TestMisusePanics(t *testing.T) {
 	}
 }
 
-// zeros is a stream of zeros, from which every draw is the smallest possible.
+// zeros is an endless stream of zero bytes, which makes every random draw return its minimum.
 type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) {

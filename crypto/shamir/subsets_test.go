@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The subsets must be those found by counting through all bit masks.
+// Subsets must agree with a brute-force enumeration of bit masks.
 func TestSubsets(t *testing.T) {
 	for n := 1; n <= 8; n++ {
 		for k := 1; k <= n; k++ {

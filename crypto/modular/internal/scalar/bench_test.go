@@ -52,8 +52,8 @@ func TestExponentiation(t *testing.T) {
 	}
 }
 
-// race runs two functions in turn and reports how much faster the second one is, comparing the best
-// times.
+// reportSpeedup times theirs (math/big) and ours alternately, and reports the ratio of their best
+// times as a benchmark metric.
 func race(b *testing.B, calls int, theirs, ours func()) {
 	b.Helper()
 	timed := func(call func()) time.Duration {

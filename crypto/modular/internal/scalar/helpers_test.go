@@ -16,7 +16,8 @@ type implementation struct {
 	*Kernel
 }
 
-// implementations returns the reference and all kernels that this build and the processor support.
+// implementations returns the reference kernel, followed by every kernel that this build and CPU
+// support.
 func implementations(t testing.TB) []implementation {
 	t.Helper()
 	all := []implementation{{"reference", reference()}, {"portable", Portable()}}
@@ -28,10 +29,11 @@ func implementations(t testing.TB) []implementation {
 	return all
 }
 
-// dirty returns working memory whose initial content should not matter.
+// dirty returns a guarded scratch buffer for n-digit operands. All its bits are set, to expose
+// kernels that rely on zeroed memory.
 func dirty(n int) kerneltest.Guarded { return kerneltest.Dirty(Scratch(n)) }
 
-// modulus is an odd number with the value that the kernels need for it.
+// modulus is an odd modulus m with its Montgomery constant k0 = -1/m mod 2^64.
 type modulus struct {
 	m  []uint64
 	k0 uint64
@@ -45,13 +47,13 @@ func newModulus(m []uint64) modulus {
 	return modulus{m, -inverse}
 }
 
-// product returns x·y/R mod m as computed by an implementation. It returns an error if the
-// implementation writes outside its operands or modifies an argument.
+// product returns the Montgomery product x·y/R mod m, computed by impl. It returns an error if impl
+// writes out of bounds or modifies an input.
 func (m modulus) product(way implementation, x, y []uint64) ([]uint64, error) {
 	return m.result(way.name, x, y, way.Mul)
 }
 
-// square is like product(way, x, x) but uses the implementation's square.
+// square is like product(impl, x, x) but calls impl.Sqr.
 func (m modulus) square(way implementation, x []uint64) ([]uint64, error) {
 	return m.result(way.name, x, x, func(z, x, _, m []uint64, k0 uint64, t []uint64) { way.Sqr(z, x, m, k0, t) })
 }
@@ -72,7 +74,7 @@ func (m modulus) result(
 	return z.Words, nil
 }
 
-// check returns an error unless z is x·y/R mod m, which it verifies with math/big.
+// check uses math/big to verify that z ≡ x·y/R (mod m).
 func (m modulus) check(z, x, y []uint64) error {
 	mod := number(m.m)
 	left := new(big.Int).Lsh(number(z), uint(DigitBits*len(z)))
@@ -83,7 +85,7 @@ func (m modulus) check(z, x, y []uint64) error {
 	return nil
 }
 
-// number returns the value of digits.
+// number converts little-endian 64-bit digits to a big.Int.
 func number(digits []uint64) *big.Int {
 	raw := make([]byte, 8*len(digits))
 	for i, d := range digits {
@@ -94,7 +96,7 @@ func number(digits []uint64) *big.Int {
 	return new(big.Int).SetBytes(raw)
 }
 
-// digits returns x as n digits.
+// digits converts x to n little-endian 64-bit digits.
 func digits(x *big.Int, n int) []uint64 {
 	out, raw := make([]uint64, n), x.FillBytes(make([]byte, 8*n))
 	for i := range out {
@@ -105,8 +107,8 @@ func digits(x *big.Int, n int) []uint64 {
 	return out
 }
 
-// source generates reproducible digits: random ones, and often extreme ones that produce long
-// carries.
+// source generates reproducible random operands. Its digits method favours extreme values, which
+// cause long carry chains.
 type source struct{ *rand.Rand }
 
 func newSource(seed uint64) source { return source{rand.New(rand.NewPCG(seed, 0))} }
@@ -131,15 +133,14 @@ func (s source) uniform(n int) []uint64 {
 	return out
 }
 
-// modulus returns an ordinary modulus of n digits.
+// modulus returns a random odd modulus of n digits with the top bit set.
 func (s source) modulus(n int) modulus {
 	m := s.uniform(n)
 	m[0], m[n-1] = m[0]|1, m[n-1]|1<<63
 	return newModulus(m)
 }
 
-// moduli returns the moduli with n digits that are most likely to cause errors, and some ordinary
-// ones.
+// moduli returns n-digit test moduli: five edge cases followed by two random values.
 func (s source) moduli(n int) []modulus {
 	ones := slices.Repeat([]uint64{^uint64(0)}, n)
 	sparse := make([]uint64, n)
@@ -158,7 +159,7 @@ func (s source) moduli(n int) []modulus {
 	return moduli
 }
 
-// values returns operands for a modulus: 0, 1, m-1, m, R-1 and others.
+// values returns test operands for m: 0, 1, m-1, m, R-1 and a random value.
 func (s source) values(m modulus) [][]uint64 {
 	n := len(m.m)
 	last := slices.Clone(m.m)

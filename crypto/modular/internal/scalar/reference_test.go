@@ -2,7 +2,7 @@ package scalar
 
 import "math/bits"
 
-// reference returns a kernel that follows the definitions, one digit at a time.
+// reference returns a simple schoolbook kernel against which the optimized kernels are compared.
 func reference() *Kernel {
 	return &Kernel{
 		multiply: multiplyReference,

@@ -11,9 +11,9 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Products and squares must be correct and have the same digits in every implementation, for all
-// numbers of digits and for extreme moduli and operands. Without slow tests, a seventh of the pairs
-// are tested for more than 8 digits.
+// Products and squares must be correct and bit-identical across implementations, for every operand
+// length and for extreme moduli and operands. Above 8 digits, only a seventh of the operand pairs
+// are tested unless slow tests are enabled.
 func TestProductsAndSquares(t *testing.T) {
 	long.NoRace(t)
 	s := newSource(1)
@@ -123,8 +123,8 @@ func FuzzMul(f *testing.F) {
 	})
 }
 
-// Select must return the entry for the index, or zero if the index is out of range, for tables of
-// any shape.
+// Select must return the table entry at index, or zero if index is out of range, whatever the
+// number and length of the entries.
 func TestSelect(t *testing.T) {
 	s := newSource(3)
 	for _, way := range implementations(t) {

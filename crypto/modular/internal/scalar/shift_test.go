@@ -8,7 +8,8 @@ import (
 	"riskprop/crypto/modular/internal/kerneltest"
 )
 
-// Shift must multiply by 2^(shift-64) for moduli and values of every kind, also in place.
+// Shift must multiply by 2^(shift-64) modulo m, including for edge-case moduli and operands, and
+// when the output aliases the input.
 func TestShift(t *testing.T) {
 	s := newSource(5)
 	for _, n := range []int{1, 2, 3, 8, 9, 32, 33, MaxDigits} {

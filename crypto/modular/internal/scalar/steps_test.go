@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// A reduction must leave the quotient q with t + q·m = z·R in the lower half of t.
+// Reduce must overwrite the lower half of its input t with the Montgomery quotient q, which
+// satisfies t + q·m = z·R.
 func TestQuotients(t *testing.T) {
 	s := newSource(6)
 	for _, way := range implementations(t) {
@@ -34,7 +35,7 @@ func TestSubtractQuotient(t *testing.T) {
 	for n := 1; n <= MaxDigits; n++ {
 		for shift := range uint64(2) {
 			columns, q, offset := s.digits(2*n), s.digits(n), s.digits(n)
-			columns[2*n-1] >>= 3 // room for the shift and the carries
+			columns[2*n-1] >>= 3 // keep the shift and carries from overflowing
 			want := new(big.Int).Lsh(number(columns), uint(shift))
 			want.Add(want, number(offset)).Sub(want, number(q))
 			want.Add(want, number(slices.Repeat([]uint64{^uint64(0)}, n)))
