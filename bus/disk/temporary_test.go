@@ -65,7 +65,8 @@ func TestKilledWriter(t *testing.T) {
 
 			must(t, Sweep(dir))
 			must(t, Output{Dir: dir, Shared: true}.Check("f"))
-			if live := tree(t, dir); len(live) != 5 { // two lock files, a temporary file, and a staging folder with one file
+			// Expect two lock files, a temporary file, and a staging folder with one file.
+			if live := tree(t, dir); len(live) != 5 {
 				t.Errorf("the live writer has %q", live)
 			}
 			must(t, writer.Process.Kill())
