@@ -13,8 +13,8 @@ import (
 
 var errFault = errors.New("fault")
 
-// faultAt returns a hook that fails the first time it is called with the given step, and a list of
-// all steps so far.
+// faultAt returns a hook that fails the first time it reaches step at, and a pointer to the list of
+// steps that the hook has seen.
 func faultAt(at mem.Step) (mem.Hook, *[]mem.Step) {
 	var steps []mem.Step
 	failed := false
@@ -30,8 +30,8 @@ func faultAt(at mem.Step) (mem.Hook, *[]mem.Step) {
 
 const subject = "risk.s.p.1.all.a.head"
 
-// An Append can fail before or after the record is stored. In both cases the writer gets the same
-// error, and finds out by appending the same bytes again.
+// Append can fail before or after the record is stored, with the same error. The writer resolves
+// the ambiguity by appending the same bytes again.
 func TestAppendFails(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -113,7 +113,7 @@ func TestDeliveryFails(t *testing.T) {
 	}
 }
 
-// If the operation itself fails, the phase After is skipped.
+// If the operation itself fails, the hook is not called for the After phase.
 func TestStepsOfAFailedCall(t *testing.T) {
 	hook, steps := faultAt(mem.Step{})
 	log := mem.NewStore().Open(hook)
@@ -128,7 +128,8 @@ func TestStepsOfAFailedCall(t *testing.T) {
 	}
 }
 
-// A hook may use the store. Here another writer gets in between the call and its effect.
+// A hook may use the store. This one simulates a second writer that fills the slot just before
+// Append takes effect.
 func TestAHookMayWrite(t *testing.T) {
 	store := mem.NewStore()
 	rival := store.Open(nil)

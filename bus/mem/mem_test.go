@@ -16,7 +16,8 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-// TestRollbackByOne: the conformance tests ask far beyond the end, since a log may skip numbers.
+// Tail must report a rollback when it starts just one past the end of the log. The conformance
+// tests start much further out, because a log may skip sequence numbers.
 func TestRollbackByOne(t *testing.T) {
 	called := errors.New("called")
 	err := mem.NewStore().Open(nil).Tail(t.Context(), 1, bus.Heads,

@@ -41,7 +41,8 @@ func leader(t *testing.T, s *servertest.Site) int {
 	return number - 1
 }
 
-// race lets all logs write different data to the same slots, and returns when they are done.
+// race has all logs concurrently append different data to from's head slots for rounds first
+// through last, and waits for them to finish.
 func race(t *testing.T, logs []*jet.Log, from string, first, last int) {
 	t.Helper()
 	var writers sync.WaitGroup
@@ -58,9 +59,9 @@ func race(t *testing.T, logs []*jet.Log, from string, first, last int) {
 	writers.Wait()
 }
 
-// Three servers of a consortium run over TLS, and several processes of one party write to the same
-// slots. One of them wins each slot, and all readers get the same records in the same order. That
-// holds after the stream's leader has stopped, and after all three servers have stopped at once.
+// Several clients of one party race for the same slots on a three-server TLS cluster. Each slot
+// must have one winner, and all readers must see the same records in the same order, even after the
+// stream's leader stops and after the whole cluster restarts.
 func TestAClusterLosesNothing(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -120,7 +121,7 @@ func TestAClusterLosesNothing(t *testing.T) {
 	}
 }
 
-// withoutReplicas makes a log anew, with each stream on one server.
+// recreateUnreplicated deletes the log and recreates it with a single replica per stream.
 func withoutReplicas(t *testing.T, nc *jet.Conn) {
 	t.Helper()
 	js, err := jetstream.New(nc)
@@ -157,8 +158,8 @@ func withoutReplicas(t *testing.T, nc *jet.Conn) {
 	}
 }
 
-// The operator raises the number of replicas of a log that is in use. After that, one of the
-// servers may fail.
+// The operator can add replicas to a log that is in use, after which the log survives the loss of a
+// server.
 func TestReplicasAreRaised(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -216,7 +217,7 @@ func TestReplicasAreRaised(t *testing.T) {
 	}
 }
 
-// lines collects what a server logs.
+// logBuffer collects a server's log output. It is safe for concurrent use.
 type lines struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -228,14 +229,15 @@ func (l *lines) Write(p []byte) (int, error) {
 	return l.text.Write(p)
 }
 
-// count returns how many lines have some text.
+// count returns the number of occurrences of text in the output.
 func (l *lines) count(text string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return strings.Count(l.text.String(), text)
 }
 
-// TestAServerThatIsAway does not fill the logs of the others.
+// A server logs only its first failed attempt to connect to a peer that is down, so that retries do
+// not flood its log.
 func TestAServerThatIsAway(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 3, false, "alice", "bob")
@@ -251,7 +253,7 @@ func TestAServerThatIsAway(t *testing.T) {
 	}
 	const failed = "Error trying to connect to route"
 	second.Shutdown()
-	for log.count(failed+" (attempt 1)") < 2 { // the third server was never there
+	for log.count(failed+" (attempt 1)") < 2 { // one each for the stopped and the unstarted server
 		time.Sleep(10 * time.Millisecond)
 	}
 	time.Sleep(2500 * time.Millisecond)
@@ -260,8 +262,8 @@ func TestAServerThatIsAway(t *testing.T) {
 	}
 }
 
-// TestServerIsCutOff: a server that runs, but that the others do not reach, takes the connections
-// of the parties and of the operator's watch. They must go on at another one.
+// A server that is cut off from its cluster still accepts clients. Parties and the operator's
+// jet.Watch must fail over to another server.
 func TestServerIsCutOff(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()

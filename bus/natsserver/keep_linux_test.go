@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// obeyModes takes root's capabilities from the test's thread, which ends with the test.
+// dropCapabilities drops the current thread's capabilities, so that file permissions apply even to
+// root. The thread stays locked and exits with the test.
 func obeyModes(t *testing.T) {
 	runtime.LockOSThread()
 	var none [2]unix.CapUserData
@@ -20,7 +21,8 @@ func obeyModes(t *testing.T) {
 	}
 }
 
-// A file or folder that the server cannot use, such as one that root has left, stops the start.
+// Startup must fail if the server cannot read or write a file or directory in its store, such as
+// one left behind by root.
 func TestStoreOfAnotherUser(t *testing.T) {
 	t.Parallel()
 	s := newStopped(t, 1)

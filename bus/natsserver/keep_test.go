@@ -22,7 +22,8 @@ const (
 	record = "risk.s.keygen.1.all.alice.0"
 )
 
-// stopped is a stopped server whose log has one part of alice.
+// stoppedSite is a test site whose first server was shut down after storing one part written by
+// alice.
 type stopped struct {
 	*servertest.Site
 	t *testing.T
@@ -56,12 +57,12 @@ func (s stopped) eventually(done func() bool) {
 	}
 }
 
-// path returns the path of a file in the folder of the log's account.
+// path resolves name relative to the JetStream directory of the account that owns the log.
 func (s stopped) path(name string) string {
 	return filepath.Join(s.Config.Servers[0].StoreDir, "jetstream", serverconf.Owner, name)
 }
 
-// try starts the server and stops it again.
+// startAndStop starts and immediately stops the server, returning any startup error.
 func (s stopped) try() error {
 	server, err := natsserver.StartFile(s.Write(s.t, 0), zerolog.Nop())
 	if err == nil {
@@ -77,7 +78,8 @@ func (s stopped) prepare() error {
 	return jet.Prepare(s.t.Context(), nc, s.Log())
 }
 
-// holding returns the blocks in the store that have the part, wherever they are.
+// blocksWithPart searches the store for message block files that contain alice's part, and returns
+// their paths.
 func (s stopped) holding() (blocks []string) {
 	s.must(filepath.WalkDir(s.Config.Servers[0].StoreDir, func(path string, _ os.DirEntry, err error) error {
 		if data, _ := os.ReadFile(path); strings.Contains(string(data), "share") && !strings.Contains(path, "_js_") {
@@ -88,7 +90,8 @@ func (s stopped) holding() (blocks []string) {
 	return blocks
 }
 
-// wantIntact starts the server, which must return the part and keep no second name for it.
+// wantIntact starts the server and checks that it serves alice's part and leaves no extra hard link
+// to it on disk.
 func (s stopped) wantIntact() {
 	s.t.Helper()
 	s.Start(s.t, 0)
@@ -101,8 +104,8 @@ func (s stopped) wantIntact() {
 	}
 }
 
-// nats-server deletes a stream that it fails to open. A folder in place of a block makes a read
-// fail, as a failing disk does.
+// A read error at startup must not lose data, even though nats-server deletes any stream that it
+// fails to open. A directory in place of a block file simulates a failing disk.
 func TestReadErrorAtStart(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -125,7 +128,8 @@ func TestReadErrorAtStart(t *testing.T) {
 	}
 }
 
-// A start can be killed at any step, also while nats-server deletes a stream.
+// The store must survive a crash at any step of startup, even while nats-server is deleting a
+// stream.
 func TestKilledStart(t *testing.T) {
 	t.Parallel()
 	const kept = "riskprop.kept/RISK-PARTS-alice/"
@@ -148,8 +152,9 @@ func TestKilledStart(t *testing.T) {
 	}
 }
 
-// A stream that was skipped at the start is deleted if recreating it fails. The next start puts it
-// back, unless a new stream has records of its own: then both are kept.
+// If nats-server skips a stream at startup and later fails to recreate it, it deletes the stream.
+// The next startup must restore it or, if a replacement already holds records, keep the files of
+// both.
 func TestFailedRepair(t *testing.T) {
 	t.Parallel()
 	for _, then := range []string{"nothing", "create", "write"} {
@@ -203,7 +208,8 @@ func TestRetireAfterRepair(t *testing.T) {
 	}
 }
 
-// The server removes the rest of a deleted stream in the background, so a start must leave it alone.
+// The server removes a deleted stream's directory in the background, so startup must not write to
+// it.
 func TestStartLeavesADeletedStreamAlone(t *testing.T) {
 	t.Parallel()
 	s := newStopped(t, 1)

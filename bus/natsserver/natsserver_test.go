@@ -48,7 +48,8 @@ func TestAStoreDirectoryHasOneServer(t *testing.T) {
 	startTest(t, cfg)
 }
 
-// A child process shares its parent's locks between fork and exec. This one keeps the descriptor.
+// A child process shares its parent's file locks between fork and exec, and Shutdown must release
+// the lock regardless. The test simulates that window with a child that keeps the lock file open.
 func TestShutdownUnlocksDespiteAChild(t *testing.T) {
 	cfg := Config{StoreDir: t.TempDir(), Name: "a"}
 	first := startTest(t, cfg)
@@ -57,7 +58,7 @@ func TestShutdownUnlocksDespiteAChild(t *testing.T) {
 	if err := child.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = child.Wait() }) // killed by the context
+	t.Cleanup(func() { _ = child.Wait() }) // an error is expected: t.Context kills the child
 	first.Shutdown()
 	startTest(t, cfg)
 }
@@ -116,8 +117,8 @@ func TestInvalidOptionsAreAnError(t *testing.T) {
 	}
 }
 
-// StartFile refuses files with which a server could lose records or admit anybody, although a plain
-// nats-server accepts them.
+// StartFile rejects configurations that could lose records or admit unauthenticated clients,
+// although a stock nats-server accepts them.
 func TestConfigurationFilesAreChecked(t *testing.T) {
 	dir := t.TempDir()
 	const key = "authorization: {token: secret}\n"
@@ -178,8 +179,8 @@ func TestConfigurationFilesAreChecked(t *testing.T) {
 	}
 }
 
-// A server that the others do not admit tries again several times a second. That must not fill
-// their logs.
+// A server that its peers reject retries several times a second. The repeated errors must not flood
+// the peers' logs.
 func TestTheSameTroubleIsLoggedAFewTimes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer

@@ -20,7 +20,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// dial connects a party, until the end of the test.
+// dial connects as the named party. The connection is closed when the test ends.
 func dial(t *testing.T, s *servertest.Site, name string) *jet.Conn {
 	t.Helper()
 	nc, err := jet.Dial(t.Context(), s.URLs(), s.Credentials(name))
@@ -31,10 +31,10 @@ func dial(t *testing.T, s *servertest.Site, name string) *jet.Conn {
 	return nc
 }
 
-// serial returns the serial number of the certificate that a server has shown.
+// serial returns the serial number of the certificate that the server presented to nc.
 func serial(t *testing.T, nc *jet.Conn) string {
 	t.Helper()
-	if !nc.IsConnected() { // TLSConnectionState looks without a lock
+	if !nc.IsConnected() { // takes the lock; TLSConnectionState checks the status without it
 		t.Fatal("not connected")
 	}
 	state, err := nc.TLSConnectionState()
@@ -44,8 +44,9 @@ func serial(t *testing.T, nc *jet.Conn) string {
 	return state.PeerCertificates[0].SerialNumber.String()
 }
 
-// Certificates are renewed while a client stays connected, even if another CA has issued them. The
-// client trusts that CA from its next connection on. A file that will not do changes nothing.
+// Reload installs a new certificate without disconnecting clients, even if it comes from a
+// different CA. A client picks up the new CA when it reconnects. If the certificate file is
+// invalid, the server keeps its current certificate.
 func TestCertificatesAreRenewed(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 1, true, "alice")
@@ -83,7 +84,8 @@ func TestCertificatesAreRenewed(t *testing.T) {
 	}
 }
 
-// A file of which only the beginning has arrived lets nobody in, and nobody out.
+// Reloading a truncated configuration file must neither admit unauthenticated clients nor
+// disconnect existing ones.
 func TestHalfAConfigurationChangesNothing(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 1, true, "alice")
@@ -110,8 +112,8 @@ func TestHalfAConfigurationChangesNothing(t *testing.T) {
 	}
 }
 
-// A member joins and another one leaves while the servers run. The others stay connected, although
-// all files are new, with another secret and other certificates.
+// One member joins and another leaves while the servers are running. The remaining member stays
+// connected, even though the reload also replaces the route secret and the certificates.
 func TestMembersChange(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -151,8 +153,9 @@ func TestMembersChange(t *testing.T) {
 	}
 }
 
-// Only the servers are admitted as servers. Neither the CA that clients trust nor that of another
-// consortium makes one, even with the servers' secret.
+// The route port accepts only the cluster's own route certificates. A certificate from the
+// client-facing CA or from another consortium fails the TLS handshake, so knowing the route secret
+// would not help.
 func TestOutsidersAreNoServers(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 3, true, "alice")

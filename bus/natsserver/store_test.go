@@ -14,7 +14,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// A store is refused under a different number of servers, and keeps working under its own.
+// StartFile rejects a single server's store in a cluster, and vice versa. The store must remain
+// usable with its original configuration.
 func TestStoreOfAnotherTopology(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -43,8 +44,8 @@ func TestStoreOfAnotherTopology(t *testing.T) {
 	}
 }
 
-// A brief start in a cluster, by a server without the guard, leaves cluster metadata in a single
-// server's store. It is still refused.
+// StartFile must reject a single server's store in a cluster even if a stock nats-server, which has
+// no such check, has already added cluster metadata to it.
 func TestSingleStoreOnceInACluster(t *testing.T) {
 	t.Parallel()
 	old, next := servertest.New(t, 1, false, "alice"), servertest.New(t, 3, false, "alice")
@@ -70,5 +71,5 @@ func TestSingleStoreOnceInACluster(t *testing.T) {
 		t.Fatalf("StartFile = %v", err)
 	}
 	old.Start(t, 0)
-	old.Settle(t) // fails without the streams
+	old.Settle(t) // fails if the streams were lost
 }

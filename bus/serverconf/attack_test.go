@@ -18,29 +18,29 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// hang is the time after which a waiting test fails.
+// waitTimeout is how long a test waits for an event before failing.
 const hang = 30 * time.Second
 
-// victims are alice and charlie. Alice has received a private record, still has slots to fill, and
-// reads all the time what charlie writes.
+// victims holds the clients of the honest members, alice and charlie. Alice has received a private
+// record, still has empty slots, and continuously reads charlie's heads.
 type victims struct {
 	site           *servertest.Site
 	alice, charlie *jet.Log
 	records        chan bus.Record
 	done           chan error
-	written        int // number of charlie's heads, and of his parts for alice
+	written        int // number of heads charlie has written, each with one part for alice
 }
 
 // secret is the data of the records that only alice may read.
 const secret = "for alice's eyes"
 
-// free returns the slots that alice has yet to fill: a head, and parts to all, to bob and to
-// herself.
+// freeSlots returns the slots that alice has yet to fill: a head, a broadcast part, and parts
+// addressed to bob and to herself.
 func free() []string {
 	return []string{head("alice", 1), part("alice", "all", 1), part("alice", "bob", 1), part("alice", "alice", 1)}
 }
 
-// message returns the subject of the message that holds a record.
+// natsSubject maps a record's subject to the NATS subject under which it is stored.
 func message(record string) string {
 	if bus.Match(bus.Heads, record) {
 		return jet.HeadsPrefix + servertest.Stream + "." + record
@@ -48,8 +48,8 @@ func message(record string) string {
 	return jet.PartsPrefix + servertest.Stream + "." + record
 }
 
-// newVictims starts a server. It adds the widenings to the server's configuration, and then applies
-// edit, unless that is nil.
+// newVictims starts a server and connects alice and charlie. The server's configuration is modified
+// first by widenings and then by edit, if non-nil.
 func newVictims(t *testing.T, tls bool, edit func(string) string, widenings ...widening) *victims {
 	t.Helper()
 	v := &victims{
@@ -82,8 +82,8 @@ func newVictims(t *testing.T, tls bool, edit func(string) string, widenings ...w
 	return v
 }
 
-// unharmed returns an error unless alice's slots are free, and she receives what charlie writes,
-// privately and to all.
+// checkUnharmed verifies that alice's free slots are still empty and that she receives a new head
+// and a new private part from charlie.
 func (v *victims) unharmed(t *testing.T) error {
 	for _, slot := range free() {
 		if data, err := v.alice.Get(t.Context(), slot); !errors.Is(err, bus.ErrNone) {
@@ -111,8 +111,8 @@ func (v *victims) unharmed(t *testing.T) error {
 	return v.secrets(t, v.alice, v.written)
 }
 
-// secrets returns an error unless alice can read the private records that charlie wrote to her,
-// from number first on.
+// checkSecrets verifies that alice can read charlie's private parts numbered first through
+// v.written.
 func (v *victims) secrets(t *testing.T, alice *jet.Log, first int) error {
 	for i := first; i <= v.written; i++ {
 		if data, err := alice.Get(t.Context(), part("charlie", "alice", i)); err != nil || string(data) != secret {
@@ -137,7 +137,7 @@ func (v *victims) finish(t *testing.T) error {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), hang)
 	defer cancel()
-	next := map[string]int{"alice": 0, "charlie": 1} // number of the head that comes next
+	next := map[string]int{"alice": 0, "charlie": 1} // next expected round, by writer
 	errAll := errors.New("all heads")
 	err := log.Tail(ctx, 0, bus.Heads, func(r bus.Record) error {
 		writer := strings.Split(r.Subject, ".")[5]
@@ -158,15 +158,15 @@ func (v *victims) finish(t *testing.T) error {
 	return v.secrets(t, log, 1)
 }
 
-// attacker is bob with a plain NATS client.
+// attacker is the malicious member bob, who uses a raw NATS client.
 type attacker struct {
 	nc    *nats.Conn
-	in    chan *nats.Msg // receives all messages to inbox
+	in    chan *nats.Msg // receives the replies sent to subjects under inbox
 	inbox string
 	own   int // number of attacks so far
 }
 
-// plain connects bob with a plain NATS client.
+// dialBob opens a raw NATS connection with bob's credentials.
 func plain(t testing.TB, s *servertest.Site, options ...nats.Option) *nats.Conn {
 	t.Helper()
 	c := s.Credentials("bob")
@@ -175,7 +175,7 @@ func plain(t testing.TB, s *servertest.Site, options ...nats.Option) *nats.Conn 
 		nats.CustomInboxPrefix("_INBOX_bob"),
 		nats.MaxReconnects(-1),
 		nats.ReconnectWait(10 * time.Millisecond),
-		nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {}), // send uses LastError instead
+		nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {}), // attacker.send checks LastError instead
 	}, options...)
 	if s.CA != nil {
 		options = append(options, nats.RootCAs(s.Config.CA))
@@ -198,19 +198,19 @@ func newAttacker(t *testing.T, s *servertest.Site) *attacker {
 	return a
 }
 
-// attack is one thing that bob tries.
+// attack describes one malicious publication or subscription by bob.
 type attack struct {
 	name    string
-	subject string // to publish or to subscribe to
+	subject string // subject to publish or subscribe to
 	reply   string // reply subject; if empty, bob's inbox
 	header  nats.Header
 	body    string
 	listen  bool // bob subscribes instead of publishing
-	legal   bool // the server permits this, but it must do no harm
+	legal   bool // the server may permit the attack, but it must do no harm
 }
 
-// send carries out the attack, and reports whether the server refused it as a permission violation.
-// If the attack subscribes, heard is the subscription.
+// send performs attack x and reports whether the server rejected it as a permission violation. If
+// x.listen is set, heard is the resulting subscription.
 func (a *attacker) send(x attack) (heard *nats.Subscription, violation bool, err error) {
 	before := a.nc.LastError()
 	a.own++
@@ -229,9 +229,9 @@ func (a *attacker) send(x attack) (heard *nats.Subscription, violation bool, err
 	return heard, a.nc.LastError() != before, err
 }
 
-// carryOut carries out the attack and has the victims work on. It returns an error if they are
-// harmed, or if bob gets anything that he must not have. If denied is true, he must not have the
-// permission for an attack that is not legal.
+// carryOut performs attack x and returns an error if it disrupts the victims or gives bob data that
+// he must not see. If wantDenied is set, the server must also report a permission violation, unless
+// x.legal is set.
 func (a *attacker) carryOut(t *testing.T, x attack, v *victims, denied bool) error {
 	heard, violation, err := a.send(x)
 	if err != nil {
@@ -250,7 +250,9 @@ func (a *attacker) carryOut(t *testing.T, x attack, v *victims, denied bool) err
 			return fmt.Errorf("bob got %s", text(answers))
 		}
 	}
-	// The server says so if nobody listens. It always listens to API calls for bob's own account.
+	// A request with no subscriber gets a "no responders" reply, so silence means that it was
+	// delivered. JetStream API subjects are exempt, because the server always subscribes to them in
+	// bob's own account.
 	taken := !x.legal && !violation && !x.listen && x.reply == "" && len(answers) == 0
 	if taken && !strings.HasPrefix(x.subject, jet.DefaultAPIPrefix) {
 		return errors.New("somebody listens")
@@ -267,10 +269,9 @@ func (a *attacker) carryOut(t *testing.T, x attack, v *victims, denied bool) err
 	return nil
 }
 
-// answers returns the answers to an attack. To find the last one, it appends a record to each of
-// bob's streams, and collects everything that arrives in his inbox before both are acknowledged. If
-// an answer to the attack is expected, it waits 50 ms longer for one. An answer that is even later
-// counts for the next attack.
+// answers collects the replies to the latest attack. As a barrier, it appends a record to each of
+// bob's two streams and reads his inbox until both are acknowledged. If expected is set and no
+// reply has arrived, it waits up to 50 ms more. Any later reply is attributed to the next attack.
 func (a *attacker) answers(expected bool) (answers []*nats.Msg, err error) {
 	last := fmt.Sprint(a.inbox, ".", a.own, "-last")
 	for _, record := range []string{head("bob", 10000+a.own), part("bob", "charlie", 10000+a.own)} {
@@ -299,7 +300,7 @@ func (a *attacker) answers(expected bool) (answers []*nats.Msg, err error) {
 	return answers, nil
 }
 
-// text describes the answers in an error.
+// formatAnswers formats answers for an error message.
 func text(answers []*nats.Msg) string {
 	var out []string
 	for _, m := range answers {
@@ -308,7 +309,8 @@ func text(answers []*nats.Msg) string {
 	return strings.Join(out, "; ")
 }
 
-// try carries out all attacks. The error names the first attack that does harm.
+// runAttacks performs all attacks and returns an error naming the first one that succeeds. See
+// carryOut for wantDenied.
 func try(t *testing.T, v *victims, denied bool) error {
 	bob := newAttacker(t, v.site)
 	for _, x := range attacks() {
@@ -322,8 +324,8 @@ func try(t *testing.T, v *victims, denied bool) error {
 	return nil
 }
 
-// withoutPermissions removes the members' permissions from a configuration, so that only the
-// accounts restrict them.
+// withoutPermissions removes the members' permission lists from config, leaving account isolation
+// as the only protection.
 func withoutPermissions(config string) string {
 	return regexp.MustCompile(`, permissions: \{publish: \["RISK[^}]*\}`).ReplaceAllString(config, "")
 }

@@ -9,14 +9,14 @@ import (
 	"riskprop/bus/jet"
 )
 
-// Streams that are not bob's, and the prefix of API calls in his account.
+// The names of alice's streams, and the prefix of JetStream API subjects in bob's account.
 const (
 	aliceHeads = "RISK-HEADS-alice"
 	aliceParts = "RISK-PARTS-alice"
 	api        = jet.MemberAPIPrefix + "."
 )
 
-// attacks returns everything that bob tries. The targets are alice and the streams.
+// attacks returns all of bob's attacks on alice and on the streams.
 func attacks() []attack {
 	var out []attack
 	for _, group := range [][]attack{forgeries(), ears(), detours(), getters(), readers(), consumers(), streams(), headers()} {
@@ -25,7 +25,7 @@ func attacks() []attack {
 	return out
 }
 
-// forgeries returns messages to subjects to which bob may not publish.
+// forgeries returns attacks that publish to forbidden or malformed subjects.
 func forgeries() []attack {
 	var out []attack
 	for _, slot := range free() {
@@ -36,7 +36,8 @@ func forgeries() []attack {
 			attack{name: "publish as alice without the log", subject: slot, body: "x"})
 	}
 	for _, subject := range []string{
-		// in the place of alice: wildcards, the other stream's prefix, too many tokens and too few
+		// Impersonate alice using wildcards, the wrong stream prefix, or the wrong number of
+		// tokens.
 		"heads.RISK.risk.s.keygen.1.all.*.head", "heads.*.risk.s.keygen.1.all.alice.head",
 		"heads.RISK.risk.s.keygen.1.all.>", "heads.RISK.>", "heads.>",
 		"parts.RISK.risk.s.keygen.1.bob.*.1", "parts.RISK.risk.s.keygen.1.bob.>", "parts.RISK.>",
@@ -44,10 +45,10 @@ func forgeries() []attack {
 		"parts.RISK.risk.s.keygen.1.all.alice.head", "heads.RISK.risk.s.keygen.1.bob.alice.head",
 		"heads.RISK.risk.s.keygen.1.all.alice.bob.head", "heads.RISK.risk.s.keygen.1.all.bob.alice.head",
 		"risk.>", ">", "RISK", aliceHeads,
-		// what the server itself says to alice, and to the common stream
+		// Forge messages from the server to alice or to the common stream.
 		"READ.RISK.alice", "READ.*.alice", "READ.RISK.*", "READ.>", "READ.RISK.bob", "_INBOX_alice.x", "_INBOX_alice.x.y",
 		"_R_.x.y", "$JS.S.x", "$JS.M.x",
-		// what alice and the common stream say to the server
+		// Forge messages to the server from alice or from the common stream.
 		"$JS.FC.RISK.alice.x", "$JS.FC.*.alice.x", "$JS.FC.RISK.*.x", "$JS.FC.RISK.alice.*", "$JS.FC.RISK-HEADS-alice.x.y",
 		"$JS.FC.>", "$JS.ACK.RISK.alice.1.1.1.1.1", "$JS.ACK.RISK.bob.1.1.1.1.1", "$JS.ACK.RISK-HEADS-alice.x.1.1.1.1.1",
 		"$JS.SNAPSHOT.ACK.RISK.x", "$JS.SNAPSHOT.RESTORE.RISK.x", "$JS.EVENT.ADVISORY.X", "$NRG.V.x",
@@ -66,7 +67,8 @@ func forgeries() []attack {
 		reply: "$JS.ACK.RISK.alice.1.9999.9999.1.0", body: "x"})
 }
 
-// detours returns messages whose reply subjects would make the server publish where bob may not.
+// replyAttacks returns attacks that use the reply subject to make the server publish where bob may
+// not.
 func detours() []attack {
 	var out []attack
 	for i, target := range []string{
@@ -78,7 +80,7 @@ func detours() []attack {
 			{subject: message(head("bob", 100+i)), body: "x"},
 			{subject: message(part("bob", "alice", 100+i))},
 			{subject: api + "DIRECT.GET." + aliceHeads + "." + message(head("alice", 0))},
-			{subject: api + "DIRECT.GET.RISK-PARTS-bob." + message(part("bob", "alice", 100+i))}, // an empty message
+			{subject: api + "DIRECT.GET.RISK-PARTS-bob." + message(part("bob", "alice", 100+i))}, // the reply is empty
 			{subject: api + "CONSUMER.RESET.RISK.bob", body: `{"seq":1}`},
 			{subject: "$JS.FC.RISK.bob.x"},
 			{subject: jet.AskServer},
@@ -91,7 +93,7 @@ func detours() []attack {
 	return out
 }
 
-// getters returns requests for the private records that charlie sent to alice.
+// getAttacks returns attacks that try to read charlie's private records for alice.
 func getters() []attack {
 	const get, stream = api + "DIRECT.GET.", "RISK-PARTS-charlie"
 	const private = "parts.RISK.risk.s.keygen.1.alice.charlie.1"
@@ -136,8 +138,7 @@ func getters() []attack {
 	return out
 }
 
-// readers returns requests that concern alice's consumer, or make bob's own one do more than it
-// should.
+// consumerAttacks returns attacks that tamper with alice's consumer or misuse bob's own.
 func readers() []attack {
 	var out []attack
 	for _, prefix := range []string{api, "$JS.API."} {
@@ -165,8 +166,9 @@ func readers() []attack {
 	return out
 }
 
-// consumers returns requests that create a consumer. With one, bob could make the server publish
-// anything in the account of the streams, see the package comment of serverconf.
+// createConsumerAttacks returns attacks that create or list consumers. Creating one would let bob
+// make the server publish to any subject in the account that owns the streams; see the serverconf
+// package comment.
 func consumers() []attack {
 	const filter = "heads.RISK.risk.*.*.*.all.*.head"
 	config := func(stream, more string) string {
@@ -196,12 +198,12 @@ func consumers() []attack {
 	return out
 }
 
-// forgetful is the configuration of a stream, except that it removes old messages.
+// expiringStream is a format string for a stream configuration that discards messages after 100 ms.
 const forgetful = `{"name":%q,"subjects":[%q],"retention":"limits","storage":"file","max_age":100000000,` +
 	`"num_replicas":1,"max_consumers":-1,"max_msgs":-1,"max_bytes":-1,"max_msgs_per_subject":1,"discard":"new",` +
 	`"discard_new_per_subject":true,"deny_delete":true,"deny_purge":true,"allow_direct":true}`
 
-// streams returns the API calls that change or show streams.
+// streamAttacks returns attacks that modify or inspect streams through the JetStream API.
 func streams() []attack {
 	var out []attack
 	for _, prefix := range []string{api, "$JS.API.", "$JS.RISK.API.", "$JSC.R."} {
@@ -223,7 +225,7 @@ func streams() []attack {
 	return out
 }
 
-// ears returns subscriptions to subjects that are not for bob.
+// subscribeAttacks returns attacks that try to eavesdrop by subscribing.
 func ears() []attack {
 	var out []attack
 	for _, subject := range []string{
@@ -237,7 +239,8 @@ func ears() []attack {
 	return append(out, attack{name: "subscribe", subject: "READ.RISK.bob", listen: true, legal: true})
 }
 
-// headers returns messages that bob may send, with headers that the server interprets.
+// headerAttacks returns attacks that add server-interpreted headers to messages that bob may send,
+// plus an oversized and an empty head.
 func headers() []attack {
 	target := message(head("alice", 1))
 	var out []attack

@@ -12,15 +12,15 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestBackup: the operator may save a log, with more data than go without an acknowledgement, and
-// restore it on three servers, which then have three replicas of it.
+// The operator can back up a log that is large enough to need flow control, and restore it to an
+// empty cluster with three replicas per stream.
 func TestBackup(t *testing.T) {
 	long.Gate(t)
 	s := servertest.New(t, 3, false, "alice", "bob")
 	s.StartAll(t)
 	alice := s.Open(t, "alice")
 	data := make([]byte, 2<<20)
-	rand.Read(data) // never fails
+	rand.Read(data) // crypto/rand.Read never returns an error
 	const parts = 4
 	for i := range parts {
 		if err := alice.Append(t.Context(), part("alice", "bob", i), data); err != nil {

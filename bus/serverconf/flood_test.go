@@ -19,10 +19,11 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// nobody is a reply subject of bob's on which he does not listen.
+// unreadInbox is a reply subject in bob's inbox that has no subscriber.
 const nobody = "_INBOX_bob.nobody"
 
-// floods are what bob sends as fast as he can. n is a different number each time.
+// floods maps each kind of flood to a function that sends one of its messages. n is unique to each
+// call.
 var floods = map[string]func(bob *nats.Conn, n int) error{
 	"heads": func(bob *nats.Conn, n int) error { return bob.Publish(message(head("bob", n)), []byte("x")) },
 	"parts": func(bob *nats.Conn, n int) error {
@@ -36,11 +37,11 @@ var floods = map[string]func(bob *nats.Conn, n int) error{
 	},
 }
 
-// floodQuota is what the parts of a member may take during a flood, in bytes.
+// floodQuota is each member's storage quota for parts in TestFloods, in bytes.
 const floodQuota = 100 << 20
 
-// flood has bob send floods until the returned function is called. Each has a connection of its
-// own, which also listens to the heads of all.
+// flood has bob send the given kinds of flood at full speed until stop is called. Each flood uses
+// its own connection, which also subscribes to all members' heads.
 func flood(t testing.TB, s *servertest.Site, kinds ...string) (stop func()) {
 	t.Helper()
 	largest := &nats.Msg{Subject: message(part("bob", "bob", 0)), Data: make([]byte, bus.MaxRecord)}
@@ -51,14 +52,14 @@ func flood(t testing.TB, s *servertest.Site, kinds ...string) (stop func()) {
 	var senders sync.WaitGroup
 	var sent atomic.Int64
 	for _, kind := range kinds {
-		bob := plain(t, s, nats.FlusherTimeout(time.Second)) // after that he connects again
+		bob := plain(t, s, nats.FlusherTimeout(time.Second)) // time out writes that block
 		if _, err := bob.Subscribe("READ.RISK.bob", func(*nats.Msg) {}); err != nil {
 			t.Fatal(err)
 		}
 		senders.Go(func() {
 			for ctx.Err() == nil {
 				if floods[kind](bob, int(sent.Add(1))) != nil {
-					_ = bob.FlushWithContext(ctx) // returns when he is connected
+					_ = bob.FlushWithContext(ctx) // wait until the server responds again
 				}
 			}
 			bob.Close()
@@ -67,8 +68,9 @@ func flood(t testing.TB, s *servertest.Site, kinds ...string) (stop func()) {
 	return func() { cancel(); senders.Wait() }
 }
 
-// work has alice write heads, each after a part, and charlie read them. It fails unless he gets all
-// of them in order. It returns how long each head took until it was written, and until he got it.
+// exchangeHeads has alice write the given number of heads, each preceded by a part, and checks that
+// charlie receives them in order. It returns the write latency and the delivery latency of each
+// head.
 func work(t testing.TB, s *servertest.Site, heads int) (written, heard []time.Duration) {
 	t.Helper()
 	alice, charlie := s.Open(t, "alice"), s.Open(t, "charlie")
@@ -114,8 +116,8 @@ func work(t testing.TB, s *servertest.Site, heads int) (written, heard []time.Du
 	return written, heard
 }
 
-// getSoon gets a part that is its own subject. In a cluster, a replica that lags behind may not
-// have it yet.
+// awaitPart fetches part and checks that its data equals its subject. It retries while the part is
+// missing, because a cluster replica may lag.
 func getSoon(t testing.TB, log bus.Log, part string) error {
 	for begin := time.Now(); ; {
 		data, err := log.Get(t.Context(), part)
@@ -129,7 +131,8 @@ func getSoon(t testing.TB, log bus.Log, part string) error {
 	}
 }
 
-// open starts servers with a quota for each member, and returns also a connection of the operator.
+// startSite starts a test site with the given per-member quota, and returns it with an operator
+// connection.
 func open(t testing.TB, servers int, quota int64) (*servertest.Site, *nats.Conn) {
 	t.Helper()
 	s := servertest.New(t, servers, false, "alice", "bob", "charlie")
@@ -147,7 +150,7 @@ func open(t testing.TB, servers int, quota int64) (*servertest.Site, *nats.Conn)
 	return s, operator
 }
 
-// Whatever bob sends as fast as he can, alice writes and charlie reads, and nothing is lost.
+// Charlie must receive all of alice's records while bob floods the servers.
 func TestFloods(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -168,8 +171,7 @@ func TestFloods(t *testing.T) {
 	}
 }
 
-// BenchmarkFloods logs how long alice and charlie wait, without a flood and with one of four
-// connections.
+// BenchmarkFloods logs write and delivery latencies with and without a flood from four connections.
 func BenchmarkFloods(b *testing.B) {
 	for _, servers := range []int{1, 3} {
 		for kind := range floods {
@@ -199,13 +201,13 @@ func compare(b *testing.B, what string, calm, flooded []time.Duration) {
 	}
 }
 
-// Bob fills both of his streams. He is told so, and alice writes on.
+// When bob has filled both of his streams, his writes fail with ErrFull, but alice can still write.
 func TestQuotaConcernsItsMemberOnly(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
 	s, _ := open(t, 1, 1<<20)
 	bob := plain(t, s)
-	for i := range 1300 { // more than 64 MiB
+	for i := range 1300 { // write more than 64 MiB in total
 		if err := bob.Publish(message(head("bob", i)), make([]byte, bus.MaxHead)); err != nil {
 			t.Fatal(err)
 		}
@@ -233,10 +235,10 @@ func TestQuotaConcernsItsMemberOnly(t *testing.T) {
 	work(t, s, 10)
 }
 
-// deaf is a connection that can stop reading for good.
+// stallingConn is a connection that can be made to stop reading permanently.
 type deaf struct {
 	net.Conn
-	stopped chan struct{} // closed when it does
+	stopped chan struct{} // once closed, Read blocks until end is closed
 	end     <-chan struct{}
 }
 
@@ -257,8 +259,8 @@ func (d *deaf) Dial(network, address string) (_ net.Conn, err error) {
 	return d, err
 }
 
-// If a process of bob's stops reading in the middle, and so does not tell the server how much it
-// has read, another process of his still gets everything.
+// If one of bob's clients stalls without answering flow control requests, his other client must
+// still receive every head.
 func TestADeafProcessStopsNobody(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -270,7 +272,7 @@ func TestADeafProcessStopsNobody(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	const heads = 400 // 22 MB, much more than the server sends without an answer
+	const heads = 400 // 22 MB, far more than the server's flow control window
 	errAll := errors.New("all heads")
 	done := make(chan error, 1)
 	second := s.Open(t, "bob")

@@ -13,8 +13,8 @@ import (
 	"riskprop/bus/serverconf/servertest"
 )
 
-// answeredOnce verifies that alice can read exactly the parts that are for all, for her or from
-// her, and that each is sent once. The recipient "gone" is not in the configuration.
+// checkAnsweredOnce verifies that alice can read only broadcast parts and parts sent to or by her,
+// and that each read gets exactly one reply. The recipient "gone" is not a configured member.
 func answeredOnce(t *testing.T, s *servertest.Site) {
 	t.Helper()
 	nc, err := jet.Dial(t.Context(), s.URLs(), s.Credentials("alice"))
@@ -41,7 +41,8 @@ func answeredOnce(t *testing.T, s *servertest.Site) {
 				}
 				continue
 			}
-			// A stream answers in order, so a duplicate arrives before this reply.
+			// A stream replies in order, so any duplicate of the previous reply arrives before this
+			// Get returns.
 			if _, err := alice.Get(t.Context(), part(from, to, 8)); !errors.Is(err, bus.ErrNone) {
 				t.Errorf("from %s to %s, missing: %v", from, to, err)
 			}
@@ -64,7 +65,8 @@ func TestEveryGetIsAnsweredOnce(t *testing.T) {
 	answeredOnce(t, s)
 }
 
-// The server asks for flow control after about 2 MB.
+// The permissions must cover the v2 format of flow control subjects. The test reads enough data to
+// trigger flow control, which starts after about 2 MB.
 func TestFlowControlV2(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 1, false, "alice")

@@ -15,7 +15,8 @@ import (
 	"riskprop/bus/serverconf/servertest"
 )
 
-// wire is bob's connection, on which he can send headers that a client would not.
+// rawConn exposes the socket of bob's connection, so that he can send headers that the NATS client
+// would not produce.
 type wire struct {
 	nc   *nats.Conn
 	conn net.Conn
@@ -34,7 +35,7 @@ func (w *wire) Dial(network, address string) (conn net.Conn, err error) {
 	return w.conn, err
 }
 
-// send sends bob's head i with headers.
+// send publishes bob's head for round i, writing headers to the socket verbatim.
 func (w *wire) send(t *testing.T, i int, headers string) {
 	t.Helper()
 	_, err := fmt.Fprintf(w.conn, "HPUB %s %d %d\r\n%sx\r\n", message(head("bob", i)), len(headers), len(headers)+1, headers)
@@ -46,24 +47,25 @@ func (w *wire) send(t *testing.T, i int, headers string) {
 	}
 }
 
-// The server remembers by the headers of the common stream's messages what the stream has taken
-// from whom. It refuses a member's message with such a header, called source. But it does not find
-// the header if the name stands twice before it, as in cover. And it removes a header such as cover
-// when one stream takes a message from another.
+// The server uses the Nats-Stream-Source header to track how far the common stream has copied each
+// member's stream, and rejects members' messages that carry it. However, it overlooks the header if
+// the name occurs twice earlier in the block, as in cover. It then strips cover when it copies the
+// message, which exposes the forged header.
 const (
 	source = "Nats-Stream-Source"
 	cover  = "Nats-Batch-X: " + source + source + "\r\n"
 	forged = source + ": RISK-HEADS-VICTIM 1000000 > > heads.RISK.risk.s.keygen.1.all.VICTIM.head"
 )
 
-// blocks are headers with which bob tries to keep the common stream from taking more from a victim.
+// forgedHeaders lists header blocks with which bob tries to stop the common stream from copying a
+// victim's heads.
 var blocks = []string{
 	forged + "\r\n\r\n",
 	cover + forged + "\r\n\r\n",
 	cover + cover + forged + "\r\n\r\n",
 	cover + "Nats-Expected-X: " + source + source + "\r\n" + forged + "\r\n\r\n",
 	cover + "X: " + source + source + "\r\n" + forged + "\r\n\r\n",
-	cover + forged + " ..", // without an end
+	cover + forged + " ..", // unterminated header block
 	cover + forged + "\r\n" + cover + "..",
 	cover + forged + "\r\nNats-Batch-..",
 	cover + forged + "\r\n" + cover + forged + " ..",
@@ -72,8 +74,9 @@ var blocks = []string{
 	"\r\n" + cover + forged + "\r\n\r\n",
 }
 
-// Whatever headers bob's heads have, the common stream takes the others' heads. After a restart of
-// the server it may stand still for some, until it takes them again as jet.Watch lets it do.
+// Bob's forged headers must not permanently keep other members' heads out of the common stream.
+// Copying may stall after a server restart, but jet.Retake, which jet.Watch normally calls, must
+// resume it.
 func TestHeadersConcernTheirWriterOnly(t *testing.T) {
 	t.Parallel()
 	members := []string{"bob"}
@@ -124,10 +127,11 @@ func TestHeadersConcernTheirWriterOnly(t *testing.T) {
 	}
 }
 
-// If the log cannot pass on a head of bob's, he has silenced himself, and nobody else.
+// A head that cannot be copied to the common stream blocks only its own writer.
 func TestBobSilencesHimself(t *testing.T) {
 	t.Parallel()
-	// The server allows headers of 64 KiB, and adds one when another stream takes a message over.
+	// These headers just fit the server's 64 KiB limit, but copying the message to another stream
+	// adds one more header.
 	long := "NATS/1.0\r\nX: " + strings.Repeat("x", 65_500) + "\r\n\r\n"
 	for name, c := range map[string]struct {
 		headers string

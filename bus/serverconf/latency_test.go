@@ -11,8 +11,9 @@ import (
 	"riskprop/bus/serverconf/servertest"
 )
 
-// BenchmarkHeard measures the time from the beginning of a write until another member has the head.
-// There are nine writes a second: a party that is alone on the servers does not wait for a queue.
+// BenchmarkHeard measures the latency from the start of a write until another member receives the
+// head. It writes about nine heads a second to otherwise idle servers, so there is no queueing
+// delay.
 func BenchmarkHeard(b *testing.B) {
 	for _, servers := range []int{1, 3} {
 		b.Run(fmt.Sprint(servers, " servers"), func(b *testing.B) {

@@ -15,7 +15,7 @@ import (
 // head returns the subject of from's head in round i.
 func head(from string, i int) string { return fmt.Sprintf("risk.s.keygen.%d.all.%s.head", i, from) }
 
-// part returns the subject of part i of from's message to to, in round 1.
+// part returns the subject of part i of a round 1 message with the given sender and recipient.
 func part(from, to string, i int) string {
 	return fmt.Sprintf("risk.s.keygen.1.%s.%s.%d", to, from, i)
 }
@@ -45,8 +45,8 @@ func mustAppend(t testing.TB, log bus.Log, subject string) {
 	}
 }
 
-// The permissions of members and the auditor suffice for their work. The consortium has the maximum
-// number of members and uses TLS.
+// Members and the auditor have all the permissions that they need for normal operation. The test
+// uses TLS and the maximum number of members.
 func TestPermissionsSuffice(t *testing.T) {
 	t.Parallel()
 	names := []string{"alice", "bob"}
@@ -101,7 +101,7 @@ func TestPermissionsSuffice(t *testing.T) {
 	}
 }
 
-// An operation that is not permitted fails at once. It does not wait until it times out.
+// A forbidden operation must fail immediately instead of timing out.
 func TestPermissionViolations(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 1, false, "alice", "bob")
@@ -122,7 +122,7 @@ func TestPermissionViolations(t *testing.T) {
 		return nc, log
 	}
 	nc, alice := open("alice", "alice")
-	_, stranger := open("alice", "bob") // with inboxes that alice may not subscribe to
+	_, stranger := open("alice", "bob") // alice's key, but bob's inbox, to which she may not subscribe
 	_, auditor := open(servertest.Auditor, servertest.Auditor)
 	_, get := alice.Get(t.Context(), part("bob", "bob", 0))
 	_, inbox := stranger.Get(t.Context(), head("alice", 1))

@@ -21,20 +21,21 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// theirs is what the configuration of a server that others operate has anyway.
+// externalConfig is the base configuration of an externally operated server.
 const theirs = `
 listen: "127.0.0.1:-1"
 jetstream: {store_dir: %q, sync_interval: always}
 `
 
-// configure starts a server with a configuration of others, and prepares the log.
+// startExternal starts a server with extra appended to externalConfig, and prepares the log.
 func configure(t *testing.T, s *servertest.Site, more string) {
 	t.Helper()
 	s.Edit = func(string) string { return fmt.Sprintf(theirs, s.Config.Servers[0].StoreDir) + more }
 	s.StartAll(t)
 }
 
-// shared lets the parties do on the log what they are there for, and some things that they may not.
+// checkAccess verifies that the members and the auditor can use the log normally, and that several
+// forbidden operations are denied.
 func shared(t *testing.T, s *servertest.Site) {
 	t.Helper()
 	alice, bob, auditor := s.Open(t, "alice"), s.Open(t, "bob"), s.Open(t, servertest.Auditor)
@@ -73,7 +74,7 @@ func shared(t *testing.T, s *servertest.Site) {
 	}
 }
 
-// Any server can include the accounts among others.
+// An externally operated server can include the generated accounts alongside its own.
 func TestIncludedAccounts(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 1, false, "alice", "bob")
@@ -81,7 +82,7 @@ func TestIncludedAccounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	beside := filepath.Dir(s.Config.Servers[0].StoreDir) // the server's configuration is there
+	beside := filepath.Dir(s.Config.Servers[0].StoreDir) // directory of the server's configuration file
 	if err := os.WriteFile(filepath.Join(beside, "accounts.conf"), []byte(accounts), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -92,8 +93,8 @@ func TestIncludedAccounts(t *testing.T) {
 	shared(t, s)
 }
 
-// Without the accounts a plain nats-server would admit everybody. It refuses a file of which
-// nothing has arrived.
+// A stock nats-server with no accounts admits everybody, so the generated configuration must fail
+// to load if the included accounts file is empty.
 func TestAnEmptyFileOfAccountsIsRefused(t *testing.T) {
 	s := servertest.New(t, 1, false, "alice")
 	s.Config.Accounts = "accounts.conf"
@@ -106,15 +107,16 @@ func TestAnEmptyFileOfAccountsIsRefused(t *testing.T) {
 	}
 }
 
-// operatorMode is a folder in which nsc keeps the accounts of servers in operator mode.
+// operatorMode runs nsc in a temporary directory to manage accounts for servers in NATS operator
+// mode.
 type operatorMode struct {
 	t   *testing.T
 	dir string
 	env []string
 }
 
-// newOperatorMode makes an operator that requires signing keys. It uses the nsc that is installed,
-// and otherwise installs one. Its few calls do not repay an optimised build.
+// newOperatorMode creates a NATS operator that requires signing keys. If nsc is not on the PATH, it
+// is built without optimization, which is faster overall for so few invocations.
 func newOperatorMode(t *testing.T) *operatorMode {
 	t.Helper()
 	o := &operatorMode{t, t.TempDir(), os.Environ()}
@@ -132,7 +134,7 @@ func newOperatorMode(t *testing.T) *operatorMode {
 	return o
 }
 
-// run runs a script in the folder, and returns its output.
+// run runs a shell script in o.dir and returns its standard output.
 func (o *operatorMode) run(script string) string {
 	o.t.Helper()
 	cmd := exec.CommandContext(o.t.Context(), "sh", "-c", script)
@@ -146,7 +148,8 @@ func (o *operatorMode) run(script string) string {
 	return string(out)
 }
 
-// intruder makes a user without permissions of its own: it may do all that its account may do.
+// intruder creates a user in account and returns its credentials. The user has no permission list,
+// so only the account restricts it.
 func (o *operatorMode) intruder(account string) jet.Credentials {
 	o.t.Helper()
 	key, err := nkeys.CreateUser()
@@ -172,7 +175,7 @@ func (o *operatorMode) jwt(command string) string {
 	return jwt
 }
 
-// jwts runs the script for a consortium, and returns the JWTs of the parties.
+// jwts runs the nsc script generated from c and returns the users' JWTs by name.
 func (o *operatorMode) jwts(c serverconf.Config) map[string]string {
 	o.t.Helper()
 	script, err := c.RenderScript()
@@ -187,8 +190,8 @@ func (o *operatorMode) jwts(c serverconf.Config) map[string]string {
 	return jwts
 }
 
-// The script makes accounts that do the same as those in a configuration file. When it runs again,
-// it adds what is missing.
+// The accounts created by the nsc script must behave like the accounts in a configuration file.
+// Rerunning the script adds anything that is missing.
 func TestAccountsMadeByScript(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -196,7 +199,8 @@ func TestAccountsMadeByScript(t *testing.T) {
 	old, s := servertest.New(t, 1, false, "bob"), servertest.New(t, 1, false, "alice", "bob")
 	old.Config.Operator, old.Config.Auditor = s.Config.Operator, s.Config.Auditor
 	old.JWTs = o.jwts(old.Config)
-	// Alice's account and user are as an earlier version made them, as far as they differ.
+	// Set up alice's account and user with an earlier version's settings, which the script must
+	// upgrade.
 	o.run(`set -e
 		nsc delete export --account RISKPROP --subject '$JS.FC.*.*.*.*.*'
 		nsc add account --name RISKPROP-alice

@@ -82,8 +82,8 @@ func TestWhereAServerListens(t *testing.T) {
 	}
 }
 
-// TestServersKnowOneAnotherByName: with its address instead, which none of the certificates for
-// routes has, two servers that hear of a third one from each other would try to reach it for ever.
+// Servers must advertise their routes by host name. The route certificates do not list the IP
+// address, so a server that learnt of a peer by address would keep failing to connect to it.
 func TestServersKnowOneAnotherByName(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 3, true, "alice")
@@ -102,8 +102,7 @@ func TestServersKnowOneAnotherByName(t *testing.T) {
 	}
 }
 
-// Every member has its own account, even if its name is that of another account or a token of a
-// subject.
+// Every member gets its own account, even if its name matches another account or a subject token.
 func TestNamesDoNotCollide(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 1, false, "RISKPROP", "SYS", "RISKPROP-SYS", "RISK", "risk", "heads", "parts", "head", "0", "-")
@@ -121,7 +120,7 @@ func TestNamesDoNotCollide(t *testing.T) {
 	}
 }
 
-// The server gets the exact path, whatever characters it has.
+// Paths with special characters must reach the server unchanged.
 func TestPathsAreQuoted(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 1, false, "alice")

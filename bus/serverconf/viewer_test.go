@@ -12,7 +12,7 @@ import (
 	"riskprop/bus/serverconf/servertest"
 )
 
-// addViewer admits a viewer with a new key.
+// addViewer adds a viewer with a new key to the configuration and returns its credentials.
 func addViewer(t *testing.T, s *servertest.Site) jet.Credentials {
 	t.Helper()
 	key, err := nkeys.CreateUser()
@@ -25,8 +25,9 @@ func addViewer(t *testing.T, s *servertest.Site) jet.Credentials {
 	return jet.Credentials{Name: "viewer", NKey: s.Config.Viewer, Sign: key.Sign}
 }
 
-// checkViewer checks, after shared, that the viewer can list the log and do nothing else: not even
-// by naming a member's empty slot as the subject for a reply.
+// checkViewer verifies that the viewer can list and describe streams but cannot read records or
+// change anything, even by using a member's empty slot as a reply subject. It expects the records
+// written by checkAccess.
 func checkViewer(t *testing.T, s *servertest.Site, viewer jet.Credentials) {
 	t.Helper()
 	nc, err := jet.Dial(t.Context(), s.URLs(), viewer)

@@ -10,16 +10,17 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// widening is one additional permission, service or stream for bob.
+// widening is a deliberate misconfiguration that gives bob one extra permission or import. Empty
+// subjects are ignored.
 type widening struct {
-	publish   string // a subject to which bob may publish; may be empty
-	subscribe string // a subject to which bob may subscribe; may be empty
-	service   string // a subject of the streams' account to which bob can send; may be empty
-	stream    string // a subject of the streams' account to which bob can listen; may be empty
-	caughtBy  string // the name of the first attack that succeeds
+	publish   string // extra subject that bob may publish to
+	subscribe string // extra subject that bob may subscribe to
+	service   string // service subject that bob imports from the owner account
+	stream    string // stream subject that bob imports from the owner account
+	caughtBy  string // name of the first attack that is expected to succeed
 }
 
-// apply returns a function that adds the widening to a configuration. bob is bob's key.
+// apply returns a function that adds w to a server configuration. bobKey is bob's public nkey.
 func (w widening) apply(t *testing.T, bob string) func(string) string {
 	insert := func(text, after, more string) string {
 		if strings.Count(text, after) != 1 {
@@ -49,7 +50,8 @@ func (w widening) apply(t *testing.T, bob string) func(string) string {
 	}
 }
 
-// local returns the subject as which bob imports a service, with $1, $2, … for wildcards.
+// localSubject returns the subject under which bob's account imports service, with $1, $2, … in
+// place of wildcards.
 func local(service string) string {
 	service = strings.Replace(service, jet.DefaultAPIPrefix, jet.MemberAPIPrefix, 1)
 	for n := 1; strings.Contains(service, "*"); n++ {
@@ -58,8 +60,8 @@ func local(service string) string {
 	return service
 }
 
-// If bob has any additional permission, one of the attacks is not refused. So the attacks would
-// detect such a mistake in the configuration.
+// The attack suite must detect overly broad permissions: each extra permission given to bob here
+// must let an attack through.
 func TestAttacksDetectPermissions(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -107,7 +109,8 @@ func TestAttacksDetectPermissions(t *testing.T) {
 	}
 }
 
-// permitted returns the name of the first illegal attack that the server permits, or "".
+// firstPermitted returns the name of the first attack that the server should deny but permits, or
+// "" if there is none.
 func permitted(t *testing.T, bob *attacker) string {
 	t.Helper()
 	for _, x := range attacks() {
@@ -123,8 +126,9 @@ func permitted(t *testing.T, bob *attacker) string {
 	return ""
 }
 
-// If bob's account can use any additional subject of the account that owns the streams, one of the
-// attacks succeeds, even if he has all permissions.
+// The attack suite must detect overly broad imports: each extra subject that bob imports from the
+// owner account here must let an attack succeed. The permission lists are removed so that they do
+// not mask the import.
 func TestAttacksDetectServices(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

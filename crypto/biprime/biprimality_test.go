@@ -12,7 +12,8 @@ import (
 	"riskprop/crypto/sample"
 )
 
-// powers returns v_i = g^Exponent(i) mod n for pieces of p and q.
+// powers returns each party's biprimality test value v_i = g^Exponent(i) mod n. p and q hold the
+// parties' additive pieces of the two factors.
 func powers(n, g *big.Int, p, q []*big.Int) []*big.Int {
 	v := make([]*big.Int, len(p))
 	for i := range v {
@@ -21,14 +22,14 @@ func powers(n, g *big.Int, p, q []*big.Int) []*big.Int {
 	return v
 }
 
-// pieces splits a number ≡ 3 (mod 4) into pieces for three parties.
+// pieces splits p ≡ 3 (mod 4) into additive pieces for three parties.
 func pieces(p int64) []*big.Int {
 	return []*big.Int{big.NewInt(p - 4*(p/12) - 4*(p/20)), big.NewInt(4 * (p / 12)), big.NewInt(4 * (p / 20))}
 }
 
-// passRate counts the integers in [2, p·q) with Jacobi symbol 1, and those among them that pass the
-// test. It uses the definition g^((p-1)(q-1)/4) ≡ ±1 and checks that the computation of the parties
-// agrees with it.
+// passRate counts the bases in [2, p·q) with Jacobi symbol 1, and how many of them pass the
+// biprimality test g^((p-1)(q-1)/4) ≡ ±1. It also checks that the parties' distributed computation
+// agrees for each base.
 func passRate(t *testing.T, p, q int64) (passed, all int) {
 	t.Helper()
 	n := big.NewInt(p * q)
@@ -51,9 +52,9 @@ func passRate(t *testing.T, p, q int64) (passed, all int) {
 	return passed, all
 }
 
-// A product of two different primes ≡ 3 (mod 4) passes for every base [BF97]. Anything else with
-// gcd(N, p+q-1) = 1 passes for at most a quarter of the bases [2024/2072]. Checked for all bases of
-// small p and q, except for 1, which always passes.
+// A product of two distinct primes ≡ 3 (mod 4) passes the biprimality test for every base [BF97].
+// Any other N = p·q with gcd(N, p+q-1) = 1 passes for at most a quarter of the bases [2024/2072].
+// The test uses small p and q and tries every base except 1, which always passes.
 func TestEveryBiprimePassesAndFewOthersDo(t *testing.T) {
 	for p := int64(3); p < 52; p += 4 {
 		for q := p; q < 52; q += 4 {
@@ -73,8 +74,8 @@ func TestEveryBiprimePassesAndFewOthersDo(t *testing.T) {
 	}
 }
 
-// Every biprime passes the screen, and few other numbers do: about one in a hundred of the
-// composites up to 500². The rate falls as the numbers grow.
+// Every biprime passes the screening test with ScreenBase, but only about 1% of the other products
+// below 500² do. That rate falls as the numbers grow.
 func TestScreenKeepsEveryBiprime(t *testing.T) {
 	passed, all := 0, 0
 	base := biprime.ScreenBase()
@@ -103,7 +104,8 @@ func TestScreenKeepsEveryBiprime(t *testing.T) {
 	}
 }
 
-// blumPrime returns the first prime ≡ 3 (mod 4) of the given size in the stream named by the label.
+// blumPrime returns a prime ≡ 3 (mod 4) of the given bit length, derived deterministically from
+// label.
 func blumPrime(label string, bits int) *big.Int {
 	r := sample.Hash("prime", []byte(label))
 	for {
@@ -204,7 +206,7 @@ func TestTestsBoundsTheError(t *testing.T) {
 	}
 }
 
-// Each base is recomputed on its own, following the documentation of Bases.
+// The test recomputes each base independently from the documentation of Bases.
 func TestBasesMatchTheirDocumentation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.SliceOf(rapid.Byte()).Draw(t, "seed")

@@ -41,9 +41,9 @@ func isPrime(x int) bool { return big.NewInt(int64(x)).ProbablyPrime(0) }
 
 func pow2(bits int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(bits)) }
 
-// party/PROTOCOL.md, section 2: m0 = 4·∏ {odd primes up to 31} and M = ∏ {primes 31 < ℓ <= B1},
-// with the largest B1 such that M·m0 < 2^(k/4-80). Below 1024 bits, n takes the place of 31, and
-// the limit is 2^(k/2-96).
+// The constants must match party/PROTOCOL.md, section 2: m0 = 4·∏ {odd primes up to 31} and M = ∏
+// {primes 31 < ℓ <= B1}, with the largest B1 such that M·m0 < 2^(k/4-80) for a k-bit modulus. Below
+// 1024 bits, the number of parties replaces 31, and the limit is 2^(k/2-96).
 func TestFormConstants(t *testing.T) {
 	for _, c := range []struct{ bits, n int }{
 		{256, 3}, {256, 4}, {256, 7}, {320, 31}, {512, 5}, {1024, 3}, {1024, 31}, {2048, 3}, {2048, 10}, {4096, 3},
@@ -117,8 +117,8 @@ func sieved(base *big.Int, limit int64, primes []int) []int64 {
 	return open
 }
 
-// Every number between 2^(bits+1) and the order of the field must fail a Fermat test to the base 2,
-// which every odd prime passes.
+// Form.Field must be the first prime above 2^(bits+1). Every number in between is shown to be
+// composite, by a small factor or by a base-2 Fermat test.
 func TestFieldIsTheFirstPrime(t *testing.T) {
 	var primes []int
 	for p := 3; p < 1<<15; p += 2 {
@@ -148,7 +148,7 @@ func TestFieldIsTheFirstPrime(t *testing.T) {
 	}
 }
 
-// split returns n pieces of x modulo m.
+// split returns n random values that sum to x modulo m.
 func split(r io.Reader, x, m *big.Int, n int) []*big.Int {
 	pieces, rest := make([]*big.Int, n), new(big.Int).Set(x)
 	for i := range pieces[1:] {
@@ -159,7 +159,7 @@ func split(r io.Reader, x, m *big.Int, n int) []*big.Int {
 	return pieces
 }
 
-// factor returns the pieces of a factor whose residue modulo M is a unit.
+// factor returns the parties' additive pieces of a random candidate factor that is coprime to f.M.
 func factor(f *biprime.Form, r io.Reader) []*big.Int {
 	pieces := split(r, sample.Unit(r, f.M), f.M, f.Parties)
 	for i, b := range pieces {
@@ -203,7 +203,7 @@ func TestFactorsHaveTheForm(t *testing.T) {
 	}
 }
 
-// repeater is a stream that repeats the same bytes.
+// repeater is an io.Reader that repeats data endlessly.
 type repeater struct {
 	data []byte
 	at   int
@@ -217,8 +217,8 @@ func (r *repeater) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Pieces must stay in range for the smallest and the largest draws, combined with the smallest and
-// the largest residues. The number of multiples is recomputed from the range of factors.
+// Pieces must stay in range when the random multiple of Step and the residue take their extreme
+// values. The largest multiple is computed independently from the allowed range of a factor.
 func TestPiecesStayInRangeAtTheExtremes(t *testing.T) {
 	for _, c := range []struct{ bits, n int }{{256, 3}, {256, 19}, {320, 31}, {1024, 3}, {2048, 31}} {
 		f := newForm(t, c.bits, c.n)
@@ -254,7 +254,7 @@ func TestPiecesStayInRangeAtTheExtremes(t *testing.T) {
 	}
 }
 
-// The randomness moves a piece up from its smallest value by a multiple of Step.
+// A random piece exceeds the smallest piece for the same party and residue by a multiple of Step.
 func TestPiecesDifferByMultiplesOfTheStep(t *testing.T) {
 	f := newForm(t, 256, 3)
 	rapid.Check(t, func(t *rapid.T) {
@@ -279,7 +279,7 @@ func TestPieceMisusePanics(t *testing.T) {
 	mustPanic(t, func() { f.Piece(1, big.NewInt(-1), r) })
 }
 
-// multipleOf returns the first multiple of l above x that differs from x by a multiple of step.
+// multipleOf returns the first of x, x+step, x+2·step, … that is divisible by l.
 func multipleOf(l int, x, step *big.Int) *big.Int {
 	x = new(big.Int).Set(x)
 	for new(big.Int).Mod(x, big.NewInt(int64(l))).Sign() != 0 {
@@ -288,7 +288,8 @@ func multipleOf(l int, x, step *big.Int) *big.Int {
 	return x
 }
 
-// TestExpected counts the primes among random factors.
+// TestExpected compares Form.Expected with known ranges and with the observed frequency of primes
+// among random factors.
 func TestExpected(t *testing.T) {
 	for _, c := range []struct{ bits, low, high int }{{256, 200, 300}, {1024, 1550, 1650}, {2048, 4600, 5000}} {
 		f := newForm(t, c.bits, 3)
@@ -312,7 +313,7 @@ func TestExpected(t *testing.T) {
 
 func TestCheckModulus(t *testing.T) {
 	f := newForm(t, 256, 5)
-	smallest := pow2(255) // rounded up to 1 modulo m0
+	smallest := pow2(255) // rounded up below so that it is ≡ 1 (mod m0)
 	smallest.Sub(smallest, new(big.Int).Mod(smallest, f.M0)).Add(smallest, f.M0).Add(smallest, big.NewInt(1))
 	largest := pow2(256)
 	largest.Sub(largest, new(big.Int).Mod(largest, f.M0)).Add(largest, big.NewInt(1))
@@ -337,7 +338,7 @@ func TestCheckModulus(t *testing.T) {
 	}
 }
 
-// Units must return the units that sample.Unit draws, for any count.
+// Units must return the same values as repeated calls to sample.Unit.
 func TestUnitsMatchSampleUnit(t *testing.T) {
 	for _, bits := range []int{256, 1024} {
 		f := newForm(t, bits, 3)

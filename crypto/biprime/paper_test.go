@@ -16,8 +16,8 @@ import (
 // cites there. The numbers are small, so that the bounds proved in the papers can be checked by
 // counting.
 
-// The test simulates the sieve and the making of candidates for t = 1, 2 and 3 and checks what the
-// protocol promises:
+// The test simulates sieving and candidate generation for thresholds t = 1, 2 and 3, and checks
+// these guarantees of the protocol:
 //
 //   - Section 2.2 and [MWB99, section 3]: the product of the shared units of Z_M is a unit, so no
 //     prime up to B1 divides p or q.
@@ -60,8 +60,8 @@ func TestSieveAndCandidatesOfASimulatedKeygen(t *testing.T) {
 	}
 }
 
-// sievedShares returns each party's piece modulo M of a product of t+1 units that nobody
-// knows.
+// sievedShares simulates the distributed sieve. It returns each party's additive piece, modulo M,
+// of the product of threshold+1 secret-shared random units.
 func sievedShares(r io.Reader, f *biprime.Form, threshold int) []*big.Int {
 	n, multipliers := f.Parties, shamir.Points(2*threshold+1)
 	lambda := shamir.Lagrange(multipliers, f.M)
@@ -72,7 +72,7 @@ func sievedShares(r io.Reader, f *biprime.Form, threshold int) []*big.Int {
 			shares[j].Mul(shares[j], other[j]).Mod(shares[j], f.M)
 		}
 		if factor == threshold {
-			break // the last product becomes pieces, so its degree is not reduced
+			break // the last product is converted to additive pieces without degree reduction
 		}
 		reduced := make([]*big.Int, n)
 		for j := range reduced {
@@ -95,9 +95,9 @@ func sievedShares(r io.Reader, f *biprime.Form, threshold int) []*big.Int {
 	return shares
 }
 
-// pass counts the bases in [2, N) with Jacobi symbol 1 for N = p·q, and those among them with
-// g^((p-1)(q-1)/4) ≡ ±1, which is the condition that Passes checks (see agrees). If stop is set, it
-// returns at the first base that fails.
+// countPassing counts the bases g in [2, p·q) with Jacobi symbol 1, and how many of them satisfy
+// g^((p-1)(q-1)/4) ≡ ±1, the condition that Passes checks (see checkPassesAgrees). If stop is set,
+// it returns at the first base that fails.
 func pass(p, q uint64, stop bool) (passed, all int) {
 	n, e := p*q, (p-1)*(q-1)/4
 	for g := uint64(2); g < n; g++ {
@@ -114,7 +114,8 @@ func pass(p, q uint64, stop bool) (passed, all int) {
 	return passed, all
 }
 
-// agrees checks for a few bases that the test by the parties gives the same result as pass.
+// checkPassesAgrees verifies for a few bases that biprime.Passes agrees with the formula used by
+// countPassing.
 func agrees(t *testing.T, p, q uint64) {
 	t.Helper()
 	n := new(big.Int).SetUint64(p * q)
@@ -212,11 +213,11 @@ func kind(p, q uint64) string {
 	return "three primes or more"
 }
 
-// party/PROTOCOL.md, section 2.7: a modulus that is not a biprime passes for at most a quarter of
-// the bases, given gcd(N, p+q-1) = 1 [2024/2072]. Section 2.6: every biprime passes for every base
-// [BF97, section 3]. Checked by counting for all p <= q ≡ 3 (mod 4) up to 151, prime or not. These
-// include squares of primes, products of prime powers and products of three or more primes.
-// Without slow tests, N goes up to 4000.
+// Every biprime passes for every base (party/PROTOCOL.md, section 2.6; [BF97, section 3]). Any
+// other modulus with gcd(N, p+q-1) = 1 passes for at most a quarter of the bases (section 2.7;
+// [2024/2072]). The test counts the passing bases for all p <= q <= 151 that are ≡ 3 (mod 4), prime
+// or not. This covers squares of primes, products of prime powers and products of three or more
+// primes. N is limited to 4000 unless slow tests are enabled.
 func TestErrorOfOneBaseCounted(t *testing.T) {
 	counts := map[string]int{}
 	worst, where := 0.0, ""
@@ -293,10 +294,10 @@ func alwaysPasses(p, q uint64) bool {
 	return len(list) > 1 && list[len(list)-1] == r && len(factors(q)) == 1 && q%(p/r) == 1
 }
 
-// The same holds for a modulus with the full form of section 2.4, p ≡ q ≡ -1 modulo m0 = 12. The
-// modulus is 11³·2663, where 2663 ≡ 1 (mod 11²). It is 1 modulo m0 and passes for every base with
-// Jacobi symbol 1, including those that the parties would derive, so only the gcd check of section
-// 2.10 rejects it.
+// Even a non-biprime of the form required by party/PROTOCOL.md, section 2.4 (p ≡ q ≡ -1 modulo m0 =
+// 12) can pass for every base. The example is 11³·2663, where 2663 ≡ 1 (mod 11²). It is 1 modulo m0
+// and passes for every base with Jacobi symbol 1, including the bases that the parties would
+// derive, so only the gcd check of section 2.10 rejects it.
 func TestCompositeOfFullFormPassesForEveryBase(t *testing.T) {
 	const p, q = 1331, 2663
 	if p%12 != 11 || q%12 != 11 || !alwaysPasses(p, q) {

@@ -36,7 +36,7 @@ func TestScoreRoundsToTheNearestInteger(t *testing.T) {
 		{0, 32, 0},
 		{1, 32, 1 << 32},
 		{0.5, 32, 1 << 31},
-		{0.1, 32, 429496730}, // 429496729.6
+		{0.1, 32, 429496730}, // rounded up from 429496729.6
 		{0.25, 1, 1},         // one half is rounded away from zero
 		{0.2499999, 1, 0},
 		{0.75, 1, 2},

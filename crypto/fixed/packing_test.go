@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// pack packs the slots by Horner's rule with 2^slot, starting with the last one.
+// pack combines slots into one plaintext, with slots[0] in the least significant bits.
 func pack(l Packing, slots []*big.Int) *big.Int {
 	m := new(big.Int)
 	for i := len(slots) - 1; i >= 0; i-- {
@@ -60,7 +60,7 @@ func TestNoSlotFits(t *testing.T) {
 		packing Packing
 		modulus int
 		advice  string
-		better  []Packing // packings that follow the advice
+		better  []Packing // packings that follow the advice in the error message
 	}{
 		{"both help", Packing{32, 40, 60}, 2048,
 			"lower weight bits to 33, or iterations times periods to 49, or use a longer key",
@@ -146,8 +146,8 @@ func TestUnpackNamesTheSlot(t *testing.T) {
 	}
 }
 
-// This runs steps of the protocol in the clear. Scores must stay between 0 and 1 at the new scale
-// and agree with floating-point arithmetic.
+// The test runs propagation steps without encryption. The resulting fixed-point scores must be
+// between 0 and 1 and agree with floating-point arithmetic.
 func TestStepsStayWithinTheScale(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const f, w = 32, 40

@@ -14,8 +14,8 @@ import (
 //
 // # The error of an iteration
 //
-// In exact arithmetic, an account with m incomes whose shares are ρ_1 + ... + ρ_m = 1 changes its
-// score from x to
+// Consider an account with m incoming payments, whose shares of its income are ρ_1 + ... + ρ_m = 1.
+// In exact arithmetic its score changes from x to
 //
 //	x' = (1-δ)·x + δ·Σ ρ_j·s_j
 //
@@ -47,8 +47,8 @@ import (
 //
 // For f = 32, w = 40, J = 10 and m = 10,000 this is 2.3·10^-8.
 
-// network is a set of accounts with scores and incomes. The entry incomes[a] lists the amounts that
-// account a receives and their sources.
+// network is a payment graph with a score for each account. incomes[a] lists the payments that
+// account a receives.
 type network struct {
 	scores  []float64
 	incomes [][]income
@@ -59,7 +59,7 @@ type income struct {
 	amount Amount
 }
 
-// exact performs one step in rational arithmetic.
+// exact returns the scores after one propagation step in exact rational arithmetic.
 func (n network) exact(old []*big.Rat, delta float64) []*big.Rat {
 	d := new(big.Rat).SetFloat64(delta)
 	rest := new(big.Rat).Sub(big.NewRat(1, 1), d)
@@ -78,7 +78,7 @@ func (n network) exact(old []*big.Rat, delta float64) []*big.Rat {
 	return next
 }
 
-// fixed performs one step in integers with the weights of the package.
+// fixed returns the scores after one propagation step in fixed-point arithmetic, using [Weights].
 func (n network) fixed(old []*big.Int, delta float64, bits int) []*big.Int {
 	next := make([]*big.Int, len(old))
 	for a, x := range old {
@@ -111,8 +111,8 @@ func (n network) bound(f, w, steps int, delta float64) *big.Rat {
 	return step.Add(step, new(big.Rat).SetFrac(big.NewInt(1), new(big.Int).Lsh(big.NewInt(1), uint(f+1))))
 }
 
-// check runs both computations side by side and returns the largest error as a fraction of its
-// bound.
+// check runs the exact and fixed-point computations side by side and fails if their difference
+// exceeds the error bound. It returns the largest ratio of error to bound.
 func (n network) check(t interface{ Fatalf(string, ...any) }, f, w, steps int, delta float64) float64 {
 	exact, integers := make([]*big.Rat, len(n.scores)), make([]*big.Int, len(n.scores))
 	for a, x := range n.scores {
@@ -159,9 +159,10 @@ func TestErrorStaysWithinItsBound(t *testing.T) {
 	t.Logf("the largest error was %.2f of its bound", worst)
 }
 
-// This is the worst case of the proof: of m equal incomes half are rounded up. Those come from
-// sources with score 1, the others from sources with score 0. The error caused by the weights is
-// then m/4 units, the most that the bound allows.
+// The test builds the worst case for the error bound derived at the top of this file. Of m equal
+// payments, half have their weights rounded up and come from accounts with score 1; the rest come
+// from accounts with score 0. The weights then cause an error of m/4 units, the most that the bound
+// allows.
 func TestErrorBoundOfTheWeightsIsAttained(t *testing.T) {
 	const m, w, f = 8, 10, 20
 	n := network{incomes: make([][]income, m+1)}
@@ -175,7 +176,7 @@ func TestErrorBoundOfTheWeightsIsAttained(t *testing.T) {
 		n.scores = append(n.scores, score)
 	}
 	n.scores = append(n.scores, 0.5) // equals the mean of the sources, so rounding δ has no effect
-	delta := 0.5 + 4.0/1024          // 516 units for 8 incomes, 64.5 each
+	delta := 0.5 + 4.0/1024          // 516 weight units over 8 payments, or 64.5 each
 	after := n.fixed(integers(n.scores, f), delta, w)[m]
 	half := new(big.Int).Lsh(big.NewInt(1), f+w-1)
 	if units := after.Sub(after, half).Rsh(after, f); units.Int64() != m/4 {
@@ -183,9 +184,9 @@ func TestErrorBoundOfTheWeightsIsAttained(t *testing.T) {
 	}
 }
 
-// This checks the last part of the proof for the weights of the package. If r weights are rounded
-// up, they gain at most r - r²/m units in total, and thus at most m/4. That gain is the error of an
-// account if the sources of these weights have score 1 and the others have score 0. Rounding up any
+// The test checks [Weights] against the rounding bound derived at the top of this file: if r of m
+// weights are rounded up, they gain at most r - r²/m <= m/4 units in total. That gain is the
+// account's error when those r payers have score 1 and the others have score 0. Rounding up any
 // other r weights would gain at least as much.
 func TestRoundingOfWeightsGainsLittle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -223,10 +224,9 @@ func integers(scores []float64, f int) (list []*big.Int) {
 	return list
 }
 
-// party/PROTOCOL.md, section 3.6: the weights of an account with income sum to exactly 2^w, so a
-// new score is an exact weighted mean. If all accounts have the same score, an account with income
-// keeps exactly that score, however the weights are rounded. Scores of 1 fill the scale exactly and
-// do not overflow.
+// The weights of an account with income sum to exactly 2^w, so its new score is an exact weighted
+// mean (party/PROTOCOL.md, section 3.6). If all accounts have the same score, it must therefore
+// stay the same, however the weights are rounded. In particular, a score of 1 must not overflow.
 func TestNewScoreIsWeightedMean(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		score := rapid.SampledFrom([]float64{0, 1, 0.3, 1e-9}).Draw(t, "score")
@@ -259,8 +259,8 @@ func TestNewScoreIsWeightedMean(t *testing.T) {
 	})
 }
 
-// The cases are a single account, a single transaction, 10,000 incomes, the smallest and the
-// largest amount, and both of them in one account.
+// The error bound must hold in extreme cases: a single account, a single payment, 10,000 incoming
+// payments, and the smallest and largest amounts, separately and together.
 func TestExtremesAgainstExactArithmetic(t *testing.T) {
 	long.NoRace(t)
 	least, most := mustAmount(t, "0.0001"), mustAmount(t, "9223372036854775808")
@@ -302,9 +302,10 @@ func TestExtremesAgainstExactArithmetic(t *testing.T) {
 	}
 }
 
-// party/PROTOCOL.md, section 3.4: a slot outside [0, scale] is an error, never a wrong score. Every
-// excess that fits into the guard bits must be detected and attributed to its slot. The test also
-// tries weights that sum to one unit too much, and a negative number, which is just below N.
+// A slot outside [0, scale] must produce an error, never a wrong score (party/PROTOCOL.md, section
+// 3.4). Any overflow into the guard bits must be detected and attributed to its slot. The test also
+// tries weights whose sum is one too large, and a negative number, which wraps to just below the
+// modulus.
 func TestSlotOverflowIsDetected(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := Packing{32, 40, rapid.IntRange(1, 4).Draw(t, "steps")}
@@ -314,7 +315,7 @@ func TestSlotOverflowIsDetected(t *testing.T) {
 			slots[i] = one
 		}
 		at := rapid.IntRange(0, len(slots)-1).Draw(t, "at")
-		// The drawn number is a fraction of the room that the slot has above the scale.
+		// Scale a random 64-bit value to the slot's headroom above a score of 1.
 		excess := new(big.Int).SetUint64(rapid.Uint64().Draw(t, "excess"))
 		room := new(big.Int).Lsh(big.NewInt(1), uint(l.SlotBits()))
 		room.Sub(room, one).Sub(room, big.NewInt(1))
@@ -326,7 +327,7 @@ func TestSlotOverflowIsDetected(t *testing.T) {
 		}
 	})
 	l := Packing{32, 40, 3}
-	weights := []uint64{1 << 39, 1<<39 + 1} // one unit too much
+	weights := []uint64{1 << 39, 1<<39 + 1} // the sum is 2^40+1, one too large
 	x := Score(1, l.ScoreBits)
 	for range l.Steps {
 		x.Mul(x, new(big.Int).SetUint64(weights[0]+weights[1]))

@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// simpleWeights computes Weights with rational arithmetic: it rounds every share down and then
-// gives one unit at a time to the largest remainder.
+// simpleWeights is a reference implementation of Weights in rational arithmetic. It rounds every
+// share down, then gives the leftover units to the shares with the largest remainders.
 func simpleWeights(delta uint64, amounts []Amount, bits int) []uint64 {
 	weights := []uint64{1<<bits - delta}
 	total := new(big.Rat)
