@@ -21,8 +21,8 @@ import (
 	"riskprop/schema"
 )
 
-// grant writes a grant of a member for a session, after change has altered its keys, and returns
-// the options for an audit with it.
+// grant writes member's grant for the named session, with its keys modified by change, and returns
+// an audit request that uses it.
 func (s *scene) grant(member int, named party.Session, change func([]byte)) request {
 	s.T.Helper()
 	ids, _ := testbed.KnownIdentities(s.T)
@@ -63,7 +63,7 @@ func (s *scene) grant(member int, named party.Session, change func([]byte)) requ
 	return request{File: []string{s.export(name+named.ID+".rplog", name)}, Grant: name + named.ID + ".grant", PassphraseFile: "passphrase", Data: "data"}
 }
 
-// refuted checks that an audit finds something.
+// checkRefuted checks that the audit fails with ErrRefuted and reports want.
 func refuted(t *testing.T, o request, want string) {
 	t.Helper()
 	text, err := run(t, o)
@@ -72,8 +72,8 @@ func refuted(t *testing.T, o request, want string) {
 	}
 }
 
-// TestGrantedCheats: a bank cannot pass with a grant that makes its replay end early, nor with
-// scores that the session did not give.
+// A bank fails the audit if its grant makes the replay end early, or if it submits scores that the
+// session did not produce.
 func TestGrantedCheats(t *testing.T) {
 	long.NoRace(t)
 	s := newScene(t)
@@ -100,7 +100,7 @@ func TestGrantedCheats(t *testing.T) {
 	}
 
 	s = finished(t)
-	o = s.grant(2, s.sessions()[0], func(keys []byte) { keys[32] ^= 1 }) // the pair with alice
+	o = s.grant(2, s.sessions()[0], func(keys []byte) { keys[32] ^= 1 }) // corrupt the key shared with alice
 	refuted(t, o, "charlie sent a record that does not follow from its data: its replay ends in round 1 (sieve), but the log shows that it continued: ")
 	o = s.grant(0, s.sessions()[0], honest)
 	o.Session = "run-2026"
@@ -109,8 +109,7 @@ func TestGrantedCheats(t *testing.T) {
 	}
 }
 
-// TestAccusations: a replay of the side of a bank that blames another one shows whether that is
-// true.
+// Replaying an accusing bank's side of the session shows whether its accusation is true.
 func TestAccusations(t *testing.T) {
 	for _, guilty := range []bool{false, true} {
 		s := newScene(t)
@@ -133,21 +132,22 @@ func TestAccusations(t *testing.T) {
 	}
 }
 
-// TestGrantedAccusation: with a wrong key in a grant, what an honest bank has sealed does not open.
-// So a grant does not confirm an accusation.
+// A grant cannot confirm an accusation, because a wrong key in the grant makes even an honest
+// bank's sealed parts fail to decrypt.
 func TestGrantedAccusation(t *testing.T) {
 	s := newScene(t)
 	s.BeginKeys()
 	s.Until("candidates")
 	s.Abort("charlie", "alice", "a part does not open")
-	text, err := run(t, s.grant(2, s.sessions()[0], func(keys []byte) { keys[32] ^= 1 })) // the pair with alice
+	// Corrupt the key that charlie shares with alice.
+	text, err := run(t, s.grant(2, s.sessions()[0], func(keys []byte) { keys[32] ^= 1 }))
 	if err != nil || !strings.Contains(text, "charlie blames alice. A grant cannot confirm that") {
 		t.Errorf("%v in %s", err, text)
 	}
 }
 
-// TestTrueAccusations: a bank that blames another one for what that has sent is right, also in a
-// round whose parts come after all heads.
+// The audit accepts a justified accusation, even in a round whose parts are published after all of
+// its heads.
 func TestTrueAccusations(t *testing.T) {
 	const alice = 0
 	for _, to := range []int{alice, party.Everybody} {
@@ -162,7 +162,7 @@ func TestTrueAccusations(t *testing.T) {
 	}
 }
 
-// zeroTo replaces everything by one byte.
+// fillBytes sets every byte of data to b and returns data.
 func zeroTo(data []byte, b byte) []byte {
 	for i := range data {
 		data[i] = b
@@ -170,7 +170,8 @@ func zeroTo(data []byte, b byte) []byte {
 	return data
 }
 
-// TestOtherFiles: a second file cannot hide behind a good one.
+// A file that is incomplete, altered or from another consortium fails the audit even when given
+// together with a valid file.
 func TestOtherFiles(t *testing.T) {
 	s := finished(t)
 	good := s.export("good.rplog", "audrey")
@@ -206,7 +207,7 @@ func TestOtherFiles(t *testing.T) {
 	refuted(t, request{File: []string{good, foreign.export("foreign.rplog", "audrey")}}, "foreign.rplog has the consortium fingerprint ")
 }
 
-// TestOtherKeyGeneration: a propagation does not hold with another key generation of the same name.
+// A propagation fails verification if its key generation is replaced by another with the same ID.
 func TestOtherKeyGeneration(t *testing.T) {
 	s := finished(t)
 	good := s.export(filepath.Join(t.TempDir(), "good.rplog"), "audrey")
@@ -226,8 +227,8 @@ func TestOtherKeyGeneration(t *testing.T) {
 	refuted(t, request{File: []string{refile(t, good, "mixed.rplog", list)}}, "the key generation keys-2026 has led to another key here")
 }
 
-// TestEarlyCopy: a copy that was made while the members had yet to publish what they had signed is
-// the beginning of a later one.
+// An export taken before the members published the parts they had signed is accepted as a prefix of
+// a later export.
 func TestEarlyCopy(t *testing.T) {
 	s := newScene(t)
 	s.BeginKeys()
@@ -246,7 +247,7 @@ func TestEarlyCopy(t *testing.T) {
 	}
 }
 
-// TestLostRecords: if the log has lost something that a bank has sealed, the bank is not accused.
+// If the log loses a sealed part, the audit blames the log rather than the bank.
 func TestLostRecords(t *testing.T) {
 	s := finished(t)
 	for _, lost := range []string{"1.alice.alice.0", "0.bob.alice.0", "0.alice.bob.0"} {
@@ -279,7 +280,7 @@ func TestLostRecords(t *testing.T) {
 	}
 }
 
-// TestOtherSealedPart: two copies are not identical if both have a sealed part, with other bytes.
+// Comparing two exports fails if they contain different bytes for the same sealed part.
 func TestOtherSealedPart(t *testing.T) {
 	const part = "risk.run-2026.propagate.1.bob.alice.0"
 	s := finished(t)

@@ -16,7 +16,8 @@ import (
 	"riskprop/schema"
 )
 
-// TestFinished: a session that ended well holds for the auditor and for the bank, whose scores come out.
+// A successful session passes both the auditor's and the bank's audit, and the latter reproduces
+// the bank's scores.
 func TestFinished(t *testing.T) {
 	s := finished(t)
 	auditor, alice := s.export("auditor.rplog", "audrey"), s.export("alice.rplog", "alice")
@@ -40,7 +41,7 @@ func TestFinished(t *testing.T) {
 	}
 }
 
-// TestEnds: how sessions can end, what the audit says of them, and whether they hold.
+// TestSessionOutcomes checks the report and the verdict for sessions that produce no result.
 func TestEnds(t *testing.T) {
 	for name, c := range map[string]struct {
 		play  func(s *scene)
@@ -113,7 +114,8 @@ func TestEnds(t *testing.T) {
 	}
 }
 
-// TestKeysWithoutData: the replay of a key generation needs no data, and does not name any.
+// Replaying a key generation does not need the bank's data files, and the report does not mention
+// them.
 func TestKeysWithoutData(t *testing.T) {
 	s := newScene(t)
 	s.BeginKeys()
@@ -127,8 +129,7 @@ func TestKeysWithoutData(t *testing.T) {
 	}
 }
 
-// TestAfterGap: if a head is missing, nobody else is said to be missing in the rounds after it,
-// which the replay does not come to.
+// The replay stops at a missing head, so members must not be reported as missing from later rounds.
 func TestAfterGap(t *testing.T) {
 	path := finished(t).export("x.rplog", "audrey")
 	all := records(t, path)
@@ -139,8 +140,8 @@ func TestAfterGap(t *testing.T) {
 	}
 }
 
-// TestAwaited: a member for which the others waited until one of them ended the session is
-// named, and nobody is missing in a round that never began.
+// The report names the member that the others were waiting for when the session was aborted, and
+// omits rounds that never began.
 func TestAwaited(t *testing.T) {
 	s := newScene(t)
 	s.BeginKeys()
@@ -159,14 +160,15 @@ func TestAwaited(t *testing.T) {
 			t.Errorf("the page does not say %q: %s", want, shown)
 		}
 	}
-	for _, bar := range []string{"M312 2v9", "M312 2v3"} { // on charlie's lane: 3 s in agree, and 1 s in sieve
+	for _, bar := range []string{"M312 2v9", "M312 2v3"} { // charlie's delays: 3 s in round agree, 1 s in sieve
 		if !strings.Contains(string(page), `class="awaited" d="`+bar+`"`) {
 			t.Errorf("the diagram lacks the wait %s: %s", bar, page)
 		}
 	}
 }
 
-// TestNeverThere: a member that has never sent anything was waited for, and has announced nothing.
+// A member that never sent anything is reported as having delayed the others, and has no announced
+// account count.
 func TestNeverThere(t *testing.T) {
 	s := newScene(t)
 	s.BeginKeys()
@@ -185,7 +187,8 @@ func TestNeverThere(t *testing.T) {
 	}
 }
 
-// altering returns what changes the messages of one member in one round.
+// altering returns a value for Sessions.Alter that applies change to the named member's messages
+// for the given round and recipient.
 func altering(name, round string, to int, change func([]byte) []byte) map[string]func(string, party.Chunk) party.Chunk {
 	return map[string]func(string, party.Chunk) party.Chunk{name: func(now string, chunk party.Chunk) party.Chunk {
 		if now == round && chunk.To == to {
@@ -195,11 +198,11 @@ func altering(name, round string, to int, change func([]byte) []byte) map[string
 	}}
 }
 
-// zero replaces everything by zeros.
+// zero clears data and returns it.
 func zero(data []byte) []byte { clear(data); return data }
 
-// TestEndWhileOpening: members that end a session when another one has decrypted for them can have
-// their scores.
+// The report warns that members may have received scores if they abort after another member has
+// sent its partial decryptions.
 func TestEndWhileOpening(t *testing.T) {
 	s := newScene(t)
 	s.BeginKeys()
@@ -215,7 +218,7 @@ func TestEndWhileOpening(t *testing.T) {
 	}
 }
 
-// TestUnknownKey: a log that does not hold does not show that there is no key.
+// If a key generation fails verification, the report must not claim that no key exists.
 func TestUnknownKey(t *testing.T) {
 	path := finished(t).export("x.rplog", "audrey")
 	rest := slices.DeleteFunc(records(t, path), func(r bus.Record) bool { return r.Subject == "risk.keys-2026.keygen.2.all.alice.head" })
@@ -225,7 +228,8 @@ func TestUnknownKey(t *testing.T) {
 	}
 }
 
-// TestNoCommonEnd: without the last votes the members still have their scores.
+// A session whose final votes are missing still passes verification, since the members have their
+// scores.
 func TestNoCommonEnd(t *testing.T) {
 	path := finished(t).export("x.rplog", "audrey")
 	path = refile(t, path, "undecided.rplog", slices.DeleteFunc(records(t, path), isVote))

@@ -23,11 +23,11 @@ import (
 	"riskprop/schema"
 )
 
-// benchAccounts is the number of accounts of all banks together.
+// benchAccounts is the total number of accounts across all banks.
 const benchAccounts = 60000
 
-// propagation runs a propagation with a key of 2048 bits and the usual three iterations, and returns
-// what alice would export, without the key generation.
+// exportPropagation runs a three-iteration propagation with a 2048-bit key. It returns the key and
+// the path of alice's export, which contains no key generation.
 func propagation(b *testing.B) (path string, key *keygen.Done) {
 	b.Helper()
 	ids, consortium := testbed.KnownIdentities(b)
@@ -56,7 +56,7 @@ func propagation(b *testing.B) (path string, key *keygen.Done) {
 		}
 		machines = append(machines, m)
 	}
-	log, store := partytest.NewLog(roster), mem.NewStore() // no replay: it measures
+	log, store := partytest.NewLog(roster), mem.NewStore() // no replay: benchmark setup
 	if err := partytest.Run(log, machines...); err != nil {
 		b.Fatal(err)
 	}
@@ -73,18 +73,18 @@ func propagation(b *testing.B) (path string, key *keygen.Done) {
 	return path, key
 }
 
-// spent is time in seconds: by the clock, and of all processors together.
+// timeSpent accumulates wall-clock and CPU time, in seconds.
 type spent struct{ clock, cpu float64 }
 
-// add adds what has been spent since begun, when the process had used cpu seconds.
+// add adds the time spent since the wall-clock reading begun and the CPU time reading cpu.
 func (s *spent) add(begun time.Time, cpu float64) {
 	s.clock += time.Since(begun).Seconds()
 	s.cpu += cpuSeconds() - cpu
 }
 
-// BenchmarkPropagation audits a propagation from a file, and compares that with SHA-256 over the same
-// file: by the clock, as a person waits for it, and in CPU time, which does not depend on what else
-// the machine does.
+// BenchmarkPropagation compares auditing an exported propagation with hashing the same file with
+// SHA-256. It measures wall-clock time, which users experience, and CPU time, which is less
+// sensitive to other load.
 func BenchmarkPropagation(b *testing.B) {
 	path, key := propagation(b)
 	var hashing, auditing spent
@@ -117,7 +117,7 @@ func BenchmarkPropagation(b *testing.B) {
 }
 
 func used() (u syscall.Rusage) {
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // it fails only for wrong arguments
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails only on invalid arguments
 	return u
 }
 

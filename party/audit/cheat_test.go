@@ -9,9 +9,10 @@ import (
 	"riskprop/schema"
 )
 
-// TestCheats: a replay of a bank's side finds what party/SECURITY.md says that no other bank can notice.
+// Replaying a bank's side exposes cheating that, according to party/SECURITY.md, the other banks
+// cannot detect.
 func TestCheats(t *testing.T) {
-	one := func(data []byte) []byte { // the first element becomes 1, which is a unit everywhere
+	one := func(data []byte) []byte { // sets the first element to 1, which is invertible for any modulus
 		clear(data[:min(len(data), 64)])
 		data[min(len(data), 64)-1] = 1
 		return data
@@ -57,7 +58,7 @@ func TestCheats(t *testing.T) {
 	}
 }
 
-// TestCheatBeforeEnd: what a replay has found counts also while the session is still running.
+// A problem found by a replay fails the audit even while a session is still running.
 func TestCheatBeforeEnd(t *testing.T) {
 	running := &Session{Unfinished: true}
 	for want, sessions := range map[string][]*Session{

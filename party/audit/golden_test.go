@@ -21,8 +21,9 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the files in testdata anew")
 
-// golden are sessions whose files are kept in testdata: every later version must read them. They
-// are made anew only when the protocol changes before the first release.
+// goldenSessions returns functions that play the sessions exported to testdata, keyed by base name.
+// Every later version must be able to read these files, so they must not be regenerated once
+// released.
 func golden() map[string]func(s *scene) {
 	return map[string]func(s *scene){
 		"finished": func(s *scene) {
@@ -53,7 +54,7 @@ func golden() map[string]func(s *scene) {
 	}
 }
 
-// TestGolden audits the files in testdata, and compares the reports with those beside them.
+// TestGolden audits the exports in testdata and compares each report with the matching .txt file.
 func TestGolden(t *testing.T) {
 	folder, err := filepath.Abs("testdata")
 	if err != nil {
@@ -84,7 +85,8 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestOtherProtocol: a file of another version says which one reads it.
+// The error for a file with an unsupported protocol states the file's version and the supported
+// ones.
 func TestOtherProtocol(t *testing.T) {
 	s := newScene(t)
 	w, err := archive.Create("old.rplog", []archive.Document{
@@ -103,7 +105,7 @@ func TestOtherProtocol(t *testing.T) {
 	}
 }
 
-// TestNoSecrets: a bank's file has nothing that was not sealed: no key, and none of its data.
+// A bank's export contains neither its identity seed nor its session keys in plaintext.
 func TestNoSecrets(t *testing.T) {
 	s := finished(t)
 	file, err := os.Open(s.export("alice.rplog", "alice"))

@@ -19,8 +19,8 @@ import (
 	"riskprop/schema"
 )
 
-// scene is a consortium whose sessions run in lock step, with the files of alice in a temporary
-// folder, which becomes the current one.
+// fixture is a test consortium whose sessions run in lockstep. Alice's files are in a temporary
+// directory, which becomes the working directory.
 type scene struct{ *testbed.Sessions }
 
 func newScene(t *testing.T) *scene {
@@ -38,10 +38,12 @@ func newScene(t *testing.T) *scene {
 	return s
 }
 
-// finishedLog is played once. No test that has a scene is parallel.
+// finishedLog caches the log for finishedFixture. It needs no lock, because tests that use a
+// fixture never run in parallel.
 var finishedLog *partytest.Log
 
-// finished returns a scene, without readers, whose key generation and propagation have ended well.
+// finishedFixture returns a fixture whose log contains a successful key generation and propagation.
+// It has no readers, so its members cannot be stepped.
 func finished(t *testing.T) *scene {
 	t.Helper()
 	if finishedLog == nil {
@@ -66,7 +68,7 @@ func (s *scene) write(path, text string) {
 	}
 }
 
-// sessions returns the names of the scene's sessions that have begun.
+// sessions returns the key generation and, if it has begun, the propagation.
 func (s *scene) sessions() []party.Session {
 	roster := s.Consortium.Roster()
 	found := []party.Session{{Proto: schema.Keygen, ID: "keys-2026", Roster: roster}}
@@ -76,7 +78,7 @@ func (s *scene) sessions() []party.Session {
 	return found
 }
 
-// export writes what a party can read of all sessions to a new file.
+// export writes all session records that reader may read to a new file at path, and returns path.
 func (s *scene) export(path, reader string) string {
 	s.T.Helper()
 	return s.exportOnly(path, reader, s.sessions()...)
@@ -91,7 +93,7 @@ func (s *scene) exportOnly(path, reader string, sessions ...party.Session) strin
 	return path
 }
 
-// request is an audit as the command's flags describe it.
+// request holds the equivalents of the audit command's flags.
 type request struct {
 	File                                        []string
 	Config, Consortium, As, Grant, Data, Scores string
@@ -99,7 +101,7 @@ type request struct {
 	JSON, All                                   bool
 }
 
-// run audits, and returns the report as text or as JSON.
+// run performs the audit and returns the report as text or JSON.
 func (o request) run(ctx context.Context) (string, error) {
 	if o.Compare != "" {
 		c, err := Compare(ctx, o.File[0], o.Compare, client.Hooks{})
@@ -127,7 +129,7 @@ func (o request) run(ctx context.Context) (string, error) {
 
 func run(t *testing.T, o request) (string, error) { return o.run(t.Context()) }
 
-// records returns the records of a file, in its order.
+// records returns the records of the export at path, in file order.
 func records(t *testing.T, path string) []bus.Record {
 	t.Helper()
 	var list []bus.Record

@@ -16,8 +16,8 @@ import (
 	"riskprop/schema"
 )
 
-// TestHonest: whatever happens to a session, the audit never finds fault with a bank that has
-// followed the protocol, and comes to its scores if there are any.
+// However a session is disrupted, an honest bank passes the audit, which reproduces any scores that
+// the bank received.
 func TestHonest(t *testing.T) {
 	const open = 6
 	for name, c := range map[string]struct {
@@ -70,7 +70,7 @@ func TestHonest(t *testing.T) {
 	}
 }
 
-// step lets a member go on until a record is on the log.
+// stepUntil advances the named member until the log has a record at subject.
 func (s *scene) step(name, subject string) {
 	s.T.Helper()
 	for s.Log.Records[subject] == nil {
@@ -80,7 +80,7 @@ func (s *scene) step(name, subject string) {
 	}
 }
 
-// put writes noise to the log.
+// put writes text directly to the log under subject.
 func (s *scene) put(subject, text string) {
 	s.T.Helper()
 	if err := s.Log.Put(subject, []byte(text)); err != nil {
@@ -88,8 +88,8 @@ func (s *scene) put(subject, text string) {
 	}
 }
 
-// TestUnpublished: a bank that has signed its withheld values and was stopped before it could
-// publish them has broken nothing.
+// A bank that is stopped between signing its withheld parts and publishing them has not violated
+// the protocol.
 func TestUnpublished(t *testing.T) {
 	s := newScene(t)
 	s.BeginKeys()
@@ -105,8 +105,8 @@ func TestUnpublished(t *testing.T) {
 	}
 }
 
-// TestNeverWritten: if a member has signed parts for others and not written them, these end the
-// session, and the file of each of them holds.
+// If a member signs parts but never writes them, and the recipients abort, each recipient's export
+// passes verification.
 func TestNeverWritten(t *testing.T) {
 	s := newScene(t)
 	s.BeginKeys()
@@ -127,8 +127,8 @@ func TestNeverWritten(t *testing.T) {
 	}
 }
 
-// TestLateHead: a member cannot spoil a session that went on without it by a head that lists what
-// is not there.
+// An excluded member cannot make the session fail verification by publishing a late head that does
+// not match its parts.
 func TestLateHead(t *testing.T) {
 	s := newScene(t)
 	lateHead(s)
@@ -140,8 +140,8 @@ func TestLateHead(t *testing.T) {
 	}
 }
 
-// lateHead plays a session from which bob is excluded. Its head comes too late, and the parts that
-// it lists are others.
+// playLateHead plays a session that excludes bob. His head arrives too late, and his parts differ
+// from the ones it lists.
 func lateHead(s *scene) {
 	s.BeginKeys()
 	s.Play(nil)
@@ -159,8 +159,8 @@ func lateHead(s *scene) {
 	}
 }
 
-// TestSquatter: a single member cannot spoil the audit of a session by beginning one of the other
-// kind with the same id.
+// A single member cannot disrupt the audit of a propagation by starting a key generation with the
+// same ID.
 func TestSquatter(t *testing.T) {
 	s := finished(t)
 	other := testbed.NewSessions(t)
@@ -183,8 +183,8 @@ func TestSquatter(t *testing.T) {
 	}
 }
 
-// TestLargerConsortium: the session of an earlier consortium is one also if that could have a
-// higher threshold.
+// A former consortium's session is recognized as such even if its threshold is too high for the
+// current consortium.
 func TestLargerConsortium(t *testing.T) {
 	s := newScene(t)
 	s.Alter = altering("alice", "agree", party.Everybody, func(data []byte) []byte {
@@ -204,8 +204,8 @@ func TestLargerConsortium(t *testing.T) {
 	}
 }
 
-// TestHostileBeginning: whatever a member begins a session with, the others are listed, and the
-// list shows nothing of it as it is.
+// A member's malformed first round neither prevents other sessions from being listed nor injects
+// terminal escape sequences into the list.
 func TestHostileBeginning(t *testing.T) {
 	const hostile = "\x1b[2J"
 	for name, begin := range map[string]func(s *scene){
@@ -242,8 +242,8 @@ func TestHostileBeginning(t *testing.T) {
 	}
 }
 
-// TestRenewedAccess: when a bank's access to the servers is renewed, its signatures are verified as
-// before. So files from before and after that go together.
+// Renewing a bank's server credentials does not change its signing key, so exports from before and
+// after the renewal can be audited together.
 func TestRenewedAccess(t *testing.T) {
 	s := finished(t)
 	before := s.export("before.rplog", "audrey")
@@ -261,14 +261,15 @@ func TestRenewedAccess(t *testing.T) {
 	s.write("renewed.yaml", string(s.Consortium.Marshal()))
 	for _, consortium := range []string{"", "consortium.yaml", "renewed.yaml"} {
 		text, err := run(t, request{File: []string{before, after}, Consortium: consortium})
-		if err != nil || (consortium == "renewed.yaml" && !strings.Contains(text, "Consortium: "+s.Consortium.Fingerprint())) {
+		lacksFingerprint := consortium == "renewed.yaml" &&
+			!strings.Contains(text, "Consortium: "+s.Consortium.Fingerprint())
+		if err != nil || lacksFingerprint {
 			t.Errorf("%q: %v in %s", consortium, err, text)
 		}
 	}
 }
 
-// TestFilesInAnyOrder: the report is about the bank's scores also if the key generation is in the
-// last file.
+// The report covers the bank's scores even if the key generation's file is given last.
 func TestFilesInAnyOrder(t *testing.T) {
 	s := finished(t)
 	keys, run2 := s.exportOnly("keys.rplog", "alice", s.sessions()[0]), s.exportOnly("run.rplog", "alice", s.sessions()[1])
@@ -280,7 +281,8 @@ func TestFilesInAnyOrder(t *testing.T) {
 	}
 }
 
-// TestSeveralRuns: a bank's data and scores are those of one propagation, so it has to say which.
+// A bank's data and scores belong to one propagation, so --session is required if there are
+// several.
 func TestSeveralRuns(t *testing.T) {
 	r := &Report{Sessions: []*Session{{Protocol: schema.Propagate, Bank: &Bank{}}, {Protocol: schema.Propagate, Bank: &Bank{Difference: "other data"}}}}
 	if err := new(audit).checkReplayOptions(r); err == nil || !strings.Contains(err.Error(), "--session") {
@@ -288,7 +290,8 @@ func TestSeveralRuns(t *testing.T) {
 	}
 }
 
-// TestOtherData: the audit names the first row of the bank's data that is not as it was.
+// If the bank's data have changed since the session, the audit reports the first changed row, where
+// it can identify one.
 func TestOtherData(t *testing.T) {
 	const accounts, transactions = "id,risk_score\nx,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\nx,alice,x,bob,10\n"
 	path := finished(t).export("alice.rplog", "alice")
@@ -313,7 +316,8 @@ func TestOtherData(t *testing.T) {
 	}
 }
 
-// TestLatePage: a member cannot spoil a session afterwards by pages that its heads do not continue.
+// A member cannot make a finished session fail verification by appending a page that is not chained
+// to any of its heads.
 func TestLatePage(t *testing.T) {
 	s := finished(t)
 	other := testbed.NewSessions(t)
@@ -328,7 +332,8 @@ func TestLatePage(t *testing.T) {
 	}
 }
 
-// TestHeadAfterLeaving: what a member lists after it has left does not count, like a late head.
+// A head published after its sender left the session is treated as late, so its missing parts do
+// not fail the audit.
 func TestHeadAfterLeaving(t *testing.T) {
 	const head = "risk.run-2026.propagate.6.all.bob.head"
 	late := finished(t).Log.Records[head]
@@ -346,8 +351,8 @@ func TestHeadAfterLeaving(t *testing.T) {
 	}
 }
 
-// TestOtherDataWithoutScores: other data are found also if the session ended before the bank had
-// sent itself its scores.
+// Changed data are detected even if the session was aborted before the bank wrote its own scores to
+// the log.
 func TestOtherDataWithoutScores(t *testing.T) {
 	for _, ender := range []string{"alice", "bob"} {
 		s := newScene(t)

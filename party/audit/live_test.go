@@ -17,7 +17,7 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// live audits a session on a log.
+// auditLive audits session directly from log, without exporting it.
 func (s *scene) live(session string, log bus.Log) *Report {
 	s.T.Helper()
 	a := newAudit(Options{Session: session})
@@ -31,7 +31,7 @@ func (s *scene) live(session string, log bus.Log) *Report {
 	return r
 }
 
-// TestLive: the audit of a log finds the same as that of a file. It reads no part twice, but for
+// Auditing a live log gives the same results as auditing its export, and reads no part twice except
 // the manifests.
 func TestLive(t *testing.T) {
 	plays := maps.Clone(golden())
@@ -73,7 +73,7 @@ func TestLive(t *testing.T) {
 	}
 }
 
-// TestInterruptedExport: whoever interrupts an export learns that a part of it was written.
+// The error for an interrupted export tells the user how to resume it.
 func TestInterruptedExport(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("interrupt signal received"))
@@ -83,7 +83,7 @@ func TestInterruptedExport(t *testing.T) {
 	}
 }
 
-// TestOtherLog: an export cannot go on if the earlier one was of another log.
+// An export that was started from a different log cannot be resumed.
 func TestOtherLog(t *testing.T) {
 	err := errIncompleteExport(t.Context(), fmt.Errorf("x.rplog.part: risk.run.propagate.0.all.bob.head: %w", bus.ErrTaken))
 	if !errors.Is(err, bus.ErrTaken) || !strings.HasPrefix(err.Error(), "cannot resume an export that was started from a different log (remove its .part file): x.rplog.part: ") {
@@ -91,12 +91,13 @@ func TestOtherLog(t *testing.T) {
 	}
 }
 
-// growing is a log on which a session goes on whenever somebody begins to read its heads.
+// growingLog simulates a running session by appending more of the fixture's records on each call to
+// Tail.
 type growing struct {
 	bus.Log
 	s    *scene
-	next *int // in the order of the scene's records
-	by   int  // number of records
+	next *int // index in s.Log.Order of the next record to append
+	by   int  // records to append per call to Tail
 }
 
 func (l growing) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
@@ -106,7 +107,7 @@ func (l growing) Tail(ctx context.Context, after uint64, filter string, record f
 	return l.Log.Tail(ctx, after, filter, record, caughtUp)
 }
 
-// grow writes the next n records, if there are so many.
+// grow appends up to n more records.
 func (l growing) grow(ctx context.Context, n int) error {
 	n = min(n, len(l.s.Log.Order)-*l.next)
 	for _, subject := range l.s.Log.Order[*l.next : *l.next+n] {
@@ -118,7 +119,7 @@ func (l growing) grow(ctx context.Context, n int) error {
 	return nil
 }
 
-// TestGrowing: nothing seems to be missing on a log because the session goes on during the audit.
+// A session that advances during the audit must not cause records to be reported as missing.
 func TestGrowing(t *testing.T) {
 	s := finished(t)
 	log := growing{mem.NewStore().Open(nil), s, new(int), 25}
@@ -131,8 +132,8 @@ func TestGrowing(t *testing.T) {
 	}
 }
 
-// TestFollow: the report about a session that was followed has what all members have announced,
-// also those that began it later.
+// With Options.Follow, the report includes every member's announcement, even if it was published
+// after the audit started.
 func TestFollow(t *testing.T) {
 	s := finished(t)
 	log := growing{mem.NewStore().Open(nil), s, new(int), len(s.Log.Order)}

@@ -13,7 +13,7 @@ import (
 	"riskprop/schema"
 )
 
-// TestWithdrawalHolds: wherever the others are when a bank withdraws, the attempt is verified, and
+// Whatever point the others have reached when a bank withdraws, the attempt passes verification and
 // nobody is blamed.
 func TestWithdrawalHolds(t *testing.T) {
 	long.NoRace(t)
@@ -27,7 +27,7 @@ func TestWithdrawalHolds(t *testing.T) {
 			continue
 		}
 		for _, name := range []string{"alice", "charlie"} {
-			s.Log = partytest.NewLog(named.Roster) // no replay: this test is the audit
+			s.Log = partytest.NewLog(named.Roster) // no replay: this test audits the log itself
 			for _, kept := range played.Order[:last+1] {
 				s.put(kept, string(played.Records[kept]))
 			}

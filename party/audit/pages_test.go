@@ -15,7 +15,7 @@ import (
 	"riskprop/schema"
 )
 
-// TestPages: the parts that pages list belong to a session as those of heads do.
+// The audit accepts parts listed in pages just like parts listed in heads.
 func TestPages(t *testing.T) {
 	s := newScene(t)
 	s.PerPage = map[string]int{"bob": 1, "charlie": 2}
@@ -31,8 +31,7 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// TestMissingPages: a page that is missing is found, and does not keep anybody from looking at the
-// rest.
+// A missing page is reported as a finding and does not prevent the rest of the audit.
 func TestMissingPages(t *testing.T) {
 	s := newScene(t)
 	s.PerPage = map[string]int{"alice": 1}
@@ -45,7 +44,7 @@ func TestMissingPages(t *testing.T) {
 		"in round 0 a head of alice is there, while here the page before it is missing")
 }
 
-// TestReplayWithPages: a party that is replayed writes the same pages.
+// A replayed party writes the same pages as in the original session.
 func TestReplayWithPages(t *testing.T) {
 	s := newScene(t)
 	s.PerPage = map[string]int{"alice": 1}

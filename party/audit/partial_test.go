@@ -11,7 +11,7 @@ import (
 	"riskprop/schema"
 )
 
-// lose removes the records that match a filter.
+// dropRecords removes the records whose subject matches filter from the log.
 func (s *scene) lose(filter string) {
 	s.T.Helper()
 	before := len(s.Log.Order)
@@ -21,7 +21,7 @@ func (s *scene) lose(filter string) {
 	}
 }
 
-// connected returns an audit that reads the scene's log as a party.
+// auditAs returns an audit that reads the fixture's log as the party named reader.
 func (s *scene) connected(reader string, hook mem.Hook) *audit {
 	a := newAudit(Options{})
 	a.replayer.partTimeout = time.Millisecond
@@ -30,9 +30,9 @@ func (s *scene) connected(reader string, hook mem.Hook) *audit {
 	return a
 }
 
-// An export is all that remains after log retire, so it fails if it lacks a part that the session
-// needed. The file is written anyway. A member cannot fail it by signing a part that does not
-// count.
+// After "log retire", the export is the only copy of the parts. Exporting therefore fails if a part
+// that the session needed is missing, although the file is still written. A member cannot cause
+// this failure by signing an unneeded part.
 func TestExportOfALostPart(t *testing.T) {
 	const sealed = "risk.run-2026.propagate.2.bob.alice.0"
 	aborted := func(t *testing.T) *scene {
@@ -76,7 +76,8 @@ func TestExportOfALostPart(t *testing.T) {
 	}
 }
 
-// The signed heads decide which sessions there are, even if no manifest is left.
+// Sessions are discovered from their signed heads, so a session is listed even if all its manifests
+// are lost.
 func TestListWithoutManifests(t *testing.T) {
 	s := finished(t)
 	s.lose("risk.run-2026.propagate.0.all.*.0")
@@ -87,7 +88,8 @@ func TestListWithoutManifests(t *testing.T) {
 	}
 }
 
-// A list fails if the log stops answering, which says nothing about the session being replayed.
+// If the log stops responding, listing returns the error rather than marking the session being
+// replayed as invalid.
 func TestListDuringAnOutage(t *testing.T) {
 	s, outage := finished(t), errors.New("no server answers")
 	for _, session := range []string{"keys-2026", "run-2026"} {

@@ -22,7 +22,8 @@ func noError(t *testing.T, err error) {
 	}
 }
 
-// withDocuments copies a file with a text replaced in its documents, and in their names.
+// withDocuments copies an export, replacing the first occurrence of old with new in each document's
+// name and content. It returns the copy's path.
 func withDocuments(t *testing.T, from, old, new string) string {
 	t.Helper()
 	f, err := evidence.Open(from, nil)
@@ -43,7 +44,7 @@ func withDocuments(t *testing.T, from, old, new string) string {
 	return path
 }
 
-// enlarged returns the scene's consortium with two more members.
+// enlarged returns the fixture's consortium with two more members.
 func (s *scene) enlarged(t *testing.T) *config.Consortium {
 	publics := append([]config.Public{s.Consortium.Operator}, s.Consortium.Members...)
 	for _, name := range []string{"dave", "erin"} {
@@ -100,7 +101,8 @@ func TestChangedDocuments(t *testing.T) {
 	}
 }
 
-// From five members on, a changed threshold can be a valid one.
+// With five or more members, several thresholds are valid, so an altered threshold must be detected
+// by comparing it with the signed one.
 func TestChangedThreshold(t *testing.T) {
 	s := newScene(t)
 	five := s.enlarged(t)
@@ -124,7 +126,8 @@ func TestChangedThreshold(t *testing.T) {
 	}
 }
 
-// A former identity restores the key share of its time. A wrong one is no finding against the bank.
+// A bank's former identity recovers its key share for an old session. Supplying the wrong identity
+// is an ordinary error, not a finding against the bank.
 func TestFormerIdentity(t *testing.T) {
 	s := finished(t)
 	file := s.export("alice.rplog", "alice")

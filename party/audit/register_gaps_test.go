@@ -22,7 +22,8 @@ import (
 	"riskprop/schema"
 )
 
-// resume restarts some members on the log, and appends any aborts with which they end.
+// resume restarts the named members on the log and runs each until its session ends, which may
+// append an abort.
 func (c *club) resume(names string) {
 	for _, name := range names {
 		_, err := node.Run(c.Context(), node.Config{Log: c.log, Roster: c.terms.Consortium.Roster(),
@@ -37,7 +38,7 @@ func (c *club) attempt() party.Session {
 	return party.Session{Proto: schema.Propagate, ID: attemptID, Roster: c.terms.Consortium.Roster()}
 }
 
-// c spoils the attempt in round 3, with the transcript of round 0.
+// Member c disrupts the attempt in round 3 by signing a head with round 0's transcript.
 func TestOneFalseHeadIsNoLastingDeviation(t *testing.T) {
 	abort := schema.Head{Abort: &schema.Abort{Reason: "no"}}
 	for name, lie := range map[string]struct {
@@ -49,7 +50,7 @@ func TestOneFalseHeadIsNoLastingDeviation(t *testing.T) {
 			c := newRegisterClub(t, "abc")
 			c.play("abc", "abc", 1, 3)
 			c.signAs('c', c.attempt().HeadSlot(lie.round, "c"), lie.head)
-			noError(t, c.register(2).Err()) // the others may never come back to abort it
+			noError(t, c.register(2).Err()) // must pass already, since a and b may never return to abort
 			c.resume("ab")
 			archive := filepath.Dir(c.export())
 			if c.offline(archive).Err() == nil {
@@ -73,7 +74,7 @@ func TestOneFalseHeadIsNoLastingDeviation(t *testing.T) {
 	}
 }
 
-// copyLog appends some records to the log.
+// copyLog appends to the log the given records whose slot satisfies keep.
 func (c *club) copyLog(from []bus.Record, keep func(schema.Slot) bool) {
 	for _, r := range from {
 		slot, err := schema.ParseSubject(r.Subject)
@@ -84,7 +85,8 @@ func (c *club) copyLog(from []bus.Record, keep func(schema.Slot) bool) {
 	}
 }
 
-// Neither a false head nor a lost record turns a session that has sent scores into a mere attempt.
+// Once scores have been sent, neither an invalid head nor a lost record can make a run look like a
+// harmless failed attempt.
 func TestSpoiledRunStaysADeviation(t *testing.T) {
 	long.NoRace(t)
 	c := newRegisterClub(t, "abc")
@@ -112,7 +114,8 @@ func TestSpoiledRunStaysADeviation(t *testing.T) {
 	}
 }
 
-// run makes the present session count as a run, by the members' word.
+// claimRun starts the current session and has the members claim that they sent scores, so that it
+// counts as a run.
 func (c *club) run() {
 	c.sign("abc", "")
 	c.play("abc", "abc", 1, 1)
@@ -148,13 +151,14 @@ func TestRepeatWithoutItsEarlierRun(t *testing.T) {
 				if r.Months[0].runs() != k.runs || r.Total.Incomplete != (k.runs != "2 of 2") || r.Err() != nil {
 					t.Error(r.Text(true))
 				}
-				c.change() // which undoes the repeat
+				c.change() // a new edition cancels the repeat
 			}
 		})
 	}
 }
 
-// Only the log itself, or its final heads, show that a second allowed run did not take place.
+// Only the log itself, or heads saved from its final state, can prove that a permitted second run
+// did not happen.
 func TestUnusedRunsAreUnknown(t *testing.T) {
 	long.NoRace(t)
 	c, saved := newRegisterClub(t, "abc"), t.TempDir()
@@ -169,7 +173,8 @@ func TestUnusedRunsAreUnknown(t *testing.T) {
 	expectTexts(t, runs, "1 of 2", "1+? of 2", "1+? of 2")
 }
 
-// An announcement above the ceiling is a deviation even if it is refused, but it releases nothing.
+// Announcing more accounts than the ceiling allows is a deviation even if the announcement is
+// rejected. No scores are released, so the totals remain complete.
 func TestRefusedAnnouncement(t *testing.T) {
 	c := newClub(t, "abcd", lowCeiling)
 	c.begin("abcd", 1)
@@ -207,7 +212,8 @@ func TestHeadsOfAnOpenMonth(t *testing.T) {
 	}
 }
 
-// The first edition has no first month, and its log was never created.
+// In this test, the invitation's first edition has no start month and names a log that was never
+// created.
 func TestFirstEditionThatNeverRan(t *testing.T) {
 	for from, want := range map[string]string{"2026-01": "[2026-01]", "2026-02": "[]"} {
 		c := newClub(t, "abc", "")

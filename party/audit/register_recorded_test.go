@@ -17,7 +17,8 @@ import (
 	"riskprop/schema"
 )
 
-// lastRound returns the attempt's last round, the transcript before it, and its heads' digests.
+// lastRound returns the attempt's last round number, the transcript hash before that round, and the
+// digests of that round's heads.
 func lastRound(records []bus.Record, roster *schema.Roster) (round int, before [32]byte, digests [][32]byte) {
 	digests = make([][32]byte, roster.Len())
 	for _, r := range records {
@@ -30,7 +31,7 @@ func lastRound(records []bus.Record, roster *schema.Roster) (round int, before [
 	return round, before, digests
 }
 
-// The forger knows the format, and so recomputes the file's digest.
+// Tampering with saved heads is detected even if the forger recomputes the file's digest.
 func TestAlteredHeads(t *testing.T) {
 	long.NoRace(t)
 	c, honest := newRegisterClub(t, "abc"), t.TempDir()
@@ -55,7 +56,7 @@ func TestAlteredHeads(t *testing.T) {
 		noError(t, evidence.WriteHeads(filepath.Join(folder, "RISK.rpheads"), second, records))
 		both := c.offline(honest, folder)
 		expectTexts(t, both.Months[0].Sessions[0].ConfirmedBy, want...)
-		if len(both.Notes) != len(r.Notes)-len(want) { // it asks for no further copy
+		if len(both.Notes) != len(r.Notes)-len(want) { // a second party's copy removes the note that asks for one
 			t.Error(both.Notes)
 		}
 	}
@@ -106,7 +107,7 @@ func TestAlteredHeads(t *testing.T) {
 	}
 }
 
-// The heads of every kind of ending confirm the record of its replay.
+// However a session ended, an honest summary of its replay is consistent with its signed heads.
 func TestHonestRecordsFitTheirHeads(t *testing.T) {
 	for _, name := range []string{"aborted", "blamed", "without-bob"} {
 		a := newAudit(Options{Files: []string{filepath.Join("testdata", name+".rplog")}})

@@ -16,30 +16,32 @@ const lowCeiling = "max_accounts: {a: 2, b: 1, c: 2, d: 2}\n"
 
 func withLine(line string) []string { return []string{"version: 3\n", "version: 3\n" + line} }
 
-// change adds an edition from January on, which the members ignore until follow.
+// changeTemplate adds an edition, effective from January, whose template has the given old, new
+// replacements. The members ignore it until adoptTerms is called.
 func (c *club) change(changes ...string) {
 	c.invite(config.Amendment{From: "2026-01", Session: c.template(changes...)})
 }
 
-// sign is propose for the session and the edition that the members follow.
+// sign is like propose, but uses the members' current session ID and edition.
 func (c *club) sign(signers, absent string, changes ...func(*schema.MonthEvent)) {
 	c.propose(signers, absent, func(e *schema.MonthEvent) {
 		e.Session, e.Edition = c.terms.Session.ID, uint32(c.terms.Edition)
-		e.Time += 3600 // after the default grace
+		e.Time += 3600 // after the default grace period
 		for _, change := range changes {
 			change(e)
 		}
 	})
 }
 
-// registers returns those of the log and of its saved heads.
+// registers returns two registers: one built from the log and one from its saved heads.
 func (c *club) registers() []*Register {
 	folder := c.TempDir()
 	noError(c.T, saveHeads(c.Context(), c.on(2).replayer, filepath.Join(folder, "RISK.rpheads"), "RISK"))
 	return []*Register{c.register(2), c.offline(folder)}
 }
 
-// expectTerms also requires a deviation exactly if the terms are others.
+// expectTerms checks that each register's first month has the terms status want, and that a
+// deviation is reported if and only if want is TermsOther.
 func (c *club) expectTerms(want string, registers ...*Register) {
 	c.Helper()
 	for _, r := range registers {
@@ -49,7 +51,7 @@ func (c *club) expectTerms(want string, registers ...*Register) {
 	}
 }
 
-// Each story is a list of steps. The members are a to d, with the threshold 1.
+// Each test case is a space-separated list of steps, run with members a to d and threshold 1.
 func TestRegisterGoesBySignedTerms(t *testing.T) {
 	checked := inState(schema.MonthChecked)
 	steps := map[string]func(*club){
@@ -115,7 +117,8 @@ func TestRegisterGoesBySignedTerms(t *testing.T) {
 	}
 }
 
-// An export has the events only if it states its terms. Saved heads supply them.
+// An export includes the members' signed month events only if it includes the terms. Otherwise,
+// saved heads can supply the events.
 func TestSignedTermsOfExports(t *testing.T) {
 	for line, want := range map[string]string{
 		"mean_score: 0.01\n": register.TermsUnsigned, ceilings: register.TermsAgreed,
@@ -132,7 +135,8 @@ func TestSignedTermsOfExports(t *testing.T) {
 	}
 }
 
-// A template's name may have a second month, or a digit next to its own.
+// The terms apply even if the template's session name contains a second month or has a digit next
+// to MONTH.
 func TestTermsApplyUnderAnyAcceptedName(t *testing.T) {
 	for _, name := range []string{"pilot-2025-10-MONTH", "v2MONTH", "MONTH1-2026-02"} {
 		for _, suffix := range []string{"", "-try2"} {
@@ -153,7 +157,8 @@ func TestTermsApplyUnderAnyAcceptedName(t *testing.T) {
 	}
 }
 
-// The members have signed a limit of one run, whatever edition the auditor gets afterwards.
+// If the members signed a limit of one run, a second run remains a deviation even if a later
+// edition allows it.
 func TestLaterEditionExcusesNoSecondRun(t *testing.T) {
 	for _, excuse := range []func(*club){(*club).repeat, func(c *club) { c.change(withLine("max_runs: 2\n")...) }} {
 		c := newRegisterClub(t, "abc")

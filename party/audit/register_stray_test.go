@@ -12,7 +12,8 @@ import (
 	"riskprop/schema"
 )
 
-// signAs appends a member's head, with the initial transcript of its session.
+// signAs signs head as the named member, using the session's initial transcript, and appends it at
+// slot.
 func (c *club) signAs(name rune, slot schema.Slot, head schema.Head) {
 	head.Protocol = schema.Protocol6
 	record, err := c.party(name).SignNote(c.terms.Consortium.Roster(), slot, head)
@@ -20,7 +21,7 @@ func (c *club) signAs(name rune, slot schema.Slot, head schema.Head) {
 	noError(c.T, c.log.Append(c.Context(), slot.Subject(), record))
 }
 
-// countedLog counts the calls of Tail, each of which scans all heads whatever its filter.
+// countedLog counts calls to Tail. Each call scans all heads, regardless of its filter.
 type countedLog struct {
 	bus.Log
 	scans *int
@@ -33,7 +34,8 @@ func (l countedLog) Tail(ctx context.Context, after uint64, filter string,
 	return l.Log.Tail(ctx, after, filter, record, caughtUp)
 }
 
-// stray lets d propose, begin and abort attempts on its own, and claim scores in them.
+// addStrayAttempts has member d alone propose, start and abort attempts, and claim to have sent
+// scores in each.
 func (c *club) stray(attempts int) {
 	for attempt := range attempts {
 		named := party.Session{Proto: schema.Propagate, ID: client.MonthTerms(c.terms).SessionOf(attempt + 1)}

@@ -23,7 +23,7 @@ import (
 const registerTemplate = "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 256\n" +
 	"method: neighbourhood\nmin_amount: 1\nalert_share: 0.5\ndeadline: 20d after MONTH\n"
 
-// toTheEnd is a round that no session reaches.
+// toTheEnd is a round limit high enough to let any session finish.
 const toTheEnd = 1 << 20
 
 func newRegisterClub(t *testing.T, members string) *club {
@@ -39,7 +39,7 @@ func (c *club) template(changes ...string) string {
 	return c.write([]byte(strings.NewReplacer(changes...).Replace(registerTemplate)))
 }
 
-// invite adds an edition, which the members ignore until follow.
+// addEdition amends the invitation. The members ignore the new edition until adoptTerms is called.
 func (c *club) invite(a config.Amendment) {
 	var err error
 	c.invitation, err = c.invitation.Amend(a)
@@ -52,14 +52,15 @@ func (c *club) follow() {
 	noError(c.T, err)
 }
 
-// depart gives the members a session file of their own.
+// deviate makes the members use a session file that differs from the agreed template by the given
+// old, new replacements.
 func (c *club) depart(changes ...string) {
 	var err error
 	c.terms.Session, err = config.LoadSession(c.template(append(changes, "MONTH", "2026-01")...))
 	noError(c.T, err)
 }
 
-// on returns an audit of the log RISK on the first day of a month.
+// auditAt returns an audit of the log RISK whose clock is set to the first day of month in 2026.
 func (c *club) on(month time.Month) *audit {
 	a := c.onLog()
 	a.now = func() time.Time { return time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC) }
@@ -77,7 +78,7 @@ func (c *club) register(month time.Month, folders ...string) *Register {
 	return list.Register
 }
 
-// offline returns the register of some folders in February.
+// offline builds the register as of 1 February from the evidence in folders, without the log.
 func (c *club) offline(folders ...string) *Register {
 	a := c.on(2)
 	defer a.close()
@@ -103,7 +104,8 @@ func inState(state schema.MonthState) func(*schema.MonthEvent) {
 	return func(e *schema.MonthEvent) { e.State = state }
 }
 
-// expectTexts requires one text for each of some fragments.
+// expectTexts checks that got and fragments have equal lengths and that each got[i] contains
+// fragments[i].
 func expectTexts(t *testing.T, got []string, fragments ...string) {
 	t.Helper()
 	if !slices.EqualFunc(got, fragments, strings.Contains) {
@@ -219,7 +221,7 @@ func TestRegisterCountsRuns(t *testing.T) {
 	expectTexts(t, c.offline(folder).Notes, "for tests", ": run-2026-01.", "saved heads", "RISK")
 }
 
-// Nothing that one member writes is a deviation, or adds months.
+// Records written by a single member can neither cause a deviation nor add months to the register.
 func TestRegisterOfEmptyMonths(t *testing.T) {
 	c := newRegisterClub(t, "abc")
 	c.propose("ab", "", inState(schema.MonthReady))
@@ -253,7 +255,7 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 	expectTexts(t, append(r.Omitted, r.From, r.Until), "2026-02", "2026-03", "2026-01", "2026-04")
 	expectTexts(t, []string{r.headline(), string(r.HTML())}, "2026-02, 2026-03", "alert_share 0.5")
 
-	// Later months are no deviations of a period that has ended, and their sessions are still named.
+	// Months after Until cause no deviations, but the notes still mention their sessions.
 	until := func(month string) *Register {
 		a := c.on(5)
 		a.Until = month

@@ -16,8 +16,8 @@ import (
 	"riskprop/schema"
 )
 
-// sampleReport returns a report of a propagation with some rounds. In each of them charlie is the last,
-// four seconds after bob. Text stands where text from outside can stand.
+// sampleReport returns a report of a propagation in which charlie finishes every round last, four
+// seconds after bob. It appends text to fields that can hold untrusted input.
 func sampleReport(rounds int, text string) *Report {
 	members := []string{"alice" + text, "bob", "charlie"}
 	at := time.Date(2026, 12, 17, 9, 0, 0, 0, time.UTC)
@@ -43,13 +43,13 @@ func sampleReport(rounds int, text string) *Report {
 		Protocol:   schema.Protocol, Sessions: []*Session{s}})
 }
 
-// concluded fills in the verdict and the answers.
+// concluded fills in r's verdict and answers, and returns r.
 func concluded(r *Report) *Report {
 	r.conclude()
 	return r
 }
 
-// abortedReport returns a report of a session that alice has ended, for a reason of her own.
+// abortedReport returns a report of a session that alice aborted with the given reason.
 func abortedReport(reason string) *Report {
 	r := sampleReport(4, "")
 	s := r.Sessions[0]
@@ -60,7 +60,7 @@ func abortedReport(reason string) *Report {
 	return concluded(r)
 }
 
-// brokenReport returns a report of a session that does not hold.
+// brokenReport returns a report of a session that failed verification.
 func brokenReport(problem string) *Report {
 	r := sampleReport(4, "")
 	r.Holds, r.Sessions[0].Holds, r.Sessions[0].Problem = false, false, problem
@@ -68,7 +68,7 @@ func brokenReport(problem string) *Report {
 	return concluded(r)
 }
 
-// TestPage checks what each kind of report says, and that everybody can read it.
+// TestPage checks the text and the accessibility of each kind of HTML report.
 func TestPage(t *testing.T) {
 	compared := sampleReport(4, "")
 	compared.Consortium.Compared = true
@@ -104,7 +104,7 @@ func TestPage(t *testing.T) {
 	}
 }
 
-// TestHostileText checks that text from outside is shown, and changes nothing else.
+// TestHostileText checks that untrusted text is displayed without changing the page's structure.
 func TestHostileText(t *testing.T) {
 	for name, pages := range map[string][2]*Report{
 		"names":   {sampleReport(2, ""), sampleReport(2, pagetest.Hostile)},
@@ -122,7 +122,7 @@ func TestHostileText(t *testing.T) {
 	}
 }
 
-// TestBrowser opens a page in a browser.
+// TestBrowser checks that a real browser renders the report with untrusted text escaped.
 func TestBrowser(t *testing.T) {
 	long.Test(t)
 	text := pagetest.Browse(t, abortedReport(pagetest.Hostile).HTML())
@@ -132,8 +132,8 @@ func TestBrowser(t *testing.T) {
 	}
 }
 
-// What a supervisor has asked is answered above the details: in the headline, and among what was
-// audited.
+// A supervisor can see which scores were checked without reading the details: the headline mentions
+// the check, and the top of the page names the files.
 func TestPageNamesTheScores(t *testing.T) {
 	r := sampleReport(4, "")
 	plain := r.headline()

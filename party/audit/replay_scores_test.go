@@ -10,7 +10,7 @@ import (
 	"riskprop/schema"
 )
 
-// TestScoresDifference: a file is compared by account, whatever its order and its other columns.
+// A scores file is compared account by account, ignoring row order and extra columns.
 func TestScoresDifference(t *testing.T) {
 	gave := []ledger.Score{{ID: "=a", Initial: 0.5, Final: 0.25}, {ID: "b", Initial: 0.5, Withheld: true}}
 	const header = "rank,id,initial_score,risk_score\n"
@@ -30,8 +30,8 @@ func TestScoresDifference(t *testing.T) {
 	}
 }
 
-// TestReasonsDifference: what follows from the scores and the data must do so, however a spreadsheet has
-// written it.
+// Columns derived from the scores and the bank's data must have the right values, even if a
+// spreadsheet has reformatted them.
 func TestReasonsDifference(t *testing.T) {
 	l, err := ledger.Read(ledger.Rules{}, "alice", []string{"alice", "bob"}, ledger.File{Data: []byte("id,risk_score\n=a,0.125\nb,0.5\nc,0.5\n")},
 		ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\nx,bob,=a,alice,3\nb,alice,=a,alice,1\n")})
@@ -57,7 +57,9 @@ func TestReasonsDifference(t *testing.T) {
 			t.Fatalf("%q is not in %s", from, right)
 		}
 		got, _ := reasonsDifference(ledger.File{Name: "S.csv", Data: []byte(strings.Replace(right, from, to, 1))}, accounts)
-		if same := from == "" || to == ",50," || to == "0.0625"; same != (got == "") || (!same && !strings.HasPrefix(got, "S.csv:3: the scores match, but ")) {
+		same := from == "" || to == ",50," || to == "0.0625"
+		reportsRow := strings.HasPrefix(got, "S.csv:3: the scores match, but ")
+		if same != (got == "") || (!same && !reportsRow) {
 			t.Errorf("%q in place of %q: %s in %s", to, from, got, right)
 		}
 	}
@@ -79,7 +81,8 @@ func TestReasonsDifference(t *testing.T) {
 	}
 }
 
-// TestResaved: if a file differs, the bank is told that a spreadsheet may be the reason.
+// TestResaved checks the detection of scores files saved by a spreadsheet, which can explain a
+// mismatch.
 func TestResaved(t *testing.T) {
 	for text, want := range map[string]bool{
 		"id,initial_score,risk_score\na,0.500000000000,0.250000000000\n":     false,
@@ -94,7 +97,8 @@ func TestResaved(t *testing.T) {
 	}
 }
 
-// TestLeftOut: a bank is told what the rules of a session have kept from it.
+// The report tells a bank how many transactions the session's rules excluded and how many scores
+// they withheld.
 func TestLeftOut(t *testing.T) {
 	s := &Session{Bank: &Bank{Party: "alice", Withheld: 2, opened: true, Peers: []Peer{{Peer: "bob", Agreed: 3, LeftOut: 4}}}}
 	text := strings.Join(s.exclusions(), "\n")
@@ -105,8 +109,8 @@ func TestLeftOut(t *testing.T) {
 	}
 }
 
-// TestReasonsWithDroppedIncome: the reasons lack the income that the session has dropped, and no
-// other.
+// The columns that explain a score must omit exactly the incoming payments that the session
+// dropped.
 func TestReasonsWithDroppedIncome(t *testing.T) {
 	l, err := ledger.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}, ledger.File{Data: []byte("id,risk_score\na,0.5\nb,0.5\n")},
 		ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\nx,bob,a,alice,1\nx,bob,b,alice,1\n")})
@@ -131,7 +135,7 @@ func accountsOf(l *ledger.Ledger, scores []ledger.Score, status ...ledger.Status
 	return analysis.Joint(m, nil, l, ledger.Matching{Status: status}, scores).Accounts
 }
 
-// scoresCSV returns the scores.csv of accounts whose ids need no quotes.
+// scoresCSV formats accounts as scores.csv. Their IDs must not need quoting.
 func scoresCSV(accounts []analysis.Account) []byte {
 	text := strings.Join(analysis.Columns(), ",") + "\n"
 	for _, a := range accounts {

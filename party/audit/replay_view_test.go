@@ -17,7 +17,7 @@ import (
 	"riskprop/schema"
 )
 
-// recorder is a view that keeps everything.
+// recorder is a View that stores every event and stage.
 type recorder struct {
 	events []Event
 	stages []Stage
@@ -27,12 +27,13 @@ func (r *recorder) Begin(*session.Description) {}
 func (r *recorder) Event(e Event)              { r.events = append(r.events, e) }
 func (r *recorder) Stage(s Stage)              { r.stages = append(r.stages, s) }
 
-// faults returns the marked events.
+// faults returns the events whose Fault is set.
 func (r *recorder) faults() []Event {
 	return slices.DeleteFunc(slices.Clone(r.events), func(e Event) bool { return e.Fault == "" })
 }
 
-// watch audits a session of a file with a view, and checks that the view changes no result.
+// auditWithView audits session id of the export at path with a recorder attached, and checks that
+// the result is the same without it.
 func watch(t *testing.T, path, id string) (*recorder, *Report, error) {
 	t.Helper()
 	view := new(recorder)
@@ -54,7 +55,7 @@ func TestViewShowsEveryRecordOnce(t *testing.T) {
 		t.Fatal(err, view.faults())
 	}
 	seen := make(map[string]int)
-	var transcript string // that the next heads must sign
+	var transcript string // transcript hash that the next round's heads must sign
 	for _, e := range view.events {
 		seen[e.Subject]++
 		if want := len(s.Log.Records[e.Subject]); e.Bytes != want {
@@ -90,7 +91,7 @@ func TestViewShowsEveryRecordOnce(t *testing.T) {
 	}
 }
 
-// Whichever record is changed or lost, the view ends with a mark on that one, and on no other.
+// If a record is altered or lost, the view marks only that record as faulty and stops in its round.
 func TestViewMarksTheAlteredRecord(t *testing.T) {
 	path := finished(t).export("alice.rplog", "alice")
 	all := records(t, path)
@@ -137,7 +138,8 @@ func TestViewOfSessionsWithoutResult(t *testing.T) {
 	}
 }
 
-// A damaged file is shown up to the damage, and nobody is blamed for what follows it.
+// The view shows a damaged file's events up to the point of damage, and blames nobody for the
+// unreadable remainder.
 func TestViewOfADamagedFile(t *testing.T) {
 	path := finished(t).export("alice.rplog", "alice")
 	whole, _, _ := watch(t, path, "")
@@ -187,7 +189,8 @@ func TestDecodePart(t *testing.T) {
 	}
 }
 
-// sending returns a stage in which each route, such as "a>b", has so many bytes.
+// stageWithRoutes returns a stage with the given byte count for each route. The route "a>b" leads
+// from a to b.
 func sending(members string, routes map[string]int64) Stage {
 	s := newStage(strings.Fields(members), 0, party.Plan{})
 	for text, bytes := range routes {
@@ -218,7 +221,7 @@ func TestRoute(t *testing.T) {
 	}
 }
 
-// The lanes of a, b, c and all are at 62, 188, 312 and 438.
+// In the expected SVG paths, the lanes for a, b, c and "all" are at x = 62, 188, 312 and 438.
 func TestDiagramDrawsArrowsBySize(t *testing.T) {
 	stage := sending("a b c", map[string]int64{"a>b": 5000, "a>c": 400, "c>a": 1, "b>all": 4000, "b>b": 1e9})
 	d := (&Session{members: stage.members, stages: []Stage{stage}}).diagram()
@@ -232,8 +235,8 @@ func TestDiagramDrawsArrowsBySize(t *testing.T) {
 	}
 }
 
-// Banks withhold their parts of the round moduli until all have signed. If one never does, the
-// others' parts are not missing.
+// In the moduli round, banks withhold their parts until all have signed. If one never signs, the
+// others' parts must not be reported as missing.
 func TestWithheldPartsAreNotMissing(t *testing.T) {
 	s := newScene(t)
 	s.BeginKeys()
@@ -249,7 +252,8 @@ func TestWithheldPartsAreNotMissing(t *testing.T) {
 	}
 }
 
-// A bank that was voted absent is named, and its head is not taken for lost if a vote is.
+// The view names a bank that was voted absent. If a vote is lost, that bank's head is not reported
+// as lost.
 func TestViewOfAnAbsentBank(t *testing.T) {
 	const path = "testdata/without-bob.rplog"
 	view, _, _ := watch(t, path, "")

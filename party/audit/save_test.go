@@ -9,7 +9,7 @@ import (
 	"riskprop/party/internal/evidence"
 )
 
-// save saves the heads of the club's log in a folder, and returns what the file then has.
+// save saves the log's heads to a file in folder and returns the file's contents.
 func (c *club) save(folder string) (summary evidence.Summary, records []bus.Record) {
 	path := filepath.Join(folder, "RISK.rpheads")
 	noError(c.T, saveHeads(c.Context(), c.onLog().replayer, path, "RISK"))

@@ -22,7 +22,8 @@ import (
 	"riskprop/schema"
 )
 
-// refile writes a file like another one, but with other records.
+// copyWithRecords copies an export, replacing its records with list, and returns the destination
+// path.
 func refile(t *testing.T, from, to string, list []bus.Record) string {
 	t.Helper()
 	if err := os.RemoveAll(to); err != nil {
@@ -52,11 +53,13 @@ func refile(t *testing.T, from, to string, list []bus.Record) string {
 	return to
 }
 
-// TestTampering changes and removes the records of alice's file, one at a time. The audit finds
-// every change, and says where it is. Votes may be missing: without them, the scores could still be
-// opened. And of a session that was ended, nothing signed covers the last round, and a part for the
-// member that has ended it may have been missing then. Without its last heads, a log is that of a
-// session that has not ended.
+// TestTampering alters and removes records of alice's export, one at a time. The audit must detect
+// and locate each change, with these exceptions:
+//
+//   - Votes may be missing, since the scores can be decrypted without them.
+//   - In an aborted session, no later signature covers the last round, and a part addressed to the
+//     aborting member may never have arrived.
+//   - A log without its last heads looks like an unfinished session.
 func TestTampering(t *testing.T) {
 	long.Test(t)
 	for name, play := range golden() {
@@ -77,13 +80,16 @@ func TestTampering(t *testing.T) {
 				changed[i].Data = append([]byte{}, r.Data...)
 				changed[i].Data[len(r.Data)/2] ^= 1
 				text, err := run(t, request{File: []string{refile(t, path, "changed.rplog", changed)}})
-				uncovered := !s.Reader("alice").Machine.Done() && (slot.Round >= last || (slot.Round == last-1 && slot.To == "bob"))
+				nearAbort := slot.Round >= last || (slot.Round == last-1 && slot.To == "bob")
+				uncovered := !s.Reader("alice").Machine.Done() && nearAbort
 				if (!errors.Is(err, ErrRefuted) && !uncovered) || !strings.Contains(text, r.Subject) {
 					t.Errorf("%s changed: %v in %s", r.Subject, err, text)
 				}
 				text, err = run(t, request{All: true, File: []string{refile(t, path, "changed.rplog", slices.Delete(slices.Clone(all), i, i+1))}})
 				placed := strings.Contains(text, strings.TrimSuffix(r.Subject, "head")) || strings.Contains(text, " waits for ")
-				if !uncovered && (!errors.Is(err, ErrRefuted) || !placed || strings.Contains(text, "No scores were released")) {
+				detected := errors.Is(err, ErrRefuted) && placed
+				deniesRelease := strings.Contains(text, "No scores were released")
+				if !uncovered && (!detected || deniesRelease) {
 					t.Errorf("%s dropped: %v in %s", r.Subject, err, text)
 				}
 			}
@@ -97,7 +103,7 @@ func isVote(r bus.Record) bool {
 	return err == nil && head.Kind == schema.Vote
 }
 
-// TestExchanges puts records where they do not belong.
+// TestMisplacedRecords audits exports with swapped, reordered or inserted records.
 func TestExchanges(t *testing.T) {
 	path := finished(t).export("alice.rplog", "alice")
 	all := records(t, path)
@@ -154,7 +160,7 @@ func TestExchanges(t *testing.T) {
 	}
 }
 
-// TestStopped: whoever stops an audit need not wait until the whole file was read.
+// A cancelled audit returns without reading the whole file.
 func TestStopped(t *testing.T) {
 	path := finished(t).export("x.rplog", "audrey")
 	if err := os.Truncate(path, 20000); err != nil {
@@ -169,8 +175,8 @@ func TestStopped(t *testing.T) {
 	}
 }
 
-// TestForgedEnd: a member can cut its copy, and sign an end without a result. The auditor of a file
-// is told that nobody else has signed that, and a comparison with another copy shows it.
+// A member can truncate its export and append a signed abort. The report warns that no other member
+// signed that outcome, and a comparison with another export exposes the forgery.
 func TestForgedEnd(t *testing.T) {
 	whole := finished(t).export(filepath.Join(t.TempDir(), "whole.rplog"), "audrey")
 	s := newScene(t)
@@ -190,7 +196,7 @@ func TestForgedEnd(t *testing.T) {
 	refuted(t, request{File: []string{refile(t, whole, "cut.rplog", all[:len(all)-20])}}, "has not ended, or the file is missing later records: it waits for ")
 }
 
-// TestOtherTimes: nobody has signed the times, but another copy shows that they were changed.
+// Timestamps are not signed, but a comparison with another export reveals changes to them.
 func TestOtherTimes(t *testing.T) {
 	whole := finished(t).export("whole.rplog", "audrey")
 	all := records(t, whole)
@@ -199,7 +205,7 @@ func TestOtherTimes(t *testing.T) {
 	refuted(t, request{File: []string{refile(t, whole, "late.rplog", all)}, Compare: whole}, "risk.run-2026.propagate.3.all.bob.head) has a different time in late.rplog than in whole.rplog")
 }
 
-// TestQuiet: the report lists a record that counts for nothing, and only --verbose logs it as well.
+// An ignored record already appears in the report, so it is logged only with --verbose.
 func TestQuiet(t *testing.T) {
 	path := finished(t).export("x.rplog", "audrey")
 	all := records(t, path)
@@ -218,8 +224,8 @@ func TestQuiet(t *testing.T) {
 	}
 }
 
-// TestInsertedEnd: an end that a member has put in place of its head does not hold if most members
-// went on. What a single one signs after an end does not refute it.
+// An abort that a member substitutes for its head fails verification if most members signed later
+// rounds. A single member's later head does not invalidate an abort.
 func TestInsertedEnd(t *testing.T) {
 	whole, s := insertEnd(t, 3)
 	refuted(t, request{File: []string{whole.export("forged.rplog", "audrey")}},
@@ -232,16 +238,16 @@ func TestInsertedEnd(t *testing.T) {
 	}
 }
 
-// TestEndInsertedBeforeOpening: a member cannot make a file say that no scores were opened while it
-// has everybody's partial decryptions.
+// Inserting an abort cannot hide that scores were decrypted if the export still contains every
+// member's partial decryptions.
 func TestEndInsertedBeforeOpening(t *testing.T) {
 	whole, _ := insertEnd(t, 5)
 	refuted(t, request{File: []string{whole.export("forged.rplog", "audrey")}},
 		"the log has an end in round 5 (final), and yet alice, bob and charlie have signed later rounds")
 }
 
-// insertEnd returns a finished session in which alice has replaced her head of a round with an
-// abort, and a session that she has really ended there.
+// insertAbort returns two sessions: a finished one in which alice's head for round is replaced with
+// an abort, and one that she really aborted in that round.
 func insertEnd(t *testing.T, round int) (whole, ended *scene) {
 	head := fmt.Sprintf("risk.run-2026.propagate.%d.all.alice.head", round)
 	whole, ended = finished(t), newScene(t)

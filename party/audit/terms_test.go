@@ -38,7 +38,8 @@ const (
 	ceilings  = "max_accounts: {a: 2, b: 3, c: 4, d: 5}\n"
 )
 
-// club is a consortium with one month on its log. Its members are letters, with two accounts each.
+// monthFixture is a test consortium with one month on its log. Each member has a one-letter name
+// and two accounts.
 type club struct {
 	*testing.T
 	ids        map[rune]*config.Identity
@@ -91,7 +92,9 @@ func (c *club) amend(members, template string) {
 	noError(c.T, err)
 }
 
-// propose signs starting events at the first moment that allows an absence, and returns the last.
+// propose appends an event from each of signers and returns the last. Unless modified by changes,
+// it is a MonthStarting event dated at the earliest time that allows starting without the absent
+// members.
 func (c *club) propose(signers, absent string, changes ...func(*schema.MonthEvent)) (last evidence.Event) {
 	e := schema.MonthEvent{Month: "2026-01", State: schema.MonthStarting, Session: attemptID, Edition: 1,
 		Terms: c.terms.Digest, Time: time.Date(2026, 2, 6, 0, 10, 0, 0, time.UTC).Unix()}
@@ -112,10 +115,11 @@ func (c *club) propose(signers, absent string, changes ...func(*schema.MonthEven
 
 func early(e *schema.MonthEvent) { e.Time-- }
 
-// play lets some members of a roster take part, up to a round. They enforce no ceilings.
+// play runs players, a subset of the roster members, until they reach round or cannot continue.
+// They do not enforce ceilings.
 func (c *club) play(players, members string, threshold, round int) {
 	consortium := c.consortium(members, threshold)
-	log := partytest.NewLog(consortium.Roster()) // no replay: these tests are the audit
+	log := partytest.NewLog(consortium.Roster()) // no replay: these tests audit the log themselves
 	var readers []*partytest.Reader
 	for _, name := range players {
 		readers = append(readers, partytest.NewReader(log, c.machine(name, consortium)))
@@ -154,7 +158,8 @@ func (c *club) party(name rune) *party.Identity {
 	return id
 }
 
-// begin plays the first round, after which a withdraws. Such a session holds, and costs little.
+// begin plays the first round and then has member a withdraw. This cheaply produces a session that
+// passes verification.
 func (c *club) begin(members string, threshold int) {
 	c.play(members, members, threshold, 1)
 	slot := party.Session{Proto: schema.Propagate, ID: attemptID}.HeadSlot(1, "a")
@@ -162,7 +167,7 @@ func (c *club) begin(members string, threshold int) {
 	noError(c.T, c.log.Append(c.Context(), slot.Subject(), c.party('a').SignAbort(slot, transcript, "no", "")))
 }
 
-// onLog returns an audit of the log.
+// logAudit returns an audit that reads the attempt directly from the log.
 func (c *club) onLog() *audit {
 	known, err := config.ParseConsortium("invitation", c.invitation.Marshal())
 	noError(c.T, err)
@@ -179,7 +184,8 @@ func (c *club) export() string {
 	return path
 }
 
-// reports audits the log, its export alone, and that with the invitation. Each must give want.
+// reports audits the log, the export alone, and the export with the invitation. It checks that each
+// audit's error matches want and returns the three reports.
 func (c *club) reports(want error) []*Report {
 	c.Helper()
 	r, err := c.onLog().report(c.Context())
@@ -205,7 +211,7 @@ func (c *club) reports(want error) []*Report {
 	return reports
 }
 
-// forge copies a file with other documents.
+// forge copies an export, applying change to its metadata, and returns the copy's path.
 func (c *club) forge(from string, change func(*evidence.File)) string {
 	f, err := evidence.Open(from, nil)
 	noError(c.T, err)
@@ -224,7 +230,8 @@ func (c *club) forge(from string, change func(*evidence.File)) string {
 	return path
 }
 
-// A proper month holds, whatever else a member and the absent bank sign, and after a later edition.
+// A month that legitimately ran without one bank passes the audit, despite a later edition and
+// conflicting records from one member and the absent bank.
 func TestSubsetHolds(t *testing.T) {
 	long.NoRace(t)
 	c := newClub(t, "abcd", startBy+ceilings)
@@ -264,7 +271,7 @@ func TestSubsetBreaksTerms(t *testing.T) {
 	for name, k := range map[string]struct {
 		template, members, absent string
 		threshold                 int
-		change                    func(*schema.MonthEvent) // of a's event
+		change                    func(*schema.MonthEvent) // modifies member a's event
 		want                      error
 	}{
 		"proper":            {"", "abcde", "f", 2, nil, nil},
@@ -331,7 +338,8 @@ func TestForgedTerms(t *testing.T) {
 		}
 	}
 
-	// A file that poses as one of a smaller consortium has that one's fingerprint.
+	// A file that presents the participating banks as the whole consortium passes on its own, but
+	// shows a different fingerprint.
 	posing := c.forge(file, func(f *evidence.File) {
 		f.Version, f.Terms = 1, nil
 		f.Consortium = f.Month.Present
@@ -360,7 +368,7 @@ func TestCeilings(t *testing.T) {
 	low := strings.Replace(ceilings, "2", "1", 1)
 	for name, k := range map[string]struct {
 		template, signers, later string
-		ceiling, version         int // of a in the export alone, and of the export
+		ceiling, version         int // a's ceiling according to the export; the export's format version
 		want                     error
 	}{
 		"none":                    {startBy, "abcd", "", 0, 1, nil},
@@ -399,7 +407,8 @@ func TestCeilings(t *testing.T) {
 	}
 }
 
-// An audit that follows the lone head of a bank changes over when the others begin without it.
+// An audit that follows a session started by a single bank switches rosters when the other banks
+// start without it.
 func TestFollowSubset(t *testing.T) {
 	c := newClub(t, "abcdef", startBy+"threshold: 1\n")
 	c.play("f", "abcdef", 1, 1)
@@ -420,7 +429,8 @@ func TestFollowSubset(t *testing.T) {
 	}
 }
 
-// More than t banks can sign any terms. Only the invitation shows that all members agreed to them.
+// Any t+1 banks, where t is the threshold, can sign made-up terms. Only the invitation proves that
+// all members agreed to them.
 func TestTermsThatASubsetMadeUp(t *testing.T) {
 	long.NoRace(t)
 	c := newClub(t, "abcde", "")
@@ -439,7 +449,8 @@ func TestTermsThatASubsetMadeUp(t *testing.T) {
 	}
 }
 
-// A file without its terms could be of an edition before the ceilings.
+// An export stripped of its terms could belong to an edition that had no ceilings, so exceeding a
+// ceiling causes only a warning.
 func TestStrippedCeilingsAreNamed(t *testing.T) {
 	long.NoRace(t)
 	c := newClub(t, "abcd", startBy)

@@ -30,7 +30,8 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// folder is a month's data, with a reader that notices whether it has parsed them.
+// folder is a directory with one month's data, and a Reader that records whether it had to parse
+// the files.
 type folder struct {
 	Reader
 	data     string
@@ -57,7 +58,8 @@ func newFolder(t *testing.T, month int) *folder {
 	return f
 }
 
-// write gives all files the same time, so that only their content tells them apart.
+// write writes a file with a fixed modification time, so that the cache must detect changes by
+// content.
 func (f *folder) write(name string, data []byte) {
 	check(os.WriteFile(filepath.Join(f.data, name), data, 0o600))
 	check(os.Chtimes(filepath.Join(f.data, name), time.Time{}, time.Unix(1e9, 0)))
@@ -72,7 +74,7 @@ func (f *folder) files() ledger.Files {
 	return must(config.ReadBank(f.data))
 }
 
-// digests returns the digest that a ledger has stored, and that of its content.
+// digests returns l's cached digest and one recomputed from its content.
 func digests(l *ledger.Ledger) [2][32]byte { return [2][32]byte{l.Digest(), new(*l).Digest()} }
 
 func TestLedgerFollowsItsSources(t *testing.T) {
@@ -183,7 +185,8 @@ func TestTrainingIsTheSameFromTheCache(t *testing.T) {
 	}
 }
 
-// One pass gives what two would, also with the rows that learning and the ledger read differently.
+// Prepared gives the same features and ledger as reading each separately. It parses the files once,
+// unless a row that the two readers treat differently forces a second pass.
 func TestPreparedIsParsedOnce(t *testing.T) {
 	rules, banks := ledger.Rules{Reconcile: true, OwnFunds: true}.Itemized().Compacted(), []string{"alice", "bob"}
 	table := func(features *learn.Features, err error) string {

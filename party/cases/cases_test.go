@@ -11,9 +11,9 @@ import (
 	"riskprop/party/ledger"
 )
 
-// read returns the payments of the bank "own" and its alerts. A row is "from to amount", and then
-// the values of the further columns; "-" is an empty one. Ids in upper case are alerts, "id@bank"
-// is at another bank, and "?@bank" has no name.
+// read returns the payments and alerts of the bank "own". Each row is "from to amount" followed by
+// values for the extra columns; "-" is an empty value. Upper-case IDs are alerts, "id@bank" is an
+// account at another bank, and "?@bank" is an unidentified one.
 func read(t *testing.T, columns string, rows ...string) (*ledger.Payments, []int) {
 	t.Helper()
 	own := make(map[string]bool)
@@ -67,7 +67,8 @@ func groups(t *testing.T, rows []string) string {
 	return strings.Join(list, " | ")
 }
 
-// expand splits rows at commas. One that ends in "*n" is repeated n times, with a number for "#".
+// expand splits text into rows at commas. A row ending in "*n" is repeated n times, with "#"
+// replaced by the repetition's index.
 func expand(text string) (rows []string) {
 	for row := range strings.SplitSeq(text, ",") {
 		row, times, _ := strings.Cut(row, "*")
@@ -80,7 +81,8 @@ func expand(text string) (rows []string) {
 	return rows
 }
 
-// TestCounterparties has each story with x at the own bank, at a member, and at another bank.
+// TestCounterparties runs each scenario with counterparty x at the same bank, at another member,
+// and at a non-member bank.
 func TestCounterparties(t *testing.T) {
 	for _, c := range []struct{ name, rows, want string }{
 		{"payer", "x A 900, x B 800, y C 900", "A B | C"},
@@ -213,7 +215,8 @@ func TestParties(t *testing.T) {
 	if got := brief(c.Payees); !slices.Equal(got, []party{{"y", 7000, 1, 0, false, false}, {"x", 1000, 1, 1, false, true}}) {
 		t.Errorf("the payees are %v", got)
 	}
-	// Without a significant one, the largest are named until a fifth is left, but none of a hub.
+	// If no payer is significant, the largest (up to 100) are listed until at most a fifth of the
+	// turnover remains. None are listed if the money is spread over too many payers.
 	for rows, want := range map[string]int{"- A 720, x# A 40 *7": 2, "x# A 10 *40": 32, "x# A 10 *200": 100, "x# A 10 *300": 0, "- A 900, x# A 10 *10": 0} {
 		if got := len(cases.Find(read(t, "", expand(rows)...))[0].Payers); got != want {
 			t.Errorf("%s: %d payers are named, want %d", rows, got, want)
@@ -221,7 +224,8 @@ func TestParties(t *testing.T) {
 	}
 }
 
-// A few other customers with like sums do not hide the account that takes a case's money.
+// The payee that receives most of a case's money is not classed as routine just because a few other
+// customers pay it comparable amounts.
 func TestRoutine(t *testing.T) {
 	for rows, want := range map[string]bool{
 		"- A 9000, A y 8800, c# y 2300 *2": false, "- A 9000, A y 800, c# y 800 *2": true, "- A 9000, A y 8800, c# y 2300 *10": true,

@@ -13,7 +13,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// randomRows returns a book with a few hubs, and amounts of all sizes.
+// randomRows returns random payments with a few heavily used accounts and widely varying amounts.
 func randomRows(r *rand.Rand) []string {
 	pick := func(format string, n int) string { return fmt.Sprintf(format, r.IntN(1+r.IntN(n))) }
 	own := func() string { return []string{pick("A%d", 15), pick("b%d", 30)}[r.IntN(2)] }
@@ -69,7 +69,8 @@ func TestProperties(t *testing.T) {
 	}
 }
 
-// connected reports whether flows among the members and the joining parties reach all members.
+// connected reports whether c's flows connect all members, either directly or through
+// counterparties that have Joins set.
 func connected(c cases.Case, members []ledger.Endpoint) bool {
 	listed := slices.Clone(members)
 	for _, p := range slices.Concat(c.Payers, c.Payees) {

@@ -10,8 +10,7 @@ import (
 	_ "riskprop/party/partytest/hermetic"
 )
 
-// TestCredentialsWithJWT checks that a party logs in with the JWT that its configuration names, as it
-// is at that time.
+// TestCredentialsWithJWT checks that the configured JWT file is read again at login time.
 func TestCredentialsWithJWT(t *testing.T) {
 	id, err := config.NewIdentity("alice", config.Member, rand.Reader)
 	if err != nil {

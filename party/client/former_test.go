@@ -14,7 +14,8 @@ import (
 	"riskprop/schema"
 )
 
-// letters has an identity for each letter. A capital is the same name with other keys.
+// identitySet holds test identities keyed by letter. An upper-case letter has the same name as its
+// lower-case form, but different keys.
 type letters struct {
 	*testing.T
 	identities map[rune]*config.Identity
@@ -46,7 +47,8 @@ func (l letters) consortium(members string) *config.Consortium {
 	return c
 }
 
-// invite returns the consortium of an invitation with editions such as "2025-01:abc".
+// invite builds an invitation and returns its consortium. Each edition is written as
+// "month:members", such as "2025-01:abc".
 func (l letters) invite(editions ...string) *config.Consortium {
 	template := filepath.Join(l.TempDir(), "template.yaml")
 	l.check(os.WriteFile(template, []byte("version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
@@ -64,7 +66,8 @@ func (l letters) invite(editions ...string) *config.Consortium {
 	return c
 }
 
-// begin writes first heads: with "ab:abc", a and b sign the roster abc.
+// begin appends first-round heads to log. In heads, "ab:abc" means that a and b each sign a head
+// for the roster abc.
 func (l letters) begin(log bus.Log, session, heads string) {
 	for group := range strings.FieldsSeq(heads) {
 		signers, members, _ := strings.Cut(group, ":")
@@ -109,7 +112,8 @@ func TestConsortiumOf(t *testing.T) {
 	}
 }
 
-// propose writes starting events: with "ab:d", a and b would begin without d.
+// propose appends MonthStarting events to log. In events, "ab:d" means that a and b propose to
+// start without d.
 func (l letters) propose(log bus.Log, terms config.Terms, session, events string) {
 	roster := terms.Consortium.Roster()
 	for group := range strings.FieldsSeq(events) {
@@ -164,7 +168,8 @@ func TestConsortiumOfSubset(t *testing.T) {
 	}
 }
 
-// A reader sends no request for a member without heads, and finds the first one when it comes.
+// Reader skips the Get request for a member that has published no heads, but finds that member's
+// first head once it appears.
 func TestReader(t *testing.T) {
 	l := letters{t, make(map[rune]*config.Identity)}
 	store := mem.NewStore()

@@ -31,7 +31,7 @@ func privateFile(t *testing.T, text string) string {
 	return path
 }
 
-// serve starts a server with some settings, and returns its address.
+// serve starts a NATS server with settings added to its configuration, and returns its URL.
 func serve(t *testing.T, settings string) string {
 	text := fmt.Sprintf("listen: 127.0.0.1:-1\njetstream {store_dir: %q, sync_interval: always}\n%s",
 		t.TempDir(), settings)
@@ -64,7 +64,7 @@ func TestLogins(t *testing.T) {
 	for name, c := range map[string]struct {
 		server, settings string
 		env              env
-		want             string // in the error; empty: admitted
+		want             string // expected error substring; empty if the login must succeed
 	}{
 		"password file":      {password, shared + "user: team\npassword_file: " + secretFile, nil, ""},
 		"token file":         {token, shared + "token_file: " + secretFile, nil, ""},
@@ -113,8 +113,8 @@ func TestLogins(t *testing.T) {
 	}
 }
 
-// A consortium that expects an account for each party is told if all their keys are in one, unless
-// a subject mapping stands in for the imports.
+// A party that expects its own NATS account but is placed in a shared one gets an error about
+// missing imports, unless a subject mapping replaces them.
 func TestOneAccountWithoutTheChoice(t *testing.T) {
 	id, err := config.NewIdentity("alice", config.Member, rand.Reader)
 	check(t, err)

@@ -12,7 +12,7 @@ import (
 	"riskprop/schema"
 )
 
-// Bob, or a server, cannot speak for alice, nor end her attempt in her name.
+// Neither bob nor a server can forge an event or a withdrawal in alice's name.
 func TestMonthReaderVerifies(t *testing.T) {
 	s := testbed.NewSessions(t)
 	terms := s.Terms(s.Invite(""), "2026-11")
@@ -42,7 +42,8 @@ func TestMonthReaderVerifies(t *testing.T) {
 	}
 }
 
-// A bank's manifest counts, whatever its event has claimed.
+// A bank whose manifest differs from the terms is reported, even if its event claimed the agreed
+// terms.
 func TestMonthReaderComparesManifests(t *testing.T) {
 	s := testbed.NewSessions(t)
 	terms := s.Terms(s.Invite(""), "2026-11")

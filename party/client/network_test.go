@@ -53,7 +53,8 @@ func TestEnvironmentProxy(t *testing.T) {
 	}
 }
 
-// A server in operator mode admits a party by a .creds file, also after the file was replaced.
+// A party can log in to an operator-mode server with a .creds file, and picks up a replaced file
+// when it reconnects.
 func TestCredsLogIn(t *testing.T) {
 	check := func(err error) {
 		t.Helper()
@@ -108,14 +109,14 @@ func TestCredsLogIn(t *testing.T) {
 			t.Errorf("logged in as %s, want %s", reply.Data, user)
 		}
 	}
-	// A JWT for the identity's key is not a secret.
+	// A JWT for the identity's key is not secret, so its file may be world-readable.
 	check(os.WriteFile(file, []byte(text(jwt.NewUserClaims(id.Public().NKey).Encode(account))), 0o600))
 	check(os.Chmod(file, 0o644))
 	dial(config.Party{JWT: file})
 }
 
-// Windows starts a file with a byte order mark, which ends up in the middle of a concatenated
-// bundle.
+// Files saved on Windows may start with a byte order mark, which ends up in the middle of a
+// concatenated certificate bundle.
 func TestReadRoots(t *testing.T) {
 	var want, got [2]string
 	for i := range want {

@@ -13,8 +13,8 @@ import (
 	"riskprop/bus/jet"
 )
 
-// TestOutageReporter: an outage is told when it has lasted a second, then every nine, and when it
-// is over. Its cause is not repeated.
+// An outage is reported after one second, then every nine seconds, and when it ends. An unchanged
+// cause is not repeated.
 func TestOutageReporter(t *testing.T) {
 	var out, log bytes.Buffer
 	start := time.Unix(1e9, 0)
@@ -34,7 +34,7 @@ func TestOutageReporter(t *testing.T) {
 	down = &jet.Outage{Err: errors.New("nobody"), Since: start.Add(4500 * time.Millisecond)}
 	pass(5, 6)
 	down = nil
-	pass(6, 10) // too short for a word
+	pass(6, 10) // the outage was too short to be reported
 	down = &jet.Outage{Err: errors.New("nobody"), Since: start.Add(10 * time.Second)}
 	pass(10, 25)
 	down.Err = errors.New("refused")
