@@ -15,7 +15,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// deal returns every party's share of a vector.
+// deal secret-shares secret on behalf of dealer and returns the shares, indexed by party.
 func deal(t *testing.T, s ladder.Sharing, dealer int, secret ladder.Vector, label string) []ladder.Vector {
 	shares := make([]ladder.Vector, s.Parties)
 	for party, message := range s.Deal(dealer, secret, sample.Hash(label, []byte{byte(dealer)})) {
@@ -27,7 +27,8 @@ func deal(t *testing.T, s ladder.Sharing, dealer int, secret ladder.Vector, labe
 	return shares
 }
 
-// add runs the circuit of all parties on terms whose sums are the numbers, and returns the last term.
+// runAdder splits numbers into s.Threshold+1 additive terms, secret-shares them, and runs the
+// addition circuit for every party. It returns the finished circuits and the last term.
 func add(t *testing.T, s ladder.Sharing, numbers []uint64, bits int, random *rand.Rand) ([]ladder.Circuit, []uint64) {
 	size, last := ladder.Size(len(numbers)), slices.Clone(numbers)
 	terms := make([][][]ladder.Vector, s.Parties)
@@ -39,7 +40,7 @@ func add(t *testing.T, s ladder.Sharing, numbers []uint64, bits int, random *ran
 		if j < s.Threshold {
 			term = make([]uint64, len(numbers))
 			for i := range term {
-				// The last two give the shortest and longest carries.
+				// 0 and MaxUint64 give the shortest and longest carry chains.
 				term[i] = []uint64{random.Uint64(), 0, math.MaxUint64}[i%3]
 				last[i] -= term[i]
 			}
@@ -72,7 +73,7 @@ func add(t *testing.T, s ladder.Sharing, numbers []uint64, bits int, random *ran
 	return circuits, last
 }
 
-// open opens a vector with the shares of a random majority.
+// open reconstructs a secret-shared vector from the shares of a random majority of parties.
 func open(t *testing.T, s ladder.Sharing, random *rand.Rand, share func(party int) ladder.Vector) []byte {
 	shares := make([][]byte, s.Parties)
 	for _, party := range random.Perm(s.Parties)[:s.Parties/2+1] {
@@ -85,7 +86,8 @@ func open(t *testing.T, s ladder.Sharing, random *rand.Rand, share func(party in
 	return list
 }
 
-// drawNumbers returns numbers of all sizes, many of them at a rung or just below one.
+// drawNumbers returns count random numbers of varied magnitude, many of them equal to or just below
+// a ladder threshold.
 func drawNumbers(random *rand.Rand, count, bits int) []uint64 {
 	numbers := make([]uint64, count)
 	for i := range numbers {
@@ -95,7 +97,8 @@ func drawNumbers(random *rand.Rand, count, bits int) []uint64 {
 	return numbers
 }
 
-// The shared computation chooses what Select chooses in the clear, and the masks give the numbers.
+// The secret-shared circuit must choose the same positions as Select does on plaintext. Adding the
+// opened masks to the last additive term must recover the inputs.
 func TestCircuitEqualsSelect(t *testing.T) {
 	long.NoRace(t)
 	sharings := []ladder.Sharing{{Parties: 15, Threshold: 7}, {Parties: 16, Threshold: 1}, {Parties: 31, Threshold: 15}}
@@ -132,7 +135,7 @@ func TestCircuitEqualsSelect(t *testing.T) {
 	}
 }
 
-// Every set of parties up to 31 can deal and open, with every threshold.
+// Sharing and reconstructing a secret must work for 3 to 31 parties and every valid threshold.
 func TestEverySharingOpens(t *testing.T) {
 	random, secret := rand.New(rand.NewPCG(2, 2)), []byte("8 bytes.")
 	for n := 3; n <= 31; n++ {
@@ -146,7 +149,8 @@ func TestEverySharingOpens(t *testing.T) {
 	}
 }
 
-// The shares of any two of five parties take all 64 values about equally often, whatever the secret.
+// The combined 3-bit shares of any two of five parties must be uniformly distributed, regardless of
+// the secret.
 func TestSharesOfAMinorityAreUniform(t *testing.T) {
 	const positions = 64 * 400
 	s := ladder.Sharing{Parties: 5, Threshold: 2}
@@ -159,7 +163,7 @@ func TestSharesOfAMinorityAreUniform(t *testing.T) {
 				for position := range positions {
 					counts[ladder.Number(both, position, 6)]++
 				}
-				if slices.Min(counts[:]) < 310 || slices.Max(counts[:]) > 490 { // 4.5 deviations
+				if slices.Min(counts[:]) < 310 || slices.Max(counts[:]) > 490 { // mean of 400 ± 4.5 standard deviations
 					t.Errorf("parties %d and %d: %v", a, b, counts)
 				}
 			}
@@ -191,7 +195,8 @@ func TestWrongSharesAreDetected(t *testing.T) {
 	}
 }
 
-// The chosen numbers are the largest that reach the lowest rung, up to a relative 2^-12.
+// Select must choose the largest numbers at or above the lowest threshold. It may treat numbers as
+// tied if they differ by less than that threshold or a relative 2^-12.
 func TestSelectTakesTheLargest(t *testing.T) {
 	const lowest = 1 << 6
 	for seed := range uint64(300) {
@@ -220,7 +225,7 @@ func TestSelectTakesTheLargest(t *testing.T) {
 	}
 }
 
-// A released number fits exactly if it has the flags that chose its position.
+// Fits must accept exactly the numbers in the range implied by a chosen position's opened flags.
 func TestFitsAgreesWithTheFlags(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 5))
@@ -240,8 +245,8 @@ func TestFitsAgreesWithTheFlags(t *testing.T) {
 	}
 }
 
-// Whatever flags a modified program causes, no more than the budget is chosen, the descent ends, and
-// the other positions fall into few classes.
+// Even if a malicious party forces arbitrary flags, the descent must terminate and stay within its
+// budget. The unchosen positions must reveal at most 14 distinct flag sequences.
 func TestAnyFlagsKeepTheCap(t *testing.T) {
 	long.NoRace(t)
 	for seed := range uint64(100) {

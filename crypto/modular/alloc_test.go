@@ -46,20 +46,20 @@ func TestAllocationsDoNotGrowWithTheBatch(t *testing.T) {
 		small, large := count(16), count(512)
 		for name, n := range small {
 			t.Logf("%s: %s: %.0f allocations for 16 elements, %.0f for 512", e.name, name, n, large[name])
-			if large[name] > n+16 { // far less than one for each of 496 elements or 62 packs
+			if large[name] > n+16 { // one allocation per element would add 496, and one per 8-lane pack 62
 				t.Errorf("%s: %s: %.0f allocations for 16 elements, %.0f for 512", e.name, name, n, large[name])
 			}
 		}
 	}
 }
 
-// A vector must take hardly more memory than its digits.
+// A vector's memory overhead must be at most 25% of the size of its digits.
 func TestVectorsAreFlat(t *testing.T) {
 	s := newSource(21)
 	const n = 2000
 	for _, c := range []struct {
 		e     *engine
-		bytes int // of a residue modulo 4096 bits
+		bytes int // expected size of one residue for a 4096-bit modulus
 	}{{scalarEngine("portable", scalar.Portable()), 512}, {ifmaEngine(), 640}} {
 		r := newRing(s.modulus(4096), c.e)
 		blob := make([]byte, n*r.Width())

@@ -39,8 +39,8 @@ func TestSmallBatchStaysOnTheCallersGoroutine(t *testing.T) {
 	spread(1, heavy, func(iter.Seq2[int, int]) { panic("on the caller's goroutine") })
 }
 
-// everything runs all operations on the same inputs, with exponents as long as f allows, and
-// returns all results as text.
+// runAllOps runs each arithmetic operation and returns the concatenated, encoded results. The
+// exponents must fit in f.bits bits.
 func everything(v *Vector, f *FixedBase, exps []*big.Int, sums Sums) []byte {
 	out := v.Mul(v).Append(nil)
 	inverse, err := v.Inverse()

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// The metric x_mathbig is the speed relative to plain math/big on one core, measured in the same
-// run. It includes the speedup from several cores; use -cpu 1 to measure the algorithms alone. The
-// sub-benchmarks run on every path that the machine supports.
+// The x_mathbig metric is the speed relative to math/big on one core, measured in the same run. It
+// includes the speedup from multiple cores; use -cpu 1 to measure the algorithms alone. Each
+// supported backend has its own sub-benchmark.
 
 // compare runs fast as the benchmark and reports its speed relative to slow. The two alternate, so
 // that both are affected equally by other load on the machine.
@@ -34,21 +34,21 @@ func relate(b *testing.B, unit string, slow, fast func()) {
 	b.ReportMetric(float64(reference)/float64(b.Elapsed()), unit)
 }
 
-// eachUse runs a benchmark on every path that the machine supports.
+// benchEachBackend runs a sub-benchmark for each backend that the machine supports.
 func eachUse(b *testing.B, run func(b *testing.B, e *engine)) {
 	for _, e := range supported() {
 		b.Run(e.name, func(b *testing.B) { run(b, e) })
 	}
 }
 
-// ciphertexts returns the ring modulo N² for a key of 2,048 bits, and a unit.
+// ciphertextRing returns the ring modulo N² for a random 2048-bit N, and an invertible element.
 func (s source) ciphertexts(e *engine) (*Ring, *big.Int) {
 	n := s.modulus(2048)
 	return newRing(new(big.Int).Mul(n, n), e), s.unit(n)
 }
 
-// The benchmark computes eight exponentiations with exponents of half the bits. Each has its own
-// modulus.
+// BenchmarkExpBatch measures eight exponentiations with different moduli. The exponents are half as
+// long as the moduli.
 func BenchmarkExpBatch(b *testing.B) {
 	for _, bits := range []int{2048, 3072, 4096, 6144} {
 		b.Run(fmt.Sprintf("bits=%d", bits), func(b *testing.B) {
@@ -69,8 +69,8 @@ func BenchmarkExpBatch(b *testing.B) {
 	}
 }
 
-// The benchmark computes eight powers of 4, as in the biprimality test. The metric x_other is the
-// speed relative to powers of other bases.
+// BenchmarkPowersOfFour measures eight exponentiations with base 4, as used in the biprimality
+// test. The x_other metric is the speed relative to random bases.
 func BenchmarkPowersOfFour(b *testing.B) {
 	for _, bits := range []int{2048, 3072} {
 		b.Run(fmt.Sprintf("bits=%d", bits), func(b *testing.B) {
@@ -88,7 +88,7 @@ func BenchmarkPowersOfFour(b *testing.B) {
 	}
 }
 
-// The benchmark computes eight powers with one secret exponent of half the bits.
+// BenchmarkExpSecret raises eight bases to one secret exponent that is half as long as the modulus.
 func BenchmarkExpSecret(b *testing.B) {
 	for _, bits := range []int{2048, 3072, 4096, 6144} {
 		b.Run(fmt.Sprintf("bits=%d", bits), func(b *testing.B) {
@@ -106,7 +106,7 @@ func BenchmarkExpSecret(b *testing.B) {
 	}
 }
 
-// The benchmark compares element-wise products with Mul and Mod.
+// BenchmarkMul compares Vector.Mul with math/big's Mul followed by Mod.
 func BenchmarkMul(b *testing.B) {
 	eachUse(b, func(b *testing.B, e *engine) {
 		s := newSource(8)
@@ -208,8 +208,8 @@ func BenchmarkInverse(b *testing.B) {
 	})
 }
 
-// The benchmark compares conversion to and from Montgomery form with a product of the same
-// elements.
+// BenchmarkConversion compares the cost of converting a vector to and from Montgomery form with
+// that of one element-wise multiplication.
 func BenchmarkConversion(b *testing.B) {
 	eachUse(b, func(b *testing.B, e *engine) {
 		s := newSource(9)
@@ -226,7 +226,7 @@ func BenchmarkConversion(b *testing.B) {
 	})
 }
 
-// The benchmark compares two cores with one.
+// BenchmarkCores measures the speedup of ExpSecret on two cores over one.
 func BenchmarkCores(b *testing.B) {
 	eachUse(b, func(b *testing.B, e *engine) {
 		s := newSource(10)
@@ -240,8 +240,8 @@ func BenchmarkCores(b *testing.B) {
 	})
 }
 
-// The benchmark divides a batch of moduli, like those of a key generation, by all primes up to
-// 2^17.
+// BenchmarkCoprime measures trial division of candidate moduli, as in key generation, by the primes
+// from 317 to 2^17.
 func BenchmarkCoprime(b *testing.B) {
 	eachUse(b, func(b *testing.B, e *engine) {
 		s, d := newSource(1), newDivisors(e, oddPrimes(317, 1<<17))

@@ -10,7 +10,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// meaning returns the residues that an encoding stands for, by the definition.
+// refCodecDecode is a math/big reference implementation of Codec.Decode for the modulus root².
 func meaning(blob []byte, root *big.Int, radix int) (xs []*big.Int) {
 	m, size := new(big.Int).Mul(root, root), root.BitLen()/8+1
 	inverse := new(big.Int).Exp(big.NewInt(2), big.NewInt(int64(-radix)), m)
@@ -22,7 +22,8 @@ func meaning(blob []byte, root *big.Int, radix int) (xs []*big.Int) {
 	return xs
 }
 
-// Every path must read what every other has written, in the radix of either, and compute with it.
+// Residues encoded by one backend must decode and multiply correctly on every other, using either
+// backend's Montgomery radix.
 func TestCodecAcrossPaths(t *testing.T) {
 	long.NoRace(t)
 	s := newSource(40)

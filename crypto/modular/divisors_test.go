@@ -51,8 +51,9 @@ func testCoprime(t *testing.T, e *engine) {
 	})
 }
 
-// Every divisor of a list must be found on its own, including the last one of each modulus and of
-// the list. The dividends are as large as possible, which maximizes the sums in reduce.
+// Coprime must detect each listed prime when no other divides the input, including the last prime
+// of the list and of each group that shares a modulus. The inputs are about 4096 bits long, to
+// produce large sums in reduce.
 func TestEveryDivisorIsFound(t *testing.T) { eachPath(t, testEveryDivisor) }
 
 func testEveryDivisor(t *testing.T, e *engine) {
@@ -60,7 +61,7 @@ func testEveryDivisor(t *testing.T, e *engine) {
 	d := newDivisors(e, primes)
 	rest := new(big.Int).Lsh(big.NewInt(1), 4096)
 	rest.Sub(rest, big.NewInt(1))
-	for _, p := range primes { // makes rest coprime to all primes
+	for _, p := range primes { // divide out each prime, leaving rest coprime to all of them
 		for gcd := new(big.Int); gcd.GCD(nil, nil, rest, big.NewInt(int64(p))).BitLen() > 1; {
 			rest.Quo(rest, gcd)
 		}

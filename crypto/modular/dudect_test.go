@@ -17,7 +17,7 @@ func (w *welch) add(class int, x float64) {
 	w.squares[class] += delta * (x - w.mean[class])
 }
 
-// t returns the difference of the means divided by its standard deviation.
+// t returns Welch's t statistic: the difference of the means divided by its standard error.
 func (w *welch) t() float64 {
 	variance := 0.0
 	for c := range w.n {
@@ -32,11 +32,11 @@ func (w *welch) t() float64 {
 	return (w.mean[0] - w.mean[1]) / math.Sqrt(variance)
 }
 
-// BenchmarkConstantTime measures exponentiations with a fixed exponent and with random exponents,
-// in random order, and reports Welch's t (Reparaz, Balasch and Verbauwhede, "Dude, is my code
-// constant time?", DATE 2017). If the absolute value exceeds about 5 and grows with the number of
-// runs, the time depends on the exponent. The benchmark itself does not pass or fail. The last part
-// is a control that leaks: a run in which its t is small is too noisy to show anything.
+// BenchmarkConstantTime times exponentiations with a fixed exponent and with random exponents, in
+// random order, and reports Welch's t (Reparaz, Balasch and Verbauwhede, "Dude, is my code constant
+// time?", DATE 2017). If |t| exceeds about 5 and grows with the number of runs, the time depends on
+// the exponent. The benchmark itself does not pass or fail. The "control" sub-benchmark leaks
+// deliberately: if its |t| is small, the measurements are too noisy to be conclusive.
 func BenchmarkConstantTime(b *testing.B) {
 	const bits = 256
 	fixed := oddAbove(1, bits-1) // only the first and last bit are set
@@ -65,14 +65,14 @@ func BenchmarkConstantTime(b *testing.B) {
 	b.Run("control", func(b *testing.B) {
 		s := newSource(34)
 		m, base := s.modulus(1024), s.number(1023)
-		// The fixed windows of math/big hide nearly everything but the length of the exponent, so
-		// the fixed exponent is one word shorter here.
+		// math/big uses fixed windows, so its timing reveals little except the exponent's length.
+		// Shorten the fixed exponent by one word to cause a measurable leak.
 		reportWelch(b, bits, oddAbove(1, bits-65), func(x *big.Int) { refExp(base, x, m) })
 	})
 }
 
-// reportWelch times a computation with a fixed exponent and with random ones, all of the given
-// length, and reports Welch's t.
+// reportWelch times compute with the exponent fixed and with random exponents of the given bit
+// length, and reports Welch's t for the two samples.
 func reportWelch(b *testing.B, bits int, fixed *big.Int, compute func(x *big.Int)) {
 	s := newSource(33)
 	var w welch
@@ -86,7 +86,7 @@ func reportWelch(b *testing.B, bits int, fixed *big.Int, compute func(x *big.Int
 		began := time.Now()
 		compute(x)
 		took := float64(time.Since(began))
-		// Runs that took much longer than usual were interrupted. They would hide the difference.
+		// Discard outliers caused by interruptions, which would mask a timing difference.
 		if times = append(times, took); took < 2*median(times) {
 			w.add(class, took)
 		}
@@ -94,7 +94,7 @@ func reportWelch(b *testing.B, bits int, fixed *big.Int, compute func(x *big.Int
 	b.ReportMetric(w.t(), "t")
 }
 
-// median returns approximately the median of the first 101 numbers.
+// median returns the approximate median of the first 101 values of xs.
 func median(xs []float64) float64 {
 	xs = xs[:min(len(xs), 101)]
 	for _, x := range xs {

@@ -9,7 +9,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// exponents draws exponents of up to a word and longer ones.
+// exponents generates exponents of up to 130 bits, covering both sides of the 64-bit word boundary.
 func exponents() *rapid.Generator[*big.Int] {
 	return rapid.Custom(func(t *rapid.T) *big.Int {
 		return numbers(rapid.SampledFrom([]int{1, 3, 40, 63, 64, 65, 130}).Draw(t, "bits")).Draw(t, "exponent")
@@ -69,7 +69,8 @@ func TestHornerAtTheSystemsSizes(t *testing.T) {
 	})
 }
 
-// With Paillier ciphertexts E(x) = (1+N)^x mod N², packing the ciphertexts packs the plaintexts.
+// Applying Horner to Paillier ciphertexts E(x) = (1+N)^x mod N² must pack their plaintexts into
+// adjacent bit fields of one plaintext.
 func TestHornerPacksPaillierSlots(t *testing.T) {
 	n := big.NewInt(1_000_003 * 1_000_033)
 	square := new(big.Int).Mul(n, n)

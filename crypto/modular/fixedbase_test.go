@@ -27,12 +27,12 @@ func TestFixedBaseFollowsItsDefinition(t *testing.T) {
 	})
 }
 
-// Exponents with a single bit and with all bits set use every column, even where the last row is
-// not full.
+// Single-bit and all-ones exponents exercise every column of the comb's bit matrix, even when its
+// last row is incomplete.
 func TestFixedBaseReadsEveryBit(t *testing.T) { eachPath(t, testFixedBaseReadsEveryBit) }
 
-// Small tables have blocks of many columns. With the smallest size no table fits, and there is a
-// single block.
+// A lower limit on the table size forces more comb columns into each block. No table fits the
+// lowest limit, so newComb falls back to a single block.
 func TestFixedBaseWithSmallTables(t *testing.T) {
 	for _, e := range engines() {
 		depths := make(map[int]bool)
@@ -63,10 +63,11 @@ func testFixedBaseReadsEveryBit(t *testing.T, e *engine) {
 	}
 }
 
-// A lookup serves several packs, and goes on to the next places if there are too few. So the number
-// of packs decides which entry is where.
+// The batch size affects the layout of looked-up table entries: one lookup fills several packs, and
+// a small batch uses the spare ones for upcoming columns. Every layout must match the portable
+// backend's results.
 func TestFixedBaseEqualsThePortablePathForEveryBatch(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // then a batch is halved
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // on one core, Exp processes about half the batch per pass
 	s := newSource(10)
 	n := s.modulus(128)
 	base, m := new(big.Int).Sub(n, big.NewInt(2)), new(big.Int).Mul(n, n)
@@ -85,7 +86,7 @@ func TestFixedBaseEqualsThePortablePathForEveryBatch(t *testing.T) {
 	})
 }
 
-// Fixed bases of one ring share its working memory, but each has its own bound for exponents.
+// FixedBase tables with different exponent lengths must be able to share one ring's scratch memory.
 func TestFixedBasesShareARing(t *testing.T) {
 	eachPath(t, func(t *testing.T, e *engine) {
 		s := newSource(9)

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// fuzzModulus converts any bytes to a modulus that is odd, at least 3, and has at most three blocks
-// of digits on the path ifma. It is a square if there are up to 70 bytes, and their number is odd.
+// fuzzModulus converts arbitrary bytes to an odd modulus of at least 3 and at most 140 bytes (three
+// ifma digit blocks). Odd-length inputs of up to 70 bytes yield a perfect square.
 func fuzzModulus(modulus []byte) *big.Int {
 	m := new(big.Int).SetBytes(modulus[:min(len(modulus), 140)])
 	m.SetBit(m, 0, 1)
@@ -24,7 +24,7 @@ func fuzzModulus(modulus []byte) *big.Int {
 	return m
 }
 
-// fuzzNumbers splits bytes into up to max numbers of width bytes.
+// fuzzNumbers splits blob into at most max big-endian integers of up to width bytes each.
 func fuzzNumbers(blob []byte, width, max int) []*big.Int {
 	var xs []*big.Int
 	for ; len(blob) > 0 && len(xs) < max; blob = blob[min(len(blob), width):] {
@@ -33,7 +33,7 @@ func fuzzNumbers(blob []byte, width, max int) []*big.Int {
 	return xs
 }
 
-// fuzzVectors calls check with a vector of the elements on every path.
+// fuzzVectors builds a vector from the fuzz input on each backend and passes it to check.
 func fuzzVectors(modulus, elements []byte, check func(v *Vector)) {
 	m := fuzzModulus(modulus)
 	xs := fuzzNumbers(elements, (m.BitLen()+7)/8, 20)
@@ -42,10 +42,11 @@ func fuzzVectors(modulus, elements []byte, check func(v *Vector)) {
 	}
 }
 
-// repeated returns n equal bytes.
+// repeated returns n copies of b.
 func repeated(b byte, n int) []byte { return bytes.Repeat([]byte{b}, n) }
 
-// addVectors adds seeds that consist of a modulus, elements and one of the two last arguments.
+// addVectorSeeds adds fuzz seeds of the form (modulus, elements, x), where x alternates between
+// first and second.
 func addVectors[T any](f *testing.F, one, two T) {
 	f.Add([]byte{3}, []byte{1, 2}, one)
 	f.Add(repeated(0xff, 8), repeated(0xfe, 8*9), two)
@@ -84,7 +85,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// sameError reports whether two errors have the same reason and name the same element.
+// sameError reports whether a and b have the same cause and element index.
 func sameError(a, b error) bool {
 	var x, y *ElementError
 	if errors.As(a, &x) != errors.As(b, &y) {
@@ -156,12 +157,12 @@ func FuzzHorner(f *testing.F) {
 	})
 }
 
-// FuzzProduct tests products, inverses and the search for non-units.
+// FuzzProduct checks Mul, Product, Inverse and NonUnit against math/big.
 func FuzzProduct(f *testing.F) {
 	addVectors(f, 1, 3)
 	f.Fuzz(func(t *testing.T, modulus, elements []byte, power int) {
 		m := fuzzModulus(modulus)
-		m.Exp(m, big.NewInt(int64(1+power&3)), nil) // a power of a small modulus has many non-units
+		m.Exp(m, big.NewInt(int64(1+power&3)), nil) // powers of a small modulus have many non-invertible residues
 		fuzzVectors(m.Bytes(), elements, func(v *Vector) {
 			xs, m := v.Ints(), v.ring.m
 			wantInts(t, "Mul", v.Mul(v), refMap(xs, func(x *big.Int) *big.Int { return refMul(x, x, m) }))
@@ -185,8 +186,8 @@ func FuzzProduct(f *testing.F) {
 	})
 }
 
-// FuzzMultiExp reads terms of nine bytes each: an index and a weight. A weight that starts with a
-// zero byte ends the row.
+// FuzzMultiExp parses its input as nine-byte terms: a one-byte index and an eight-byte weight. A
+// weight whose first byte is zero ends the current sum.
 func FuzzMultiExp(f *testing.F) {
 	f.Add([]byte{3}, []byte{1, 2}, []byte{0, 0, 0, 0, 0, 0, 0, 0, 5})
 	f.Add([]byte{0xff}, []byte{0, 1, 0xfe}, bytes.Repeat([]byte{2, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff}, 4))
@@ -208,7 +209,7 @@ func FuzzMultiExp(f *testing.F) {
 	})
 }
 
-// Without this test it would go unnoticed if the corpus were lost.
+// The fuzz targets would still pass if their seed corpus were lost, so check that it exists.
 func TestFuzzSeedsExist(t *testing.T) {
 	for _, target := range []string{
 		"FuzzDecode", "FuzzExp", "FuzzExpBatch", "FuzzFixedBase", "FuzzHorner", "FuzzMultiExp", "FuzzProduct",

@@ -11,8 +11,8 @@ import (
 	"riskprop/crypto/modular/testdata/gmp"
 )
 
-// BenchmarkGMP compares every path with GMP on one core, for a key of 2,048 bits. The metric x_gmp
-// is the speed relative to GMP, which runs in turn with the path. It needs a C compiler and GMP's
+// BenchmarkGMP compares each backend with GMP on one core, for a 2048-bit key. The two run
+// alternately, and the x_gmp metric is the speed relative to GMP. It needs a C compiler and GMP's
 // headers (Debian's libgmp-dev):
 //
 //	CGO_ENABLED=1 go test -tags gmp -run '^$' -bench GMP ./crypto/modular
@@ -60,7 +60,7 @@ func BenchmarkGMP(b *testing.B) {
 			name   string
 			count  int
 			theirs func()
-			ours   func() *Vector // nil from a kernel
+			ours   func() *Vector // returns nil for raw kernels, whose results are not checked
 		}{
 			{"product", products, func() { z.Product(gx, gy, products) }, kernel(func() { e.steps.product(t, px, py, work) })},
 			{"square", products, func() { z.Product(gx, gx, products) }, kernel(func() { e.steps.square(t, px, work) })},
@@ -69,7 +69,7 @@ func BenchmarkGMP(b *testing.B) {
 			{"ExpSecret_mod_N", powers, each(z.ExpSecret, gx, gshare, gn),
 				func() *Vector { return xs.Slice(0, powers).ExpSecret(share, bits) }},
 			{"Exp_mod_N²", powers, each(z.Exp, gc, gn, gsquare), func() *Vector { return cs.Slice(0, powers).Exp(n) }},
-			// GMP has no tables for a fixed base, so this compares methods as well as kernels.
+			// GMP has no fixed-base precomputation, so this compares algorithms as well as kernels.
 			{"FixedBase_mod_N²", powers, each(z.ExpSecret, gc, galpha, gsquare), func() *Vector { return fixed.Exp(alphas) }},
 		} {
 			b.Run(e.name+"/"+op.name, func(b *testing.B) {

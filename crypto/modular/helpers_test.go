@@ -13,12 +13,12 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// sizes are bit lengths of moduli: the smallest, those around a word boundary, and those the system
-// works with.
+// sizes lists the modulus bit lengths to test: very small ones, lengths around word boundaries, and
+// production sizes.
 var sizes = []int{2, 3, 8, 9, 63, 64, 65, 127, 128, 256, 512, 1024, 2048, 4096}
 
-// engines returns the engines that this build and machine support. It always includes the engine
-// for eight lanes, whose kernel has a reference in Go for other machines.
+// engines returns the backends that this build and machine support. It always includes ifma, which
+// falls back to a Go reference implementation.
 func engines() []*engine {
 	if ifma.Available() {
 		return supported()
@@ -26,14 +26,14 @@ func engines() []*engine {
 	return append(supported(), ifmaEngine())
 }
 
-// engineOf returns the engine of a ring's path.
+// engineOf returns the entry of engines that r's backend is based on.
 func engineOf(r *Ring) *engine {
 	list := engines()
 	return list[slices.IndexFunc(list, func(e *engine) bool { return e.name == r.context.e.name })]
 }
 
-// eachPath runs a test on every path. Only amd64 can take ifma, so elsewhere its model is a slow
-// test.
+// eachBackend runs test as a subtest for each backend. Only amd64 can use ifma in production, so
+// other architectures skip it unless slow tests are enabled.
 func eachPath(t *testing.T, test func(t *testing.T, e *engine)) {
 	t.Helper()
 	for _, e := range engines() {
@@ -46,21 +46,20 @@ func eachPath(t *testing.T, test func(t *testing.T, e *engine)) {
 	}
 }
 
-// drawRing returns a ring on a random path.
+// drawRing returns the ring modulo m on a randomly chosen backend.
 func drawRing(t *rapid.T, m *big.Int) *Ring {
 	return newRing(m, drawEngine(t))
 }
 
-// drawEngine draws an engine.
 func drawEngine(t *rapid.T) *engine { return rapid.SampledFrom(engines()).Draw(t, "path") }
 
-// oddAbove returns x·2^bits + 1.
+// shiftedPlusOne returns x·2^bits + 1.
 func oddAbove(x int64, bits uint) *big.Int {
 	m := new(big.Int).Lsh(big.NewInt(x), bits)
 	return m.SetBit(m, 0, 1)
 }
 
-// numbers draws non-negative integers of at most the given bit length. Extreme values are frequent.
+// numbers generates integers in [0, 2^bits), with a bias towards boundary values.
 func numbers(bits int) *rapid.Generator[*big.Int] {
 	words := rapid.SliceOfN(rapid.Uint64(), ceilDiv(bits, 64), ceilDiv(bits, 64))
 	return rapid.Custom(func(t *rapid.T) *big.Int {
@@ -78,8 +77,8 @@ func numbers(bits int) *rapid.Generator[*big.Int] {
 	})
 }
 
-// moduli draws odd integers above 1 with one of the sizes, up to the given bit length, and squares of
-// such integers.
+// moduli generates odd moduli of at most the given bit length. Each has a length listed in sizes,
+// or is the square of such a number.
 func moduli(bits int) *rapid.Generator[*big.Int] {
 	fitting := slices.DeleteFunc(slices.Clone(sizes), func(n int) bool { return n > bits })
 	return rapid.Custom(func(t *rapid.T) *big.Int {
@@ -94,7 +93,7 @@ func moduli(bits int) *rapid.Generator[*big.Int] {
 	})
 }
 
-// residues draws up to max elements of [0, m). The largest one, m-1, is frequent.
+// residues generates slices of up to max values in [0, m), with a bias towards m-1.
 func residues(m *big.Int, max int) *rapid.Generator[[]*big.Int] {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) *big.Int {
 		if rapid.IntRange(0, 7).Draw(t, "last") == 0 {
@@ -105,8 +104,8 @@ func residues(m *big.Int, max int) *rapid.Generator[[]*big.Int] {
 	}), 0, max)
 }
 
-// unchanged returns a function that fails the test if the numbers were modified in the meantime. No
-// function of the package may modify its arguments.
+// unchanged snapshots lists and returns a function that fails the test if they have since changed.
+// No function in this package may modify its arguments.
 func unchanged(t *testing.T, lists ...[]*big.Int) (check func()) {
 	t.Helper()
 	before := make([][]*big.Int, len(lists))
@@ -155,7 +154,7 @@ type fataler interface {
 	Fatalf(format string, args ...any)
 }
 
-// wantPanic checks that a call panics with a message of this package.
+// wantPanic checks that call panics with a message that starts with "modular:".
 func wantPanic(t *testing.T, name string, call func()) {
 	t.Helper()
 	defer func() {
@@ -168,7 +167,7 @@ func wantPanic(t *testing.T, name string, call func()) {
 	call()
 }
 
-// source is a reproducible generator for tests that need large numbers rather than special ones.
+// source is a seeded RNG for tests that need large random numbers rather than edge cases.
 type source struct{ *rand.Rand }
 
 func newSource(seed uint64) source { return source{rand.New(rand.NewPCG(seed, 0))} }
@@ -197,13 +196,14 @@ func (s source) modulus(bits int) *big.Int {
 	return m.SetBit(m.SetBit(m, 0, 1), bits-1, 1)
 }
 
-// ring returns a ring for a modulus of exactly the given bit length, on the path that the program
-// uses.
+// ring returns a ring on the default backend, with a random modulus of exactly the given bit
+// length.
 func (s source) ring(bits int) *Ring { return NewRing(s.modulus(bits)) }
 
 func (s source) vector(r *Ring, n int) *Vector { return r.Vector(s.numbers(n, r.m.BitLen())) }
 
-// sums returns rows of the given lengths over n elements, with weights of at most weightBits.
+// sums returns random weighted sums over an n-element vector. Sum i has lengths[i] terms, and
+// weights have at most weightBits bits.
 func (s source) sums(n, weightBits int, lengths ...int) Sums {
 	sums := Sums{Offsets: []int{0}}
 	for _, length := range lengths {

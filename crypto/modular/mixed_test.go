@@ -10,7 +10,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// broadcast draws either n numbers or a single one that is used for all.
+// broadcast draws a batch argument that holds either n numbers or one shared number. It returns the
+// argument and its expansion to n elements.
 func broadcast(t *rapid.T, g *rapid.Generator[*big.Int], n int, label string) (list, all []*big.Int) {
 	if rapid.Bool().Draw(t, "one "+label) {
 		x := g.Draw(t, label)
@@ -41,7 +42,7 @@ func TestExpBatchFollowsItsDefinition(t *testing.T) {
 	})
 }
 
-// The batch mixes all size classes in both orders.
+// A batch may mix short and long moduli in any order.
 func TestExpBatchMixesSizes(t *testing.T) {
 	eachPath(t, func(t *testing.T, e *engine) {
 		s := newSource(9)
@@ -59,8 +60,8 @@ func TestExpBatchMixesSizes(t *testing.T) {
 	})
 }
 
-// Powers of 4 must match their definition on every path. The moduli include all boundary sizes, and
-// the exponents range from 0 to more digits than the modulus has.
+// The fast path for base 4 must match math/big on every backend. The moduli cover all boundary
+// sizes, and the exponents range from 0 to longer than the modulus.
 func TestPowersOfFour(t *testing.T) {
 	long.Test(t)
 	eachPath(t, func(t *testing.T, e *engine) {
@@ -80,7 +81,7 @@ func TestPowersOfFour(t *testing.T) {
 			}
 		}
 		m, long := s.modulus(512), s.number(2048)
-		// The second list does not consist of 4s only.
+		// The second batch contains another base, which disables the fast path for base 4.
 		for _, bases := range [][]*big.Int{{four, four}, {four, big.NewInt(5)}} {
 			for i, got := range expBatch(e, bases, []*big.Int{long}, []*big.Int{m}) {
 				if want := refExp(bases[i], long, m); got.Cmp(want) != 0 {

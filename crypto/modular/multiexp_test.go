@@ -54,7 +54,7 @@ func testMultiExpOfExtremes(t *testing.T, e *engine) {
 	wantInts(t, "empty rows of nothing", r.Vector(nil).MultiExp(Sums{Offsets: []int{0, 0}}), []*big.Int{big.NewInt(1)})
 }
 
-// The rows include empty ones, rows of every length class, and rows that are split over several
+// MultiExp must handle a mix of empty rows, short rows, and rows long enough to be split across
 // goroutines.
 func TestMultiExpOfLongRows(t *testing.T) { eachPath(t, testMultiExpOfLongRows) }
 
@@ -76,8 +76,8 @@ func TestMultiExpAtTheSystemsSize(t *testing.T) {
 	})
 }
 
-// Weights that are equal, close together, far apart or near a multiple of each other take every
-// branch of a chain, and must not make it long.
+// MultiExp's addition chains must stay short for weights that are equal, close, far apart or nearly
+// multiples of each other. These cases cover every branch of the algorithm.
 func TestChainsOfRelatedWeights(t *testing.T) {
 	weights := []uint64{1, 2, 3, 4, 7, 1 << 31, 1<<31 + 1, 3 << 31, 3<<31 - 1, math.MaxUint64 / 3, math.MaxUint64}
 	eachPath(t, func(t *testing.T, plain *engine) {
@@ -99,7 +99,7 @@ func TestChainsOfRelatedWeights(t *testing.T) {
 	})
 }
 
-// A batch must have work for every lane of a large machine, even if most terms are in one row.
+// Work must be split evenly over the SIMD lanes of 32 cores, even if most terms are in one row.
 func TestSegmentsFillAllLanes(t *testing.T) {
 	const lanes = 32 * maxLanes
 	sums := newSource(23).sums(10, 32, 0, 20_000, 18, 18)

@@ -7,8 +7,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Rings modulo squares store residues as pairs. Results must agree with math/big on every path, for
-// roots of all lengths, with operands that are extreme in either part of the pair.
+// A ring modulo N² stores each residue as a pair of numbers modulo N. Every backend must match
+// math/big for many sizes of N, with boundary values in either half of the pair.
 func TestSquares(t *testing.T) {
 	long.NoRace(t)
 	s := newSource(30)
@@ -32,8 +32,8 @@ func TestSquares(t *testing.T) {
 	}
 }
 
-// The parts of products must stay below 2N, even if those of the factors are as large as possible.
-// Otherwise errors would be too rare for random operands to show them.
+// Residues modulo N² are stored as pairs. Both halves of a product must stay below 2N, even for the
+// largest operands. Violating this bound would cause errors too rarely for random tests to detect.
 func TestPartsOfPairs(t *testing.T) {
 	s := newSource(31)
 	eachPath(t, func(t *testing.T, e *engine) {

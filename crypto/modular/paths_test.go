@@ -11,8 +11,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// boundaries returns bit lengths on both sides of every limit: of the moduli, their digits and
-// their size classes.
+// boundaries returns the smallest and largest modulus bit lengths, and lengths on either side of a
+// change in digit count or size class.
 func boundaries() []int {
 	sizes := []int{2, 3, 63, 64, 65, 127, 128, 129, 511, 512, 513, 2048, 2049}
 	for _, words := range []int{3, 4, 5, 9, 16, 17} {
@@ -21,20 +21,20 @@ func boundaries() []int {
 	for bits := 520; bits < MaxBits; bits += 520 {
 		sizes = append(sizes, bits-2, bits-1)
 	}
-	for _, digits := range []int{1, 2, 3, 4, 41, 123} { // of the path avx2
+	for _, digits := range []int{1, 2, 3, 4, 41, 123} { // avx2 digits have 56 bits
 		sizes = append(sizes, 56*digits-2, 56*digits-1)
 	}
 	return append(sizes, 56*123, 56*123+1, MaxBits-1, MaxBits)
 }
 
-// extreme returns three moduli of the given bit length: a random one, one with all bits set, and
+// edgeModuli returns three moduli of the given bit length: a random one, one with all bits set, and
 // one with only the first and last bit set.
 func (s source) extreme(bits int) []*big.Int {
 	ones := new(big.Int).Lsh(big.NewInt(1), uint(bits))
 	return []*big.Int{s.modulus(bits), ones.Sub(ones, big.NewInt(1)), oddAbove(1, uint(bits-1))}
 }
 
-// corners returns n residues, the extreme ones first, followed by random ones.
+// edgeResidues returns n residues modulo m: edge cases first, then random values.
 func (s source) corners(m *big.Int, n int) []*big.Int {
 	xs := []*big.Int{new(big.Int).Sub(m, big.NewInt(1)), big.NewInt(1), new(big.Int).Rsh(m, 1), big.NewInt(2)}
 	for len(xs) < n {
@@ -43,13 +43,14 @@ func (s source) corners(m *big.Int, n int) []*big.Int {
 	return xs[:n]
 }
 
-// computation is a function of a vector, together with what it should return for these residues.
+// computation pairs a vector operation with its math/big reference implementation.
 type computation struct {
 	run  func(v *Vector) []byte
 	want func(xs []*big.Int, m *big.Int) []byte
 }
 
-// someExtreme is extreme. Without slow tests, it returns one of the three in turn for long moduli.
+// sampleEdgeModuli is like edgeModuli, but above 130 bits it returns only the modulus at index
+// turn%3, unless slow tests are enabled.
 func (s source) someExtreme(bits, turn int) []*big.Int {
 	moduli := s.extreme(bits)
 	if long.Enabled() || bits <= 130 {
@@ -58,8 +59,7 @@ func (s source) someExtreme(bits, turn int) []*big.Int {
 	return moduli[turn%3:][:1]
 }
 
-// agree runs a computation on every path and compares the results byte by byte with those of
-// math/big.
+// checkBackends runs c on every backend and checks that the results match math/big byte for byte.
 func agree(t *testing.T, m *big.Int, xs []*big.Int, c computation) {
 	t.Helper()
 	want := c.want(refMap(xs, func(x *big.Int) *big.Int { return new(big.Int).Mod(x, m) }), m)
@@ -70,7 +70,7 @@ func agree(t *testing.T, m *big.Int, xs []*big.Int, c computation) {
 	}
 }
 
-// all returns a computation that uses every operation.
+// fullComputation returns a computation that uses every arithmetic operation.
 func all(exps []*big.Int, sums Sums) computation {
 	bits := 6
 	for _, e := range exps {
@@ -82,7 +82,8 @@ func all(exps []*big.Int, sums Sums) computation {
 	}
 }
 
-// little returns a short computation that uses each kernel function.
+// quickComputation returns a cheap computation that exercises the multiplication, squaring and
+// selection kernels.
 func little() computation {
 	return computation{
 		func(v *Vector) []byte { return v.ExpSecret(big.NewInt(6), 3).Mul(v).Append(v.Append(nil)) },
@@ -119,13 +120,13 @@ func TestPathsAgreeForEveryFillingOfTheLanes(t *testing.T) {
 	}
 }
 
-// Some residues share factors with the modulus, including 0. They have no inverse, but everything
-// else must work as usual.
+// Residues that share a factor with the modulus, such as 0, have no inverse, but all other
+// operations must work on them.
 func TestPathsAgreeOnNonUnits(t *testing.T) {
 	long.NoRace(t)
 	s := newSource(14)
 	m := new(big.Int).Exp(big.NewInt(3*5*7), big.NewInt(20), nil)
-	counts := []int{1, 4, 8, 9, 19} // around the numbers of lanes
+	counts := []int{1, 4, 8, 9, 19} // vector lengths at and above the backends' lane counts
 	for n := 1; n < 20; n++ {
 		if !long.Enabled() && !slices.Contains(counts, n) {
 			continue
@@ -160,7 +161,7 @@ func TestChoiceOfPath(t *testing.T) {
 	for _, c := range []struct {
 		value     string
 		supported string
-		want      string // a path, or part of the error message
+		want      string // backend name, or a substring of the error message
 	}{
 		{"", "ifma adx portable", "ifma"},
 		{"auto", "ifma portable", "ifma"},

@@ -38,7 +38,8 @@ func TestProductFollowsItsDefinition(t *testing.T) {
 	})
 }
 
-// The numbers need one, two or three levels of blocks, with different remainders.
+// Product multiplies elements in blocks, and then multiplies the results likewise. These lengths
+// cover up to three such levels, with full and partial final blocks.
 func TestProductOfMany(t *testing.T) {
 	eachPath(t, func(t *testing.T, e *engine) {
 		s := newSource(1)
@@ -63,7 +64,7 @@ func TestProductIsACopy(t *testing.T) {
 	}
 }
 
-// Small moduli with many factors make non-units frequent.
+// The moduli mostly have small prime factors, so random residues are often not invertible.
 func TestNonUnitsAreFound(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		roots := []int64{3, 5, 15, 101, 3 * 5 * 7 * 11, 101 * 103, 1<<61 - 1}
@@ -92,7 +93,8 @@ func TestNonUnitsAreFound(t *testing.T) {
 	})
 }
 
-// The vector has more elements than a block. The error must name the first non-unit in any block.
+// Inverse processes long vectors in blocks. Its error must identify the first non-invertible
+// element, whichever block contains it.
 func TestInverseOfLargeVectors(t *testing.T) { eachPath(t, testInverseOfLargeVectors) }
 
 func testInverseOfLargeVectors(t *testing.T, e *engine) {
@@ -101,7 +103,7 @@ func testInverseOfLargeVectors(t *testing.T, e *engine) {
 	m.Mul(m, big.NewInt(3*3*3*3))
 	xs := s.numbers(2*inverseBlock*maxLanes+5, 64)
 	for _, x := range xs {
-		x.Mul(x, big.NewInt(3)).Add(x, big.NewInt(1)) // 1 mod 3
+		x.Mul(x, big.NewInt(3)).Add(x, big.NewInt(1)) // x ≡ 1 (mod 3), so x does not share the factor 3 with m
 	}
 	r := newRing(m, e)
 	v := r.Vector(xs)

@@ -63,7 +63,7 @@ func refMultiExp(xs []*big.Int, s Sums, m *big.Int) []*big.Int {
 	return out
 }
 
-// refAppend appends the encodings of residues.
+// refAppend appends the fixed-width, big-endian encoding of xs to out.
 func refAppend(out []byte, xs []*big.Int, m *big.Int) []byte {
 	for _, x := range xs {
 		out = append(out, x.FillBytes(make([]byte, (m.BitLen()+7)/8))...)
@@ -71,7 +71,7 @@ func refAppend(out []byte, xs []*big.Int, m *big.Int) []byte {
 	return out
 }
 
-// refDecode returns the error for an encoding.
+// refDecode returns the error that Ring.Decode should return for blob, or nil if blob is valid.
 func refDecode(blob []byte, m *big.Int) error {
 	width := (m.BitLen() + 7) / 8
 	if len(blob)%width != 0 {
@@ -85,8 +85,8 @@ func refDecode(blob []byte, m *big.Int) error {
 	return nil
 }
 
-// refEverything returns the results of everything for the residues xs and a fixed base with the
-// value of the first one.
+// refAllOps returns the expected output of runAllOps for the residues xs, with xs[0] as the fixed
+// base.
 func refEverything(xs, exps []*big.Int, bits int, sums Sums, m *big.Int) []byte {
 	power := func(e *big.Int) func(x *big.Int) *big.Int {
 		return func(x *big.Int) *big.Int { return refExp(x, e, m) }

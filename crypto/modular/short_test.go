@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// wantPowers checks a fixed base modulo root² with extreme and random exponents.
+// wantPowers builds a FixedBase modulo root², checks it with edge-case and random exponents, and
+// returns it.
 func wantPowers(t *testing.T, e *engine, root, base *big.Int, bits, count int) *FixedBase {
 	t.Helper()
 	r := newRing(new(big.Int).Mul(root, root), e)
@@ -17,7 +18,7 @@ func wantPowers(t *testing.T, e *engine, root, base *big.Int, bits, count int) *
 	return f
 }
 
-// unit returns a random unit modulo root².
+// unit returns a random number that is invertible modulo root².
 func (s source) unit(root *big.Int) *big.Int {
 	for {
 		if x := s.number(2*root.BitLen() + 64); coprime(x, root) {
@@ -26,8 +27,8 @@ func (s source) unit(root *big.Int) *big.Int {
 	}
 }
 
-// The sum of short entries doubles with every squaring. It must fit for the shortest root that gets
-// such entries, whatever the depth.
+// With short table entries (see short.go), Exp keeps a running sum that doubles at every squaring.
+// At any comb depth, the sum must not overflow for the smallest modulus that uses such entries.
 func TestShortEntriesAtTheirLimit(t *testing.T) {
 	eachPath(t, func(t *testing.T, e *engine) {
 		s := newSource(41)
@@ -49,7 +50,8 @@ func TestShortEntriesAtTheirLimit(t *testing.T) {
 	})
 }
 
-// With a depth of 1, hundreds of entries are added up between two squarings.
+// A large table gives a comb of depth 1, so hundreds of short entries (see short.go) are summed
+// without an intervening squaring.
 func TestManyShortEntries(t *testing.T) {
 	eachPath(t, func(t *testing.T, e *engine) {
 		s, large := newSource(42), *e
@@ -64,7 +66,7 @@ func TestManyShortEntries(t *testing.T) {
 func TestOnlyUnitsHaveShortEntries(t *testing.T) {
 	eachPath(t, func(t *testing.T, e *engine) {
 		factor := newSource(43).modulus(64)
-		root := new(big.Int).Mul(factor, factor) // so the root is a square too
+		root := new(big.Int).Mul(factor, factor) // the modulus is root², and root is itself a square
 		for i, base := range []*big.Int{big.NewInt(2), new(big.Int), factor, root} {
 			if f := wantPowers(t, e, root, base, 20, 6); f.short != (i == 0) {
 				t.Errorf("base %v: short is %t", base, f.short)
@@ -97,7 +99,7 @@ func TestNonUnitsModuloASquare(t *testing.T) {
 		if got := r.Vector(xs).NonUnit(); got != -1 {
 			t.Errorf("unit %d counts as none", got)
 		}
-		for i, x := range []*big.Int{new(big.Int), root, p, q} { // each is in front of those before
+		for i, x := range []*big.Int{new(big.Int), root, p, q} { // each iteration inserts a non-unit at a lower index
 			at := (len(xs) - 1) * (3 - i) / 3
 			xs[at] = new(big.Int).Mul(x, xs[at])
 			if got := r.Vector(xs).NonUnit(); got != at {

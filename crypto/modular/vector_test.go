@@ -104,7 +104,7 @@ func TestGatheringFollowsSlices(t *testing.T) {
 		to := rapid.IntRange(0, len(xs)).Draw(rt, "to")
 		from := rapid.IntRange(0, to).Draw(rt, "from")
 		wantInts(rt, "Slice", v.Slice(from, to), xs[from:to])
-		// A ring with the same modulus counts as the same ring.
+		// Vectors from separate rings can be combined if the moduli are equal.
 		same := newRing(m, engineOf(r)).Vector(xs)
 		wantInts(rt, "Concat", Concat(v.Slice(from, to), same, v.Slice(0, 0)), slices.Concat(xs[from:to], xs))
 		if len(xs) == 0 {

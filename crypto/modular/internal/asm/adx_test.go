@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// The generated kernels must not let digits influence running times or addresses. So no branch
-// condition and no address may depend on data loaded from the operands. The test tracks secrets
-// through registers, flags and the stack frame along all paths.
+// The generated kernels must be constant-time: no branch condition or address may depend on data
+// loaded from the operands. The test tracks secret data through registers, flags and the stack
+// frame along all control-flow paths.
 func TestConstantTime(t *testing.T) {
 	text, err := os.ReadFile("../scalar/adx_amd64.s")
 	if err != nil {
@@ -29,7 +29,7 @@ func TestConstantTime(t *testing.T) {
 	}
 }
 
-// Each line is a function with exactly one leak, which must be found.
+// Each test case is a function body for which the analysis must report exactly one leak.
 func TestLeaksAreFound(t *testing.T) {
 	for _, body := range []string{
 		"MOVQ (SI), AX; CMPQ AX, BX; JNE end; end:; RET",
@@ -81,8 +81,8 @@ func adxFunctions(text string) []*adxFunction {
 	return all
 }
 
-// secrets is the set of registers, stack slots and flags ("carry" and "zero") that depend on
-// digits.
+// secrets is the set of registers, stack slots and flags ("carry" and "zero") that hold
+// secret-dependent values.
 type secrets map[string]bool
 
 var (
@@ -91,8 +91,8 @@ var (
 	adxFrame    = regexp.MustCompile(`^\d*\(SP\)$`)
 )
 
-// of reports whether an operand is secret. That includes all memory outside the stack frame, and
-// the arguments that depend on digits.
+// isSecret reports whether operand may hold secret data. All memory outside the stack frame is
+// treated as secret, as are the arguments k0, index and subtract.
 func (s secrets) of(operand string) bool {
 	if m := adxArgument.FindStringSubmatch(operand); m != nil {
 		return m[1] == "k0" || m[1] == "index" || m[1] == "subtract"
@@ -102,7 +102,8 @@ func (s secrets) of(operand string) bool {
 
 func (s secrets) any(operands ...string) bool { return slices.ContainsFunc(operands, s.of) }
 
-// leaks follows all paths and returns the leaks in code order.
+// leaks runs a taint analysis over all control-flow paths of f and returns the leaks in instruction
+// order.
 func (f *adxFunction) leaks() []string {
 	before := make([]secrets, len(f.code)+1)
 	found := map[int]string{}
@@ -164,7 +165,7 @@ func (s secrets) step(in adxInstruction) string {
 	}
 	same := len(in.operands) == 2 && in.operands[0] == last
 	sources := s.any(in.operands...)
-	carry := func(flags bool) { // add and subtract affect all flags and the last operand
+	carry := func(flags bool) { // propagates taint to the destination and both flags
 		secret := sources || flags
 		s.set(last, secret)
 		s.set("carry", secret)

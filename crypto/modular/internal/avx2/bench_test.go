@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// BenchmarkPeak reports the time for a product of two numbers of 2048 bits, as half a Montgomery
-// multiplication in one lane. The peak is the time for its multiplications and additions alone, at
-// the rate of the inner loop on long operands. Both are the fastest of all iterations.
+// BenchmarkPeak reports the per-lane time of a 2048-bit product, estimated as half a Montgomery
+// multiplication. The peak metric is the time that its multiplications and additions alone would
+// take, at the inner loop's throughput on long operands. Both are minimums over all iterations.
 func BenchmarkPeak(b *testing.B) {
 	if !Available() {
 		b.Skip("this machine has no AVX2")
 	}
 	const long, calls = 120, 20
 	n := Digits(2048)
-	words := func(digits int) []uint64 { return make([]uint64, digits*Lanes, 4096) } // so they are aligned
+	words := func(digits int) []uint64 { return make([]uint64, digits*Lanes, 4096) } // a large allocation is aligned
 	x, m := words(n), words(3*n)
 	t, work := words(6*long), words(3*long)
 	factor := words(long)

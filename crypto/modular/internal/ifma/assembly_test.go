@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// The assembly must compute the same columns as the reference, not just the same result.
+// The assembly must match the reference in its intermediate column sums, not just in the final
+// result.
 func TestColumns(t *testing.T) {
 	m := interpreted(t)
 	for n := block; n <= MaxDigits; n += block {
@@ -36,7 +37,8 @@ func TestColumns(t *testing.T) {
 	}
 }
 
-// The second half of a product modulo a square subtracts a quotient, for squares after doubling.
+// Multiplication modulo N² subtracts a Montgomery quotient from an intermediate sum. Squaring
+// doubles the sum first, so shifts of both 0 and 1 are tested.
 func TestSubtractQuotient(t *testing.T) {
 	m := interpreted(t)
 	for n := block; n <= MaxDigits; n += block {
@@ -52,7 +54,7 @@ func TestSubtractQuotient(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Errorf("%d digits: got columns %x, want %x", n, got, want)
 			}
-			// The sum of the digits x_i·2^(52i) must be as documented.
+			// After carry propagation, the value must be x²·2^shift + offset + (R-1-q).
 			Carry(got)
 			Product(want, x, x)
 			Carry(want)
@@ -67,8 +69,8 @@ func TestSubtractQuotient(t *testing.T) {
 	}
 }
 
-// checkReduction compares the results of the assembly and the reference, and also their columns
-// before the carries are propagated.
+// checkReduction checks that the assembly and reference Montgomery reductions produce the same
+// result, and the same column sums before carry propagation.
 func checkReduction(t *testing.T, m *machine, mod moduli, columns []uint64) {
 	t.Helper()
 	size := len(mod.m)
@@ -82,9 +84,9 @@ func checkReduction(t *testing.T, m *machine, mod moduli, columns []uint64) {
 	}
 }
 
-// No column may overflow 64 bits, even if all halves of digit products are as large as possible.
-// All digits of the factors, the modulus and the quotient are heavyDigit here, whose products have
-// such halves. The machine reports any sum that exceeds 64 bits.
+// No column sum may overflow 64 bits. To approach the worst case, every digit of the factors,
+// modulus and quotient is heavyDigit, whose square has near-maximal high and low halves. The
+// interpreter reports any overflow.
 func TestLargestSums(t *testing.T) {
 	m := interpreted(t)
 	for n := block; n <= MaxDigits; n += block {
@@ -121,8 +123,8 @@ func negativeInverse(m uint64) uint64 {
 	return -inverse & digitMask
 }
 
-// forceQuotient increases the lowest n columns, each by less than 2^52, so that every digit of the
-// quotient becomes heavyDigit.
+// forceQuotient adds less than 2^52 to each column in the lower half of columns, so that every
+// digit of the Montgomery quotient becomes heavyDigit.
 func forceQuotient(columns, modulus []uint64) {
 	n := len(modulus) / Lanes
 	sums := slices.Clone(columns)
@@ -131,7 +133,7 @@ func forceQuotient(columns, modulus []uint64) {
 		digit := vector(slices.Repeat([]uint64{heavyDigit}, Lanes))
 		addProduct(&low, &zero, &digit, at(modulus, 0))
 		for l := range Lanes {
-			// This makes the low half of q·m and the column sum to 0 mod 2^52.
+			// Choose add so that the column plus the low half of q·m is 0 mod 2^52.
 			add := (-low[l] - at(sums, i)[l]) & digitMask
 			at(columns, i)[l] += add
 			carry[l] = (at(sums, i)[l] + add + digitMask) >> DigitBits
@@ -145,11 +147,11 @@ func forceQuotient(columns, modulus []uint64) {
 	}
 }
 
-// Most instructions executed by the kernels must be multiplications. A multiplication takes four
-// cycles, and a processor starts two per cycle. So nearly every multiplication should have at least
-// seven others between itself and the previous one that added to the same column; waiting for
-// quotient digits is not counted. A square needs about three quarters of the multiplications of a
-// product. The number of instructions must not depend on the operands.
+// Most vector instructions that the kernels execute must be multiplications. The CPU starts two per
+// cycle, with a latency of four cycles, so two multiplications into the same column should nearly
+// always be separated by at least seven others. Stalls on quotient digits are not counted. Squaring
+// should need about three quarters as many multiplications as a general product. The instruction
+// count must not depend on the operands.
 func TestInstructionsExecuted(t *testing.T) {
 	m := interpreted(t)
 	way := m.implementation()

@@ -28,13 +28,13 @@ func divisions(t *testing.T) []division {
 	}
 }
 
-// The moduli and the digits include the largest ones, which give the largest sums.
+// The inputs include the largest allowed moduli and digits, to maximize the intermediate sums.
 func TestRemainders(t *testing.T) {
 	s := newSource(6)
 	moduli := vector{1<<51 - 1, 1<<51 - 129, 3, 1<<50 + 1, 1<<26 - 1, s.Uint64N(1<<51) | 1, 5, 1<<51 - 1<<25 + 1}
 	table := make([]uint64, (Run+3)*Lanes)
 	for l, m := range moduli {
-		for i := range Run + 1 { // the last one is the weight
+		for i := range Run + 1 { // Run powers of 2^52, followed by the weight of the previous remainder
 			exponent := (Run - 1 - i) * DigitBits
 			if i == Run {
 				exponent = (Run + 2) * DigitBits
@@ -80,7 +80,7 @@ func TestDivisibility(t *testing.T) {
 	var numbers []uint64
 	for _, near := range []uint64{2, 1 << 51, digitMask - 2} {
 		for offset := range uint64(3) {
-			for l := range Lanes { // multiples of each prime, and their neighbours
+			for l := range Lanes { // values at or just above a multiple of one of the lane's primes
 				p := primes[offset%2][l]
 				numbers = append(numbers, min(near/p*p+offset, digitMask))
 			}
@@ -98,7 +98,7 @@ func TestDivisibility(t *testing.T) {
 	}
 }
 
-// Scale must multiply by digits of any size up to the limit.
+// Scale must be correct for multipliers from 0 up to its limit of 2^51.
 func TestScale(t *testing.T) {
 	m := interpreted(t)
 	for n := block; n <= MaxDigits; n += block {

@@ -11,18 +11,17 @@ import (
 	"riskprop/crypto/modular/internal/kerneltest"
 )
 
-// implementation is one implementation of the exported functions.
+// implementation holds one version of Mul, Sqr, Select and Lookup.
 type implementation struct {
-	name string
-	mul  func(z, x, y, m []uint64, k0 *[Lanes]uint64, t []uint64)
-	sqr  func(z, x, m []uint64, k0 *[Lanes]uint64, t []uint64)
-	pick func(z, table []uint64, index *[Lanes]uint64)
-	// lookup implements Lookup.
+	name   string
+	mul    func(z, x, y, m []uint64, k0 *[Lanes]uint64, t []uint64)
+	sqr    func(z, x, m []uint64, k0 *[Lanes]uint64, t []uint64)
+	pick   func(z, table []uint64, index *[Lanes]uint64)
 	lookup func(z, table []uint64, index *[Lanes]uint64)
 }
 
-// implementations returns the reference in Go, the exported functions, which run the assembly if
-// possible, and the assembly executed by a machine in Go, which works everywhere.
+// implementations returns the three versions under test: the Go reference, the exported functions
+// (native assembly where available), and the interpreted assembly, which runs on any CPU.
 func implementations(t testing.TB) []implementation {
 	t.Helper()
 	t.Logf("the exported functions run the assembly: %v", Available())
@@ -41,7 +40,7 @@ func implementations(t testing.TB) []implementation {
 	}
 }
 
-// interpreted returns a machine with the assembly of this package.
+// newInterpreter returns an interpreter loaded with this package's assembly.
 func interpreted(t testing.TB) *machine {
 	t.Helper()
 	text, err := os.ReadFile("ifma_amd64.s")
@@ -55,7 +54,7 @@ func interpreted(t testing.TB) *machine {
 	return &machine{program: p}
 }
 
-// implementation returns functions that execute the assembly like the exported functions do.
+// implementation returns equivalents of the exported functions that run on the interpreter.
 func (m *machine) implementation() implementation {
 	return implementation{
 		name: "interpreted assembly",
@@ -72,7 +71,7 @@ func (m *machine) implementation() implementation {
 	}
 }
 
-// must executes a function that is expected to succeed.
+// mustCall is like call but panics on error.
 func (m *machine) must(name string, args ...buffer) {
 	if err := m.call(name, args...); err != nil {
 		panic(err)
@@ -101,10 +100,11 @@ func (m *machine) lookup(z, table []uint64, index *[Lanes]uint64) {
 	m.must("lookupIFMA", buffer{z, writeFirst}, buffer{table, readOnly}, buffer{index[:], readOnly})
 }
 
-// dirty returns working memory whose initial content should not matter.
+// dirty returns scratch memory for n-digit operands, with all bits set to expose kernels that
+// assume zeroed memory.
 func dirty(n int) kerneltest.Guarded { return kerneltest.Dirty(Scratch(n)) }
 
-// moduli holds eight odd numbers with the values that the kernels need for them.
+// moduli holds one odd modulus per lane, along with their packed digits and Montgomery constants.
 type moduli struct {
 	numbers [Lanes]*big.Int
 	m       []uint64
@@ -137,13 +137,13 @@ func (m moduli) product(way implementation, x, y []uint64) ([]uint64, error) {
 	return z.Words, nil
 }
 
-// square is like product(x, x) but uses the implementation's square.
+// square is like product with y = x, but calls the implementation's squaring function.
 func (m moduli) square(way implementation, x []uint64) ([]uint64, error) {
 	way.mul = func(z, x, _, m []uint64, k0 *[Lanes]uint64, t []uint64) { way.sqr(z, x, m, k0, t) }
 	return m.product(way, x, x)
 }
 
-// check returns an error unless z is x·y/R mod m, which it verifies with math/big.
+// check uses math/big to verify that z ≡ x·y/R (mod m) and z < 2m in every lane.
 func (m moduli) check(z, x, y []uint64) error {
 	n := len(m.m) / Lanes
 	for l, mod := range m.numbers {
@@ -161,7 +161,7 @@ func (m moduli) check(z, x, y []uint64) error {
 	return nil
 }
 
-// pack returns eight numbers with n digits each.
+// pack splits each number into n digits and interleaves them, one number per lane.
 func pack(n int, numbers [Lanes]*big.Int) []uint64 {
 	out := make([]uint64, n*Lanes)
 	mask := big.NewInt(digitMask)
@@ -178,7 +178,7 @@ func pack(n int, numbers [Lanes]*big.Int) []uint64 {
 	return out
 }
 
-// lane returns the number in a lane.
+// lane returns the number in lane l of pack.
 func lane(pack []uint64, l int) *big.Int {
 	x := new(big.Int)
 	for d := len(pack)/Lanes - 1; d >= 0; d-- {
@@ -188,7 +188,7 @@ func lane(pack []uint64, l int) *big.Int {
 	return x
 }
 
-// source generates reproducible numbers.
+// source is a seeded RNG for reproducible test inputs.
 type source struct{ *rand.Rand }
 
 func newSource(seed uint64) source { return source{rand.New(rand.NewPCG(seed, 0))} }
@@ -203,15 +203,14 @@ func (s source) bits(n int) *big.Int {
 	return x.Rsh(x, uint(8*len(raw)-n))
 }
 
-// moduli returns the moduli with n digits that are most likely to cause errors, and some ordinary
-// ones.
+// moduli returns a mix of edge-case and random moduli that fit in n digits.
 func (s source) moduli(n int) [Lanes]*big.Int {
-	most := DigitBits*n - 2 // bits
+	most := DigitBits*n - 2 // maximum bit length of a modulus
 	ones := new(big.Int).Sub(power(most), big.NewInt(1))
 	sparse := new(big.Int).Add(power(most-1), big.NewInt(1))
 	random := s.bits(most)
 	random.SetBit(random, most-1, 1).SetBit(random, 0, 1)
-	least := max(most-block*DigitBits+1, 64) // slightly more than fit into fewer digits
+	least := max(most-block*DigitBits+1, 64) // shortest bit length that needs n digits, but at least 64
 	fewest := s.bits(least)
 	fewest.SetBit(fewest, least-1, 1).SetBit(fewest, 0, 1)
 	shorter := s.bits(most - 7)
@@ -224,10 +223,11 @@ func (s source) moduli(n int) [Lanes]*big.Int {
 	return [Lanes]*big.Int{ones, sparse, random, big.NewInt(3), fewest, heavy, low, shorter}
 }
 
-// heavyDigit has a square whose halves are both close to 2^52.
+// heavyDigit is a worst-case digit for overflow: the high and low halves of its square are both
+// close to 2^52.
 const heavyDigit = 1<<52 - 1<<26 + 1
 
-// repeated returns the number of n bits whose digits all have the given value.
+// repeated returns a number with digit in every position, truncated to n bits.
 func repeated(n int, digit uint64) *big.Int {
 	x := new(big.Int)
 	for range n/DigitBits + 1 {
@@ -239,10 +239,10 @@ func repeated(n int, digit uint64) *big.Int {
 
 func power(bits int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(bits)) }
 
-// kinds is the number of kinds of operands.
+// operandKinds is the number of cases that source.operand can generate.
 const kinds = 9
 
-// operand returns a number below 2m of the given kind.
+// operand returns an edge-case or random number below 2m, selected by kind.
 func (s source) operand(kind int, m *big.Int) *big.Int {
 	twice := new(big.Int).Lsh(m, 1)
 	one := big.NewInt(1)
@@ -257,7 +257,7 @@ func (s source) operand(kind int, m *big.Int) *big.Int {
 		return twice.Sub(twice, one)
 	case 4:
 		return m
-	case 5: // all bits set, as many as possible
+	case 5: // largest all-ones value below 2m
 		return new(big.Int).Sub(power(twice.BitLen()-1), one)
 	case 6:
 		return repeated(twice.BitLen()-1, heavyDigit)
@@ -268,7 +268,7 @@ func (s source) operand(kind int, m *big.Int) *big.Int {
 	}
 }
 
-// operands returns eight numbers, with a different kind in each lane.
+// operands returns a pack whose lane l holds the test operand for kind+l.
 func (s source) operands(m moduli, kind int) []uint64 {
 	var numbers [Lanes]*big.Int
 	for l, mod := range m.numbers {

@@ -13,11 +13,10 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Products and squares must be correct and have the same digits in every implementation. Tested are
-// all numbers of digits with pairs of extreme operands for each extreme modulus, in changing
-// combinations of lanes. For more than 50 digits only a ninth of the pairs are tested.
-// Without slow tests that holds from the third block on, and beyond 50 digits a third of the first
-// operands is used, in turn.
+// Products and squares must be correct and identical in every implementation. Each operand length
+// is tested with pairs of edge-case operands for each edge-case modulus, varied across lanes. Above
+// 50 digits, only a ninth of the pairs are tested. Unless slow tests are enabled, this sampling
+// starts at 30 digits, and above 50 digits only a rotating third of the x operands is used.
 func TestProductsAndSquares(t *testing.T) {
 	long.NoRace(t)
 	ways := implementations(t)
@@ -97,7 +96,8 @@ func TestAliasing(t *testing.T) {
 	}
 }
 
-// The operands are any moduli and values that Mul allows, independently for each lane.
+// Products and squares must be correct when each lane has a random modulus of independently chosen
+// length.
 func TestProductsOfAnyOperands(t *testing.T) {
 	ways := implementations(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -118,8 +118,8 @@ func TestProductsOfAnyOperands(t *testing.T) {
 	})
 }
 
-// The bytes are divided into three packs. The first one is converted to odd moduli of valid size,
-// and the others are reduced modulo twice the moduli.
+// FuzzMul splits its input into moduli and two sets of operands. It forces each modulus m to be odd
+// and of valid size, and reduces the operands modulo 2m.
 func FuzzMul(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(slices.Repeat([]byte{0xff}, 3*10*Lanes*8))
@@ -210,8 +210,9 @@ func TestSelect(t *testing.T) {
 	}
 }
 
-// Lookup must return the entry for every index, in any lane. Without slow tests, only the shortest
-// table gets every index in the first lane, and the others every eighth, in turn.
+// Lookup must return the requested entry in each lane. Lane 0 tries every index; the others use
+// random ones. Unless slow tests are enabled, all but the smallest table test only every eighth
+// index.
 func TestLookup(t *testing.T) {
 	long.NoRace(t)
 	ways := implementations(t)
@@ -244,8 +245,8 @@ func TestLookup(t *testing.T) {
 	}
 }
 
-// R must be more than four times any modulus of the given length, with no more blocks than
-// necessary.
+// Digits must return the smallest multiple of the block size for which the Montgomery radix exceeds
+// four times any modulus of the given length.
 func TestSizes(t *testing.T) {
 	for bits, want := range map[int]int{
 		1: 10, 64: 10, 518: 10, 519: 20, 1038: 20, 1039: 30, 2048: 40, 3072: 60, 4096: 80, 6144: 120,

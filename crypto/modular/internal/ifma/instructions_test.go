@@ -5,16 +5,15 @@ import (
 	"slices"
 )
 
-// form is an instruction with operands of certain kinds, and its implementation.
+// form implements an opcode for one combination of operand kinds.
 type form struct {
 	vector  bool
 	execute func(m *machine, in *instruction)
 }
 
-// formOf returns the implementation of an instruction for operands of the given kinds; see operand.
-// In Go assembly the destination comes last, in the manual it comes first (Intel 64 and IA-32
-// Architectures Software Developer's Manual, volume 2). The comments quote the operations from the
-// manual.
+// formOf returns the implementation of op for the given operand kinds (see operand.kind). The
+// comments below quote the Intel 64 and IA-32 Architectures Software Developer's Manual, volume 2,
+// which lists the destination first, whereas Go assembly lists it last.
 func formOf(op, kinds string) (form, bool) {
 	f, known := map[string]form{
 		"MOVQ fr": {false, func(m *machine, in *instruction) {
@@ -163,7 +162,8 @@ func shiftRight(m *machine, in *instruction) {
 	m.lanes(in, func(l int) uint64 { return x[l] >> by })
 }
 
-// VPSLLVQ zmm1, zmm2, zmm3/m512: DEST[j] := SRC1[j] << SRC2[j]. Kernels never shift out a bit.
+// VPSLLVQ zmm1, zmm2, zmm3/m512: DEST[j] := SRC1[j] << SRC2[j]. Shifting out a set bit is a fault,
+// since no kernel should do so.
 func shiftLeft(m *machine, in *instruction) {
 	by, x := m.getVector(&in.args[0]), m.getVector(&in.args[1])
 	m.lanes(in, func(l int) uint64 {
@@ -174,8 +174,8 @@ func shiftLeft(m *machine, in *instruction) {
 	})
 }
 
-// VPERMT2Q zmm1, zmm2, zmm3/m512: the lowest three bits of lane j of zmm2 choose a lane of zmm1 or,
-// if the fourth bit is set, of zmm3. It becomes lane j of zmm1.
+// VPERMT2Q zmm1, zmm2, zmm3/m512: DEST[j] is the lane indexed by the low three bits of zmm2[j],
+// taken from zmm3 if the fourth bit is set and from zmm1 otherwise.
 func permute(m *machine, in *instruction) {
 	second, index, first := *m.getVector(&in.args[0]), *m.getVector(&in.args[1]), *m.getVector(&in.args[2])
 	m.lanes(in, func(l int) uint64 {
@@ -186,8 +186,8 @@ func permute(m *machine, in *instruction) {
 	})
 }
 
-// VPTERNLOGQ zmm1, zmm2, zmm3/m512, imm8: each bit of DEST becomes a bit of imm8. Its number
-// consists of the corresponding bits of DEST, SRC1 and SRC2, from the most significant one.
+// VPTERNLOGQ zmm1, zmm2, zmm3/m512, imm8: each result bit is looked up in the truth table imm8,
+// indexed by the corresponding bits of DEST (most significant), SRC1 and SRC2.
 func ternary(m *machine, in *instruction) {
 	table := in.args[0].value
 	third, second, first := m.getVector(&in.args[1]), m.getVector(&in.args[2]), m.getVector(&in.args[3])

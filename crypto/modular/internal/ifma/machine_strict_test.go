@@ -6,17 +6,17 @@ import (
 	"testing"
 )
 
-// text returns a function with the given body. Its parameters are a pack z for writing, a pack x
-// for reading, and a pointer.
+// assemblyFunc wraps body in an assembly function whose parameters are an output slice z, an input
+// slice x and a vector pointer k.
 func text(body string) string {
 	return "// func f(z []uint64, x []uint64, k *[8]uint64)\nTEXT ·f(SB), NOSPLIT, $0-56\n" +
 		strings.ReplaceAll(body, "; ", "\n") + "\n"
 }
 
-// prologue sets DI to z, SI to x and DX to k, and loads k to Z1.
+// prologue points DI at z, SI at x and DX at k, and loads *k into Z1.
 const prologue = "MOVQ z_base+0(FP), DI; MOVQ x_base+24(FP), SI; MOVQ k+48(FP), DX; VMOVDQU64 (DX), Z1; "
 
-// execute runs a function on packs of one digit and returns z.
+// execute interprets the assembly in body with inputs x and k, and returns its output z.
 func execute(body string, x, k vector) (z vector, err error) {
 	p, err := parse(text(body))
 	if err != nil {
@@ -27,7 +27,7 @@ func execute(body string, x, k vector) (z vector, err error) {
 	return z, err
 }
 
-// The expected results were computed by hand, following the manual.
+// The expected results are derived from the instruction definitions in the Intel manual.
 func TestMachineInstructions(t *testing.T) {
 	x := vector{1<<52 - 1, 1 << 51, 3, 0, 1<<63 | 2, 5, 6, 7}
 	k := vector{1<<52 - 1, 2, 3, 1, 1<<62 | 3, 5, 7, 6}
@@ -67,7 +67,7 @@ func TestMachineInstructions(t *testing.T) {
 	}
 }
 
-// Everything that a correct kernel never does must give a specific error.
+// The interpreter must reject each kind of invalid or unsafe assembly with a specific error.
 func TestMachineIsStrict(t *testing.T) {
 	end := "; VZEROUPPER; RET"
 	for body, want := range map[string]string{

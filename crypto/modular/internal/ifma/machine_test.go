@@ -5,24 +5,23 @@ import (
 	"math/bits"
 )
 
-// machine executes programs like a processor with the required instructions. It also reports
-// everything that a correct kernel never does:
+// machine is an interpreter for the subset of amd64 assembly that the kernels use. It reports the
+// following as errors:
 //
 //   - reading registers, flags or working memory that were not written
 //   - accessing memory outside the operands, or writing to a read-only operand
 //   - a sum that exceeds 64 bits
 //   - using vector registers after VZEROUPPER, or returning without it
 //
-// It has no instruction that moves data from memory or vector registers to general registers or
-// flags. So branches and addresses can only depend on the arguments themselves, not on the contents
-// of the operands.
+// It has no instruction that moves operand data into general registers or flags. Branches and
+// addresses can therefore depend on the operands' pointers and lengths, but not on their contents.
 type machine struct {
 	program program
 
 	general     [14]uint64
 	vectors     [32]vector
 	masks       [8]uint8
-	written     [3]uint64 // one bit for each register that was written: general, vectors, masks
+	written     [3]uint64 // bitmaps of the initialized general, vector and mask registers
 	flags       flags
 	regions     []region
 	arguments   []uint64
@@ -32,8 +31,8 @@ type machine struct {
 	returned    bool
 
 	counts counts
-	// last is the number of the last multiplication that added to each vector register, or never if
-	// the register was overwritten since.
+	// lastMultiply holds, for each vector register, the sequence number of the latest
+	// multiplication into it, or noMultiply if the register has since been overwritten.
 	last [32]int
 }
 
@@ -43,9 +42,9 @@ type flags struct{ known, equal bool }
 // counts holds statistics about the executed instructions.
 type counts struct {
 	instructions int
-	vectors      int    // instructions with vector registers
-	multiplies   int    // VPMADD52LUQ and VPMADD52HUQ
-	waits        int    // multiplications that add to the same register as one of the last seven
+	vectors      int    // instructions that use vector registers
+	multiplies   int    // VPMADD52LUQ and VPMADD52HUQ instructions
+	waits        int    // multiplications that may stall because one of the previous seven has the same destination
 	largest      uint64 // largest sum in any lane
 }
 
@@ -62,7 +61,7 @@ type region struct {
 	base   uint64
 	words  []uint64
 	access access
-	filled []bool // words that were written, for writeFirst
+	filled []bool // marks the words written so far; used only for writeFirst
 }
 
 const (
@@ -71,20 +70,21 @@ const (
 	masks
 )
 
-// never represents a multiplication that is too long ago to matter.
+// noMultiply is a sentinel multiplication sequence number, low enough never to count as a stall.
 const never = -8
 
-// maximumSteps exceeds the number of instructions that any kernel executes.
+// maximumSteps stops infinite loops. It exceeds the number of instructions that any kernel
+// executes.
 const maximumSteps = 1 << 22
 
-// buffer is an argument: a slice and how the function may access it.
+// buffer is a slice argument to an interpreted function, with its access permissions.
 type buffer struct {
 	words  []uint64
 	access access
 }
 
-// call executes a function. Its arguments are slices, or pointers where the signature says so. Two
-// arguments can be the same slice.
+// call interprets the named function. Each buffer is passed as a slice or a pointer, according to
+// the function's signature. Two arguments may be the same slice.
 func (m *machine) call(name string, args ...buffer) (err error) {
 	defer func() {
 		switch r := recover().(type) {
@@ -124,7 +124,8 @@ func (m *machine) reset() {
 	}
 }
 
-// place returns an address for a buffer. It is far from all others and aligned to eight bytes only.
+// mapBuffer returns the simulated address of b. Distinct buffers are far apart and only 8-byte
+// aligned.
 func (m *machine) place(b buffer) uint64 {
 	for _, r := range m.regions {
 		if len(b.words) > 0 && &r.words[0] == &b.words[0] && len(r.words) == len(b.words) && r.access == b.access {
@@ -161,14 +162,14 @@ func (m *machine) run(f *function) {
 	}
 }
 
-// machineFault describes what a function did wrong.
+// machineFault is the panic value for an invalid operation in interpreted code.
 type machineFault string
 
 func (m *machine) fault(format string, args ...any) {
 	panic(machineFault(fmt.Sprintf(format, args...)))
 }
 
-// used checks that a register was written before, and returns its number.
+// checkedRegister returns o's register number. It faults if the register is uninitialized.
 func (m *machine) used(kind int, o *operand) int {
 	if m.written[kind]>>o.register&1 == 0 {
 		m.fault("reads a register that was not written to")
@@ -209,7 +210,7 @@ func (m *machine) address(o *operand) uint64 {
 // memory returns the eight words of a memory operand.
 func (m *machine) memory(o *operand, write bool) *vector { return (*vector)(m.words(o, Lanes, write)) }
 
-// words returns the given number of words of a memory operand.
+// words returns count words at memory operand o, after checking bounds and permissions.
 func (m *machine) words(o *operand, count uint64, write bool) []uint64 {
 	a := m.address(o)
 	i := int(a>>32) - 1
@@ -235,7 +236,7 @@ func (m *machine) words(o *operand, count uint64, write bool) []uint64 {
 	return r.words[word:][:count]
 }
 
-// plus returns x + y. It fails if the sum exceeds 64 bits.
+// plus returns x + y. It faults on 64-bit overflow.
 func (m *machine) plus(x, y uint64) uint64 {
 	sum, carry := bits.Add64(x, y, 0)
 	if carry != 0 {

@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// program is a parsed assembly file, which a machine can execute on any computer. Anything that the
-// parser does not know is an error.
+// program is a parsed assembly file, keyed by function name. It can be interpreted on any CPU.
 type program map[string]*function
 
 type function struct {
@@ -16,7 +15,8 @@ type function struct {
 	code       []instruction
 }
 
-// parameter is one word of the arguments, with the name that the assembly uses for it.
+// parameter describes one word of a function's argument frame, under its assembly name (such as
+// z_len).
 type parameter struct {
 	name   string
 	offset uint64
@@ -28,19 +28,19 @@ type instruction struct {
 	text   string
 	form   form
 	args   []operand
-	target int // of a jump: index of the next instruction
+	target int // index of the destination instruction, for jumps
 }
 
-// operand is a register, an immediate, a word of the arguments, a memory operand or a label.
+// operand is a register, an immediate, a function argument, a memory reference or a label.
 type operand struct {
 	// kind is r for a general register, z for a vector register, k for a mask register, i for an
 	// immediate, f for an argument, m for memory, and l for a label.
 	kind        byte
 	register    int
 	value       uint64 // immediate value, displacement in memory, or offset of an argument
-	base, index int    // general registers; index is -1 if there is none
+	base, index int    // address registers of a memory operand; index is -1 if absent
 	scale       uint64
-	name        string // of a label or an argument
+	name        string // label or argument name
 }
 
 // generalRegisters lists the registers that the assembly may use. The stack pointer and the frame
@@ -59,7 +59,7 @@ var (
 	signature  = regexp.MustCompile(`^// func (\w+)\((.*)\)$`)
 )
 
-// parse parses an assembly file.
+// parse parses an assembly file. Unrecognized syntax and unknown instructions are errors.
 func parse(text string) (program, error) {
 	p := program{}
 	var f *function
@@ -120,7 +120,7 @@ func (p program) link(labels map[string]int) error {
 	return nil
 }
 
-// parameters lays out the arguments for a Go signature.
+// parameters returns the argument frame layout for a Go parameter list.
 func parameters(list string) ([]parameter, error) {
 	var out []parameter
 	for field := range strings.SplitSeq(list, ", ") {
@@ -139,7 +139,7 @@ func parameters(list string) ([]parameter, error) {
 	return out, nil
 }
 
-// add appends an instruction.
+// add parses line as an instruction and appends it to f.
 func (f *function) add(line string, number int) error {
 	op, list, _ := strings.Cut(line, " ")
 	in := instruction{line: number, text: line}
