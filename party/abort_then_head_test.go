@@ -9,8 +9,8 @@ import (
 	"riskprop/schema"
 )
 
-// TestAbortThenHead lets charlie abort, and then send his head after all. It does not count any
-// more, for anybody, also after a restart.
+// TestAbortThenHead checks that every party, even after a restart, ignores a head that charlie
+// sends after aborting.
 func TestAbortThenHead(t *testing.T) {
 	w := newWorld(t)
 	alice, bob := w.voter(t, 0), w.voter(t, 1)

@@ -13,12 +13,12 @@ import (
 	"riskprop/schema"
 )
 
-// ballot is a protocol of one round that can do without some members. Each broadcasts four bytes,
-// the first of which must not be 255, and sends itself four more. The result is what a party has
-// received.
+// ballot is a one-round test protocol that tolerates absent members. Each member broadcasts four
+// bytes and sends a copy to itself. A message that starts with 255 is invalid. The result is the
+// party's inbox.
 type ballot struct {
 	members int
-	next    *int // number of calls of Next; may be nil
+	next    *int // counts calls to Next, if non-nil
 }
 
 type ballotResult struct {
@@ -57,7 +57,7 @@ func (r *ballot) Next(in party.Inbox) (party.Round, error) {
 	return &ballotResult{Inbox: in}, nil
 }
 
-// ballotWorld is a session of ballot among five.
+// ballotWorld is a five-member fixture for the ballot protocol.
 type ballotWorld struct{ *world }
 
 func newBallot(t *testing.T) ballotWorld {
@@ -65,7 +65,7 @@ func newBallot(t *testing.T) ballotWorld {
 	return ballotWorld{newWorldOf(t, "alice", "bob", "charlie", "dave", "erin")}
 }
 
-// reader starts member i, or an auditor for -1.
+// reader returns a new reader for member i, or for an auditor if i is -1.
 func (w ballotWorld) reader(t *testing.T, i int) *partytest.Reader {
 	t.Helper()
 	var identity *party.Identity
@@ -79,7 +79,7 @@ func (w ballotWorld) reader(t *testing.T, i int) *partytest.Reader {
 	return partytest.NewReader(w.log, m)
 }
 
-// readers starts some members.
+// readers returns a new reader for each index in members.
 func (w ballotWorld) readers(t *testing.T, members ...int) []*partytest.Reader {
 	t.Helper()
 	var readers []*partytest.Reader
@@ -89,8 +89,8 @@ func (w ballotWorld) readers(t *testing.T, members ...int) []*partytest.Reader {
 	return readers
 }
 
-// wrong writes a member's messages, with this record as its broadcast, and its head. If the record
-// is not to be written yet, wrong returns a function that does so.
+// sendForged writes member i's parts and head, substituting record for its broadcast. If later is
+// set, record is not written until the returned function is called.
 func (w ballotWorld) wrong(t *testing.T, i int, record []byte, later bool) func() {
 	t.Helper()
 	var refs []schema.Ref
@@ -124,7 +124,7 @@ func (w ballotWorld) wrong(t *testing.T, i int, record []byte, later bool) func(
 	return write
 }
 
-// verdict describes how a session has ended for a party, with what all must have alike.
+// verdict formats r's error, result or progress as a string that can be compared across parties.
 func verdict(r *partytest.Reader, err error) string {
 	if err != nil {
 		return fmt.Sprintf("%s: %v", party.VerdictOf(err), err)
@@ -136,8 +136,8 @@ func verdict(r *partytest.Reader, err error) string {
 	return fmt.Sprintf("%x without %b: %v", result.Broadcast, result.Absent, result.Left)
 }
 
-// check runs all readers, and then every member and an auditor from the beginning. All must come to
-// the same verdict, which contains want.
+// check runs readers, then replays the log as the first three members and as an auditor. All must
+// reach the same verdict, which must contain want.
 func (w ballotWorld) check(t *testing.T, what, want string, readers ...*partytest.Reader) {
 	t.Helper()
 	errs := runErrors(readers...)
@@ -154,11 +154,11 @@ func (w ballotWorld) check(t *testing.T, what, want string, readers ...*partytes
 	}
 }
 
-// good is the record of a broadcast with these four bytes.
+// encodePart returns a part record that holds data as four-byte elements.
 func good(data ...byte) []byte { return schema.Encode(schema.PartBody{Width: 4, Data: data}) }
 
-// TestWrongContents signs broadcasts that are not what they must be. All must go on without the
-// cheat, and blame it.
+// TestInvalidBroadcasts checks that the other parties blame a member who signs an invalid
+// broadcast, and continue without that member.
 func TestWrongContents(t *testing.T) {
 	for what, record := range map[string][]byte{
 		"no part of a message": []byte("garbage"), "another width": schema.Encode(schema.PartBody{Width: 2, Data: []byte{1, 2}}),
@@ -170,15 +170,15 @@ func TestWrongContents(t *testing.T) {
 	}
 }
 
-// TestTooManyFaults has three of five send wrong broadcasts. The session must end for all with the
-// same error, which names the three.
+// TestTooManyFaults has three of five members send invalid broadcasts. Every other party must fail
+// with an error that blames all three.
 func TestTooManyFaults(t *testing.T) {
 	w := newBallot(t)
 	readers := w.readers(t, 0, 1, -1)
 	w.wrong(t, 4, []byte("garbage"), false)
 	w.wrong(t, 3, []byte("garbage"), false)
 	w.wrong(t, 2, []byte("garbage"), false)
-	run(t, readers...) // there are only two votes
+	run(t, readers...) // two votes are too few to decide the round
 	slot := headSlot(1, "charlie")
 	vote := schema.Head{Transcript: w.transcript(), Kind: schema.Vote}
 	if err := w.log.Put(slot.Subject(), partytest.SignHead(slot, vote)); err != nil {
@@ -192,8 +192,8 @@ func TestTooManyFaults(t *testing.T) {
 	}
 }
 
-// TestPartIsNeverWritten lets erin sign a broadcast that she never writes. The others go on without
-// her when they have waited long enough. She is not blamed: the log may have lost the part.
+// TestPartIsNeverWritten has erin sign a broadcast but never write it. The others time out and
+// continue without her. They do not blame her, because the log could have lost the part.
 func TestPartIsNeverWritten(t *testing.T) {
 	w := newBallot(t)
 	readers := w.readers(t, 0, 1, 2, 3, -1)
@@ -206,9 +206,9 @@ func TestPartIsNeverWritten(t *testing.T) {
 	w.check(t, "never written", "without 10000: []", readers...)
 }
 
-// TestPartIsWrittenLate lets erin write a part that she has signed at every moment around the
-// votes. Dave colludes: he votes as if he had read the part, before the others can. All others must
-// come to the same result.
+// TestPartIsWrittenLate has erin write an already signed part at various points during the voting.
+// Dave colludes by voting as if he had read the part before it is available. The honest parties
+// must agree on the result.
 func TestPartIsWrittenLate(t *testing.T) {
 	outcomes := make(map[string]bool)
 	stride := 9
@@ -254,13 +254,13 @@ func TestPartIsWrittenLate(t *testing.T) {
 		w.check(t, fmt.Sprintf("written at %d", at), "without", readers...)
 		outcomes[verdict(readers[0], nil)] = true
 	}
-	if len(outcomes) != 2 { // with erin and without her
+	if len(outcomes) != 2 { // erin is included in some runs and excluded in others
 		t.Errorf("outcomes: %v", outcomes)
 	}
 }
 
-// TestVotesForChangingSets lets erin vote against dave, and then against charlie. That does not
-// follow from what she can have read, so all go on without her, and blame her.
+// TestVotesForChangingSets has erin vote to omit dave, and then charlie instead. An honest member's
+// list of absentees can only shrink, so the others must blame her and continue.
 func TestVotesForChangingSets(t *testing.T) {
 	const covers = "party Machine.checkVote 4"
 	w := newBallot(t)
@@ -280,9 +280,9 @@ func TestVotesForChangingSets(t *testing.T) {
 	w.check(t, covers, "it votes against 1 members, and has voted against 1 before", readers...)
 }
 
-// TestHeldResult lets all others vanish after their heads. Alice cannot complete the round, but has
-// all that she needs for her result. She must get it, again after a restart, and also if the others
-// abort. The others get theirs when they come back.
+// TestHeldResult stops everyone but alice after they send their heads. Alice cannot complete the
+// round, but Hold must give her the result, even after a restart or if a majority aborts. If nobody
+// aborts, the others get the result when they return.
 func TestHeldResult(t *testing.T) {
 	for _, abort := range []bool{false, true} {
 		w := newBallot(t)
@@ -324,8 +324,7 @@ func TestHeldResult(t *testing.T) {
 	}
 }
 
-// TestHeldByTooFew checks that a party holds no result while it has not read the messages of a
-// majority.
+// TestHoldNeedsMajority checks that Hold fails until the party has read messages from a majority.
 func TestHeldByTooFew(t *testing.T) {
 	w := newBallot(t)
 	alice, bob := w.reader(t, 0), w.reader(t, 1)
@@ -335,14 +334,16 @@ func TestHeldByTooFew(t *testing.T) {
 	}
 }
 
-// TestResultIsComputedOnce checks that a party that votes computes its result once.
+// TestResultIsComputedOnce checks that a party calls Next only once, although it needs the result
+// both to vote and to finish.
 func TestResultIsComputedOnce(t *testing.T) {
 	w, calls := newBallot(t), 0
 	m, err := party.NewMachine(w.session(), w.identities[0], [32]byte{}, &ballot{5, &calls})
 	if err != nil {
 		t.Fatal(err)
 	}
-	run(t, append(w.readers(t, 1, 2, 3, 4), partytest.NewReader(w.log, m))...) // the last one votes first
+	// Alice runs last, so she is the first to see all heads and vote.
+	run(t, append(w.readers(t, 1, 2, 3, 4), partytest.NewReader(w.log, m))...)
 	voted := w.log.Records[headSlot(1, "alice").Subject()] != nil
 	if !m.Done() || calls != 1 || !voted {
 		t.Errorf("done: %t, voted: %t, %d calls of Next", m.Done(), voted, calls)

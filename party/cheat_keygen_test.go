@@ -15,7 +15,7 @@ import (
 	"riskprop/schema"
 )
 
-// consortium generates keys of 256 bits. Its members have the first n names.
+// consortium is a fixture for generating 256-bit keys with up to five members.
 type consortium struct {
 	roster   *schema.Roster
 	ids      []*party.Identity
@@ -32,8 +32,8 @@ func newConsortium(t testing.TB, n, threshold int) *consortium {
 		Roster: roster.Digest(), KeyBits: 256, Threshold: uint32(threshold), Kappa: 80, Batch: 32, TrialTo: 4096}}
 }
 
-// machine returns the machine of a member, or that of an auditor for -1. A member is a cheat unless
-// alter is nil.
+// machine returns a key generation machine for member, or for an auditor if member is -1. If alter
+// is non-nil, it tampers with the machine's outgoing messages.
 func (q *consortium) machine(t testing.TB, member int, alter alteration) *party.Machine {
 	t.Helper()
 	first, err := keygen.Start(q.manifest, q.roster)
@@ -60,7 +60,8 @@ func (q *consortium) begin(t testing.TB, frame party.Session, member int, first 
 	return m
 }
 
-// machines returns the machines of all members, some of which may be cheats, and of an auditor.
+// machines returns one machine per member, followed by an auditor's. The members named in alter
+// cheat.
 func (q *consortium) machines(t testing.TB, alter map[string]alteration) []*party.Machine {
 	var machines []*party.Machine
 	for member, name := range q.roster.Names() {
@@ -69,7 +70,7 @@ func (q *consortium) machines(t testing.TB, alter map[string]alteration) []*part
 	return append(machines, q.machine(t, -1, nil))
 }
 
-// keys generates a key.
+// keys runs an honest key generation and returns each member's result, followed by the auditor's.
 func (q *consortium) keys(t testing.TB, log *partytest.Log) []*keygen.Done {
 	t.Helper()
 	machines := q.machines(t, nil)
@@ -83,7 +84,7 @@ func (q *consortium) keys(t testing.TB, log *partytest.Log) []*keygen.Done {
 	return keys
 }
 
-// run runs the session of one row and checks its outcome.
+// run runs the test case c as a subtest.
 func (q *consortium) run(t *testing.T, c cheat) {
 	t.Run(c.name, func(t *testing.T) {
 		c.check(t, q.roster.Names(), runToEnd(t, replaytest.NewLog(t, q.roster), q.machines(t, c.alter),
@@ -93,8 +94,8 @@ func (q *consortium) run(t *testing.T, c cheat) {
 
 const nobody = "public data do not tell which"
 
-// TestCheatsOfKeygen is the table of everything that a member can send wrong in a key generation
-// with n = 3 and t = 1.
+// TestCheatsOfKeygen covers the invalid messages a member can send during key generation with n = 3
+// and t = 1.
 func TestCheatsOfKeygen(t *testing.T) {
 	long.NoRace(t)
 	q := newConsortium(t, 3, 1)
@@ -103,8 +104,8 @@ func TestCheatsOfKeygen(t *testing.T) {
 	}
 }
 
-// privateCheatsOfKeygen returns the cheats that only the recipient can see: shares out of range,
-// and lists of a wrong length.
+// privateCheatsOfKeygen returns the cases that only the recipient can detect: out-of-range shares
+// and lists of the wrong length.
 func privateCheatsOfKeygen(t testing.TB, q *consortium) []cheat {
 	form := newForm(t, q)
 	unit, field := (form.M.BitLen()+7)/8, form.FieldWidth()
@@ -148,8 +149,8 @@ func newForm(t testing.TB, q *consortium) *biprime.Form {
 	return form
 }
 
-// shifted changes the second party's value such that the polynomial through the values of the first
-// `points` parties changes by delta at 0.
+// shifted returns a function that alters the second party's share so that the reconstructed secret
+// changes by delta. The secret is interpolated from shares 1 to points.
 func shifted(form *biprime.Form, points int, delta *big.Int) func(*big.Int) *big.Int {
 	step := new(big.Int).ModInverse(shamir.Lagrange(shamir.Points(points), form.Field)[1], form.Field)
 	return func(x *big.Int) *big.Int {
@@ -212,9 +213,8 @@ func publicCheatsOfKeygen(t testing.TB, q *consortium) []cheat {
 	}
 }
 
-// TestCheatsOfFour alters a value in moduli with n > 2t+1. The values are redundant then, so the
-// error is found before N is used, even if N has the right form. It cannot be attributed to a
-// member.
+// TestCheatsOfFour alters a share in the "moduli" round with n > 2t+1. The redundant shares expose
+// the error before N is used, even if N has the right form, but do not identify the culprit.
 func TestCheatsOfFour(t *testing.T) {
 	long.NoRace(t)
 	q := newConsortium(t, 4, 1)
@@ -225,8 +225,8 @@ func TestCheatsOfFour(t *testing.T) {
 		outcome{want: "the shares of modulus 0 are inconsistent"}})
 }
 
-// TestCheatsOfFive covers the round sieve-reduce, and two members that publish wrong verification
-// keys.
+// TestCheatsOfFive uses five members to test an invalid share in the "sieve-reduce" round, and
+// wrong verification keys from two members at once.
 func TestCheatsOfFive(t *testing.T) {
 	long.NoRace(t)
 	q := newConsortium(t, 5, 2)
@@ -240,8 +240,8 @@ func TestCheatsOfFive(t *testing.T) {
 		outcome{want: nobody}})
 }
 
-// TestSign checks that a verification key with the wrong sign is accepted. It comes from the right
-// share, and would be found with some subsets of the parties and not with others.
+// TestNegatedVerificationKey checks that a verification key with the wrong sign is accepted. Such a
+// key derives from the correct share, and only some subsets of the parties could detect the sign.
 func TestSign(t *testing.T) {
 	q := newConsortium(t, 3, 1)
 	n := q.keys(t, replaytest.NewLog(t, q.roster))[0].Key.N
@@ -254,7 +254,8 @@ func TestSign(t *testing.T) {
 	}
 }
 
-// TestCheatWithTheLastValue lets each member in turn spoil nothing but its last value in confirm.
+// TestCheatWithTheLastValue has each member in turn corrupt only its last value in the "confirm"
+// round.
 func TestCheatWithTheLastValue(t *testing.T) {
 	q := newConsortium(t, 3, 1)
 	for _, name := range q.roster.Names() {
@@ -265,8 +266,9 @@ func TestCheatWithTheLastValue(t *testing.T) {
 	}
 }
 
-// TestCheatSharesAFactor sends a value in biprime that has a common factor with N. Without trial
-// division, many moduli have small factors, which follow from the broadcasts of an honest session.
+// TestCheatSharesAFactor has bob send a value that is not coprime to N in the "biprime" round. With
+// trial division disabled, many candidate moduli have small factors; the test finds one from an
+// honest session's broadcasts.
 func TestCheatSharesAFactor(t *testing.T) {
 	q := newConsortium(t, 3, 1)
 	q.manifest.TrialTo = 1
@@ -281,8 +283,8 @@ func TestCheatSharesAFactor(t *testing.T) {
 		})), outcome{culprit: "bob", want: fmt.Sprintf("value for candidate %d is not a unit", at)}})
 }
 
-// smallFactor computes the moduli of a log's first attempt and returns one that has a small factor,
-// with the factor.
+// smallFactor reconstructs the first attempt's candidate moduli from log. It returns the index of
+// one with a small factor, and that factor.
 func smallFactor(t *testing.T, log *partytest.Log, form *biprime.Form, roster *schema.Roster) (int, *big.Int) {
 	t.Helper()
 	var values [][]*big.Int

@@ -18,7 +18,8 @@ import (
 	"riskprop/schema"
 )
 
-// banks is a consortium with a key and data. Alice has three accounts, bob two, and all others one.
+// banks is a consortium with a generated key and test ledgers. Alice has three accounts, bob two,
+// and every other member one.
 type banks struct {
 	*consortium
 	keygen   *partytest.Log
@@ -56,7 +57,8 @@ func (b *banks) ledger(t testing.TB, name string) *ledger.Ledger {
 	return l
 }
 
-// machines returns the machines of all banks, some of which may be cheats, and of an auditor.
+// machines returns one propagation machine per bank, followed by an auditor's. The banks named in
+// alter cheat.
 func (b *banks) machines(t testing.TB, alter map[string]alteration) []*party.Machine {
 	var machines []*party.Machine
 	for i, name := range append(b.roster.Names(), "") {
@@ -82,8 +84,8 @@ func (b *banks) run(t *testing.T, c cheat) {
 	})
 }
 
-// TestCheatsOfPropagate is the table of everything that a bank can send wrong and others can find.
-// They cannot find a wrong score, or scores in another order, which are a bank's own input.
+// TestCheatsOfPropagate covers the detectable ways in which a bank can cheat during propagation.
+// False or reordered scores are undetectable, because they are the bank's own input.
 func TestCheatsOfPropagate(t *testing.T) {
 	long.NoRace(t)
 	b := newBanks(t, 3, 1)
@@ -138,8 +140,8 @@ func cheatsOfAgree(b *banks) []cheat {
 	}
 }
 
-// notCiphertexts returns, for the rounds with ciphertexts and with residues modulo N, elements that
-// are not units, and lists of a wrong length.
+// malformedElements returns cases that send non-units, out-of-range values or the wrong number of
+// elements in place of valid ciphertexts or residues modulo N.
 func notCiphertexts(b *banks) []cheat {
 	n := b.keys[0].Key.N
 	square := new(big.Int).Mul(n, n)
@@ -175,11 +177,11 @@ func notCiphertexts(b *banks) []cheat {
 	return rows
 }
 
-// cheatsOnScores returns wrong ciphertexts of scores. They cannot be attributed: a bank that gets a
-// score above 1 knows only that one of its sources was wrong.
+// cheatsOnScores returns cases with invalid encrypted scores. Nobody can be blamed: a bank that
+// decrypts a score above 1 cannot tell which sender caused it.
 func cheatsOnScores(b *banks) []cheat {
 	const told, rows = "its scores cannot be opened", "the encrypted scores are invalid for the accounts in rows 1 to 2: invalid decryption: packed score "
-	two := big.NewInt(2) // a unit, and a ciphertext of an unknown plaintext
+	two := big.NewInt(2) // a unit, hence a valid ciphertext of some unknown plaintext
 	return []cheat{
 		{"scores: beyond 1", "propagate agreed.scoresOf 1", by("bob", altering("scores.0.0", 0, func(data []byte) []byte {
 			return slices.Concat(setFirst(64, two)(data[:64]), setFirst(64, two)(data[64:]))
@@ -187,8 +189,8 @@ func cheatsOnScores(b *banks) []cheat {
 	}
 }
 
-// cheatsOnOpening returns everything that a bank can send wrong in open. All others name it, and
-// get their scores without its help.
+// cheatsOnOpening returns cases with invalid messages in the "open" round. The other banks blame
+// the sender and decrypt their scores without it.
 func cheatsOnOpening(b *banks) []cheat {
 	n := b.keys[0].Key.N
 	row := func(what, covers string, change func([]byte) []byte, want string) cheat {

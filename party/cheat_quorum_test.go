@@ -9,10 +9,9 @@ import (
 	"riskprop/schema"
 )
 
-// TestCheatsWithQuorum is the table of wrong heads and votes around a round that can do without
-// some members. Some members have sent their heads when bob signs the head of the row. Alice,
-// charlie and an auditor must go on, and name the same reason. If the round needs all,
-// the session ends.
+// TestCheatsWithQuorum has bob sign an invalid head, page or vote after some members have sent
+// valid heads. Alice, charlie and an auditor must report the same error. They must continue if the
+// round tolerates absent members, and stop otherwise.
 func TestCheatsWithQuorum(t *testing.T) {
 	vote := func(absent ...string) func(*world) schema.Head {
 		return func(w *world) schema.Head {
@@ -35,7 +34,7 @@ func TestCheatsWithQuorum(t *testing.T) {
 		round        int
 		head         func(w *world) schema.Head
 		want         string
-		is           error // nil: bob is blamed
+		is           error // expected sentinel error; nil means bob must be blamed
 	}{
 		{"votes without the others", "party Machine.errOutOfOrder 2", partytest.Vote{}, []int{1}, 1, vote(),
 			"in round 1 a head of bob is there, while here round 0 lacks [alice charlie]", party.ErrSplit},
@@ -81,7 +80,7 @@ func TestCheatsWithQuorum(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := "02"
-			if slices.Contains(c.senders, 1) { // what bob sent before still counts
+			if slices.Contains(c.senders, 1) { // bob's earlier, valid message is still included
 				want = "012"
 			}
 			honest := []*partytest.Reader{w.voterOf(t, 0, c.vote), w.voterOf(t, 2, c.vote), w.voterOf(t, -1, c.vote)}

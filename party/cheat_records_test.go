@@ -15,24 +15,25 @@ import (
 	"riskprop/schema"
 )
 
-// outgoing is what bob sends in round 0 of a session of echoes, before it is sealed and signed.
+// outgoing holds bob's records for round 0 of the echo protocol, so that tests can alter them
+// before sealing and signing.
 type outgoing struct {
 	t     testing.TB
 	w     *world
-	slot  schema.Slot // of the head
+	slot  schema.Slot // slot of the head
 	head  schema.Head
 	parts []*part
 }
 
-// part is a part before it is sealed, and in the end its record.
+// part holds an outgoing part's plaintext and, once sealed, its log record.
 type part struct {
 	to     string
 	plain  []byte
-	sealed func(plain []byte, slot schema.Slot) []byte // nil: seal it as specified
+	sealed func(plain []byte, slot schema.Slot) []byte // overrides normal sealing, if non-nil
 	record []byte
 }
 
-// body changes a part's body.
+// editBody decodes the part's body, applies change and re-encodes it.
 func (s *part) body(change func(*schema.PartBody)) {
 	body, err := schema.Decode[schema.PartBody](s.plain, schema.MaxRecord)
 	if err != nil {
@@ -42,12 +43,12 @@ func (s *part) body(change func(*schema.PartBody)) {
 	s.plain = schema.Encode(body)
 }
 
-// to returns the part for a recipient.
+// to returns the first part addressed to name.
 func (s *outgoing) to(name string) *part {
 	return s.parts[slices.IndexFunc(s.parts, func(m *part) bool { return m.to == name })]
 }
 
-// box seals a part as bob would, for any recipient, slot and transcript.
+// box seals plain with bob's key for the given recipient, slot and transcript.
 func (s *outgoing) box(to string, plain []byte, slot schema.Slot, transcript [32]byte) []byte {
 	secret := seal.Derive([]byte("bob"), "partytest")
 	private := seal.NewPrivateKey(seal.Derive(secret[:], "riskprop/v1 sealing key"))
@@ -59,7 +60,7 @@ func (s *outgoing) box(to string, plain []byte, slot schema.Slot, transcript [32
 	return pair.Session([]byte(schema.Keygen), []byte("s")).Seal(plain, []byte(slot.Subject()), transcript[:])
 }
 
-// newOutgoing returns bob's honest parts, and a head without parts.
+// newOutgoing returns valid parts for bob, and a head that does not list them yet.
 func newOutgoing(t testing.TB, w *world) *outgoing {
 	s := &outgoing{t: t, w: w, slot: headSlot(0, "bob"),
 		head: schema.Head{Transcript: schema.InitialTranscript(schema.Keygen, "s", w.roster)}}
@@ -69,7 +70,8 @@ func newOutgoing(t testing.TB, w *world) *outgoing {
 	return s
 }
 
-// seal writes the parts, and lists them in the head unless it is an abort.
+// seal seals the private parts and writes all parts to the log. It lists them in the head unless
+// the head is an abort.
 func (s *outgoing) seal() {
 	counts := make(map[string]int)
 	for _, m := range s.parts {
@@ -97,8 +99,8 @@ func (s *outgoing) put(slot schema.Slot, record []byte) {
 	}
 }
 
-// page writes a page with the first parts of the list, in the way that is wrong. The head keeps the
-// rest.
+// page moves the given number of parts from the front of the head's list to a new page, and writes
+// that page. If non-nil, change alters the page before signing.
 func (s *outgoing) page(number, parts int, change func(*schema.Head)) {
 	slot, page := s.slot, s.head
 	slot.Page, page.Kind, page.Parts = number, schema.Page, s.head.Parts[:parts]
@@ -113,7 +115,7 @@ func (s *outgoing) page(number, parts int, change func(*schema.Head)) {
 // send writes the head.
 func (s *outgoing) send() { s.put(s.slot, partytest.SignHead(s.slot, s.head)) }
 
-// recordCheat is one row about wrong parts or heads.
+// recordCheat is a test case in which bob writes an invalid part, page or head.
 type recordCheat struct {
 	name, covers  string
 	beforeSealing func(*outgoing)
@@ -121,8 +123,7 @@ type recordCheat struct {
 	outcome
 }
 
-// TestCheatsWithRecords is the table of everything that can be wrong with parts and heads in any
-// round.
+// TestCheatsWithRecords covers the defects in parts, pages and heads that can occur in any round.
 func TestCheatsWithRecords(t *testing.T) {
 	for _, f := range slices.Concat(wrongBoxes(), wrongBodies(), wrongHeads(), wrongPages()) {
 		t.Run(f.name, func(t *testing.T) {
@@ -137,7 +138,7 @@ func TestCheatsWithRecords(t *testing.T) {
 			}
 			s.send()
 			first := echo{rounds: 2, count: 1}
-			bob := w.machine(t, -1, 0, first) // an auditor's, as bob's messages are on the log
+			bob := w.machine(t, -1, 0, first) // an auditor stands in for bob, whose records are already written
 			machines := []*party.Machine{w.machine(t, 0, 0, first), bob, w.machine(t, 2, 0, first), w.machine(t, -1, 0, first)}
 			row := cheat{f.name, f.covers, by("bob", nil), f.outcome}
 			row.check(t, w.roster.Names(), runToEnd(t, w.log, machines, row.cheats(w.roster.Names())))
@@ -145,7 +146,8 @@ func TestCheatsWithRecords(t *testing.T) {
 	}
 }
 
-// wrongBoxes returns parts that cannot be opened or decoded, or that differ from the head.
+// wrongBoxes returns cases in which a part cannot be decrypted or decoded, or does not match its
+// entry in the head.
 func wrongBoxes() []recordCheat {
 	only := func(want string) outcome { return outcome{culprit: "bob", victim: "alice", want: want} }
 	boxed := func(box func(*outgoing, []byte, schema.Slot) []byte) func(*outgoing) {
@@ -190,7 +192,7 @@ func wrongBoxes() []recordCheat {
 	}
 }
 
-// wrongBodies returns parts that do not continue a message, or not to its end.
+// wrongBodies returns cases in which a part has the wrong element width, offset or length.
 func wrongBodies() []recordCheat {
 	var rows []recordCheat
 	for _, to := range []string{"alice", schema.All} {
@@ -217,7 +219,8 @@ func wrongBodies() []recordCheat {
 	return rows
 }
 
-// wrongHeads returns heads that list the wrong parts, come too early, or sign another transcript.
+// wrongHeads returns cases in which a head lists the wrong parts, arrives too early or signs a
+// different transcript.
 func wrongHeads() []recordCheat {
 	named := func(want string) outcome { return outcome{culprit: "bob", want: want} }
 	without := func(name string) func(*outgoing) {
@@ -256,8 +259,9 @@ func wrongHeads() []recordCheat {
 	}
 }
 
-// wrongPages returns pages and heads that do not belong together, or that list the wrong parts.
-// Bob's list has one part each for alice, all, himself and charlie.
+// wrongPages returns cases in which pages and heads are chained incorrectly or list the wrong
+// parts. Bob's valid list has four parts: one for alice, the broadcast, one for himself and one for
+// charlie.
 func wrongPages() []recordCheat {
 	named := func(want string) outcome { return outcome{culprit: "bob", want: want} }
 	gap := outcome{want: "in round 0 a head of bob is there, while here the page before it is missing", is: party.ErrSplit}
@@ -305,8 +309,8 @@ func wrongPages() []recordCheat {
 	}
 }
 
-// TestPrivatePartCount sends alice a wrong number of parts. All see that, since all know the right
-// number here. The blame is private only for alice.
+// TestPrivatePartCount has bob send alice the wrong number of parts. Everyone detects this, because
+// the expected number is public, but only alice's Blame is marked Private.
 func TestPrivatePartCount(t *testing.T) {
 	for _, parts := range []int{0, 2} {
 		w := newWorld(t)
@@ -322,7 +326,7 @@ func TestPrivatePartCount(t *testing.T) {
 			var blame *party.Blame
 			err := w.machine(t, member, 0, echo{rounds: 1, count: 1}).Apply(event)
 			if member == 1 {
-				continue // bob himself
+				continue // bob is the sender, so his error is not checked
 			}
 			if !errors.As(err, &blame) || blame.Party != "bob" || blame.Private != (member == 0) ||
 				!strings.Contains(err.Error(), "parts for alice, 1 to 1 are due") {
@@ -332,11 +336,12 @@ func TestPrivatePartCount(t *testing.T) {
 	}
 }
 
-// TestUnplannedRecipient lists a part for a member that is sent nothing in this round.
+// TestUnplannedRecipient checks that bob is blamed if his head lists a part for a recipient that is
+// not in the round's plan.
 func TestUnplannedRecipient(t *testing.T) {
 	q := newConsortium(t, 3, 1)
 	for _, member := range []int{-1, 0, 2} {
-		m := q.machine(t, member, nil) // in the round agree, which has no messages to other members
+		m := q.machine(t, member, nil) // starts in "agree", where members exchange no private messages
 		slot := schema.Slot{Session: "k", Proto: schema.Keygen, To: schema.All, From: "bob", Part: schema.HeadPart}
 		raw := partytest.SignHead(slot, schema.Head{Transcript: schema.InitialTranscript(schema.Keygen, "k", q.roster),
 			Parts: []schema.Ref{{To: schema.All, Size: 1, Digest: sha256.Sum256([]byte{1})}, {To: "bob", Size: 1}, {To: "charlie", Size: 1}}})
@@ -352,10 +357,9 @@ func TestUnplannedRecipient(t *testing.T) {
 	}
 }
 
-// TestTwoHeads lets bob sign two heads in one round. The log shows one to alice and the other to
-// charlie. Both stop at the next head that they see of each other, and so does an auditor on either
-// side. Nobody is blamed: a party cannot tell whether the other one lies or was shown something
-// else.
+// TestTwoHeads has bob sign two heads in one round; the log shows one to alice and the other to
+// charlie. Each must stop at the other's next head, as must an auditor. Nobody is blamed, because a
+// party cannot tell whether its peer is lying or was shown a different log.
 func TestTwoHeads(t *testing.T) {
 	var sides [2]*world
 	for i := range sides {
@@ -376,7 +380,7 @@ func TestTwoHeads(t *testing.T) {
 		sides[1].log.Records[headSlot(0, "bob").Subject()]) {
 		t.Fatal("bob signs only one head")
 	}
-	// Each side is now in round 1, and gets the head of the other side's honest member.
+	// Both logs are now in round 1. Show each reader an honest member's head from the other log.
 	for i, c := range []struct {
 		reader int
 		other  string
@@ -404,8 +408,9 @@ func TestTwoHeads(t *testing.T) {
 	}
 }
 
-// TestAborts checks that an abort is accepted in the current round and in the next one, whomever it
-// blames. It is noise if it blames somebody who is not a member, or has parts or unprintable text.
+// TestAborts checks that an abort for the current or next round is accepted whichever member it
+// blames. It is rejected as untrusted if it blames a non-member, lists parts or contains
+// unprintable text.
 func TestAborts(t *testing.T) {
 	for _, c := range []struct {
 		round   int
@@ -435,7 +440,7 @@ func TestAborts(t *testing.T) {
 	}
 }
 
-// opened returns the event of a head that a member signs.
+// opened signs head as the sender of slot and returns the verified event.
 func (w *world) opened(t testing.TB, slot schema.Slot, head schema.Head) schema.Event {
 	t.Helper()
 	event, err := schema.Open(slot.Subject(), partytest.SignHead(slot, head), w.roster)

@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// checkingFunctions lists the functions that find errors in what other parties send, by folder:
-// every Verify and every Next, and the functions that they call.
+// checkingFunctions lists, by directory, the functions that validate other parties' messages: the
+// Verify and Next methods and related helpers.
 func checkingFunctions() map[string][]string {
 	return map[string][]string{
 		".": {"applyHead", "checkHead", "checkVote", "errOutOfOrder", "errOtherTranscript", "checkRefs", "leave",
@@ -25,8 +25,8 @@ func checkingFunctions() map[string][]string {
 	}
 }
 
-// errorsWithoutRow lists the errors that no cheat can cause, and those that are returned by a
-// function with rows of its own.
+// errorsWithoutRow maps each error that has no row in the cheat tables to the reason: cheating
+// cannot trigger it, it is passed up from a function with its own rows, or another test covers it.
 func errorsWithoutRow() map[string]string {
 	const (
 		checked = "Verify has refused it before"
@@ -70,8 +70,8 @@ func errorsWithoutRow() map[string]string {
 		"propagate comparison.compare 1":     on,
 		"propagate agree.Next 3":             "a refusal, see TestPaddingIsRefused in package riskprop",
 		"propagate agree.Next 4":             on,
-		"propagate agreed.checkPolicies 2":         "see TestMaxUnmatched and TestLyingTags in package propagate",
-		"propagate agreed.checkPolicies 3":         "the party's own data, see TestPolicies",
+		"propagate agreed.checkPolicies 2":   "see TestMaxUnmatched and TestLyingTags in package propagate",
+		"propagate agreed.checkPolicies 3":   "the party's own data, see TestPolicies",
 		"propagate scores.Next 1":            on,
 		"propagate final.Verify 1":           "the party's own message",
 		"propagate final.Next 1":             checked,
@@ -120,8 +120,8 @@ func errorsWithoutRow() map[string]string {
 	}
 }
 
-// TestEveryErrorHasARow checks that every error that these functions return has a row in a table,
-// which names it, or a reason why it has none. All names must exist.
+// TestEveryErrorHasARow checks that each error return in checkingFunctions is either covered by a
+// cheat table row or listed in errorsWithoutRow. It also rejects labels that match no error return.
 func TestEveryErrorHasARow(t *testing.T) {
 	named, reasons := namedErrors(t), errorsWithoutRow()
 	found := make(map[string]bool)
@@ -143,8 +143,8 @@ func TestEveryErrorHasARow(t *testing.T) {
 	}
 }
 
-// errorsOf returns the names of the errors in some functions of a folder: package, function and
-// number of the return.
+// errorsOf returns a label for each error return of the named functions in folder. For example,
+// "keygen theta.Next 2" is that method's second error return.
 func errorsOf(t *testing.T, folder string, functions []string) []string {
 	t.Helper()
 	var names []string
@@ -163,7 +163,7 @@ func errorsOf(t *testing.T, folder string, functions []string) []string {
 	return names
 }
 
-// receiver returns the type of a method's receiver with a dot, or "".
+// receiver returns f's receiver type followed by a dot, or "" if f is not a method.
 func receiver(f *ast.FuncDecl) string {
 	if f.Recv == nil {
 		return ""
@@ -175,8 +175,8 @@ func receiver(f *ast.FuncDecl) string {
 	return kind.(*ast.Ident).Name + "."
 }
 
-// failures counts the returns of a function whose last result is not nil, without those of function
-// literals.
+// countErrorReturns counts the return statements in f whose last result is not nil, ignoring
+// function literals.
 func failures(f *ast.FuncDecl) int {
 	count := 0
 	ast.Inspect(f.Body, func(node ast.Node) bool {
@@ -194,7 +194,8 @@ func failures(f *ast.FuncDecl) int {
 	return count
 }
 
-// namedErrors returns the names of errors in the tables of this package.
+// namedErrors returns the error labels, in the format of errorsOf, that appear in the other cheat
+// test files.
 func namedErrors(t *testing.T) map[string]bool {
 	t.Helper()
 	form := regexp.MustCompile(`^(party|keygen|propagate|schema) [A-Za-z.]+ [1-9]$`)
@@ -214,7 +215,7 @@ func namedErrors(t *testing.T) map[string]bool {
 	return named
 }
 
-// parse parses some Go files of a folder.
+// parse parses the Go files in folder whose names satisfy wanted.
 func parse(t *testing.T, folder string, wanted func(name string) bool) []*ast.File {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(folder, "*.go"))

@@ -12,27 +12,26 @@ import (
 	"riskprop/schema"
 )
 
-// outcome is what the honest parties must report about a cheat. If the error is public, all find it
-// themselves. Otherwise only one party can see it, and the others have its abort.
+// outcome is the error that honest parties must report when a member cheats. Either all of them
+// detect the cheating, or only the victim does and the others learn of it from the victim's abort.
 type outcome struct {
-	culprit string // the member that is blamed; empty if it is not known
-	victim  string // the only member that can see it; empty if all can
-	want    string // part of the text
-	told    string // part of the abort's reason, if that is another text
-	is      error  // wrapped, where nobody is named
+	culprit string // member to be blamed; empty if none can be identified
+	victim  string // only member that can detect the cheating; empty if all can
+	want    string // expected substring of the error message
+	told    string // expected substring of the abort reason; defaults to want
+	is      error  // sentinel that the error must wrap, if non-nil
 }
 
-// cheat is one row of a table: a member that sends something wrong, well signed.
+// cheat is a test case in which members send invalid but correctly signed messages.
 type cheat struct {
 	name   string
-	covers string // the error that finds it: package, function and number, from 1; see TestEveryErrorHasARow
+	covers string // label of the error return this case triggers; see errorsOf and TestEveryErrorHasARow
 	alter  map[string]alteration
 	outcome
 }
 
-// runToEnd runs all machines in turn until none can go on. Then those that have stopped with an
-// error append their abort, as package node does, and the others read on. It returns the error of
-// each machine.
+// runToEnd runs machines until none can make progress. Failed machines then publish their aborts,
+// as in package node, and the rest resume reading. It returns each machine's error.
 func runToEnd(t *testing.T, log *partytest.Log, machines []*party.Machine, isCheat []bool) []error {
 	t.Helper()
 	readers, errs := make([]*partytest.Reader, len(machines)), make([]error, len(machines))
@@ -49,7 +48,8 @@ func runToEnd(t *testing.T, log *partytest.Log, machines []*party.Machine, isChe
 		}
 	}
 	runAll(readers, isCheat, errs)
-	for i, m := range machines { // a party that has its scores all the same finds the abort in its report
+	// A party that finished despite a member leaving has the error in its report.
+	for i, m := range machines {
 		if done, ok := m.Round().(*propagate.Done); ok && errs[i] == nil && done.Report.Left != nil {
 			errs[i] = done.Report.Left[0]
 		}
@@ -57,7 +57,7 @@ func runToEnd(t *testing.T, log *partytest.Log, machines []*party.Machine, isChe
 	return errs
 }
 
-// runAll steps all readers that have not stopped until none has anything to do.
+// runAll steps readers until each is idle or has failed, and records their errors in errs.
 func runAll(readers []*partytest.Reader, isCheat []bool, errs []error) {
 	for moved := true; moved; {
 		moved = false
@@ -73,11 +73,12 @@ func runAll(readers []*partytest.Reader, isCheat []bool, errs []error) {
 	}
 }
 
-// errLost is the error of a cheat whose machine cannot handle its own messages.
+// errCheaterPanicked indicates that a cheating member's machine panicked on its own altered
+// messages.
 var errLost = errors.New("the machine of a cheat has failed")
 
-// step does one operation. The machine of a cheat may panic, since it takes its own messages for
-// honest ones.
+// step calls r.Step. If cheats is set, it recovers from panics, because a machine assumes that its
+// own messages are valid.
 func step(r *partytest.Reader, cheats bool) (stepped bool, err error) {
 	if cheats {
 		defer func() {
@@ -117,7 +118,7 @@ func (c cheat) check(t *testing.T, names []string, errs []error) {
 	}
 }
 
-// checkFinder checks the error of a party that has found the cheat itself.
+// checkDetected checks the error of a party that detected the cheating itself.
 func (c cheat) checkFinder(t *testing.T, who string, err error) {
 	t.Helper()
 	var blame *party.Blame
@@ -144,7 +145,7 @@ func (c cheat) checkFinder(t *testing.T, who string, err error) {
 	}
 }
 
-// checkTold checks the error of a party that has only the abort of the victim.
+// checkNotified checks the error of a party that learned of the cheating from the victim's abort.
 func (c cheat) checkTold(t *testing.T, who string, err error) {
 	t.Helper()
 	want := c.want
@@ -162,7 +163,8 @@ func (c cheat) checkTold(t *testing.T, who string, err error) {
 	}
 }
 
-// altering changes the chunks of one round to one recipient.
+// altering returns an alteration that applies change to the chunks for the given round and
+// recipient.
 func altering(round string, to int, change func([]byte) []byte) alteration {
 	return func(name string, chunk party.Chunk) party.Chunk {
 		if name == round && chunk.To == to {
@@ -172,12 +174,12 @@ func altering(round string, to int, change func([]byte) []byte) alteration {
 	}
 }
 
-// by returns a table's entry for a single cheat.
+// by returns a cheat.alter map in which only the named member cheats.
 func by(name string, alter alteration) map[string]alteration {
 	return map[string]alteration{name: alter}
 }
 
-// setFirst replaces the first element by x.
+// setFirst returns a function that replaces a chunk's first element with x.
 func setFirst(width int, x *big.Int) func([]byte) []byte {
 	return func(data []byte) []byte {
 		changed := append([]byte{}, data...)
@@ -186,12 +188,12 @@ func setFirst(width int, x *big.Int) func([]byte) []byte {
 	}
 }
 
-// mapFirst changes the first element.
+// mapFirst returns a function that applies change to a chunk's first element.
 func mapFirst(width int, change func(*big.Int) *big.Int) func([]byte) []byte {
 	return func(data []byte) []byte { return setFirst(width, change(new(big.Int).SetBytes(data[:width])))(data) }
 }
 
-// mapAll changes every element.
+// mapAll returns a function that applies change to every element of a chunk.
 func mapAll(width int, change func(*big.Int) *big.Int) func([]byte) []byte {
 	return func(data []byte) []byte {
 		changed := make([]byte, len(data))
@@ -202,7 +204,7 @@ func mapAll(width int, change func(*big.Int) *big.Int) func([]byte) []byte {
 	}
 }
 
-// fill replaces every byte by b.
+// fill returns a function that replaces every byte of a chunk with b.
 func fill(b byte) func([]byte) []byte {
 	return func(data []byte) []byte {
 		changed := make([]byte, len(data))
@@ -213,15 +215,15 @@ func fill(b byte) func([]byte) []byte {
 	}
 }
 
-// shorter removes the last element.
+// shorter returns a function that drops a chunk's last element.
 func shorter(width int) func([]byte) []byte {
 	return func(data []byte) []byte { return data[:len(data)-width] }
 }
 
-// longer repeats the first element at the end.
+// longer returns a function that extends a chunk with a copy of its first element.
 func longer(width int) func([]byte) []byte {
 	return func(data []byte) []byte { return append(append([]byte{}, data...), data[:width]...) }
 }
 
-// nothing leaves the message out.
+// omitMessage discards a chunk's data, so that no message is sent.
 func nothing([]byte) []byte { return nil }

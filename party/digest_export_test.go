@@ -10,8 +10,8 @@ import (
 	"sync"
 )
 
-// StateDigest returns a digest of everything that a machine holds, behind every pointer, but for
-// what it has computed in advance. Of functions only whether they are nil counts.
+// StateDigest hashes all state reachable from m, except precomputed results. For function values,
+// it hashes only whether they are nil.
 func (m *Machine) StateDigest() [32]byte {
 	copied := *m
 	copied.next = nil
@@ -19,16 +19,16 @@ func (m *Machine) StateDigest() [32]byte {
 	return digest(reflect.ValueOf(&copied))
 }
 
-// DigestBesideCollector is StateDigest without the collector, which keeps the last part of a round
-// even if the round is refused; see [Collector].
+// DigestBesideCollector is like StateDigest but ignores the [Collector], which keeps a round's last
+// part even if the round then fails.
 func (m *Machine) DigestBesideCollector() [32]byte {
 	copied := *m
 	copied.collector = nil
 	return copied.StateDigest()
 }
 
-// DigestBesideObjections is StateDigest without the objections of a round that votes decide, which
-// outlast an error that ends the session; see [Machine.Hold].
+// DigestBesideObjections is like StateDigest but ignores m.objections in a round decided by votes.
+// That field is updated even on a fatal error, for use by [Machine.Hold].
 func (m *Machine) DigestBesideObjections() [32]byte {
 	copied := *m
 	if m.plan.Majority {
@@ -44,8 +44,8 @@ func digest(v reflect.Value) [32]byte {
 }
 
 type walker struct {
-	data []byte             // an unambiguous encoding of the values so far
-	met  map[pointer]uint64 // pointers by the order in which they were found; each is followed once
+	data []byte             // unambiguous encoding of the values visited so far
+	met  map[pointer]uint64 // visit order of each pointer, so that none is followed twice
 }
 
 type pointer struct {
@@ -120,7 +120,7 @@ func (w *walker) list(v reflect.Value) {
 	}
 }
 
-// entries digests a map in the order of the digests of its keys.
+// entries encodes the map v deterministically by sorting its entries by key digest.
 func (w *walker) entries(v reflect.Value) {
 	type entry struct {
 		digest []byte

@@ -10,8 +10,8 @@ import (
 	"riskprop/schema"
 )
 
-// newSetting returns a log on which all three have sent their messages of round 0, and alice's
-// machine with some of the heads applied.
+// setUpRound writes all three members' round 0 messages to a new log. It returns the fixture and
+// alice's machine, which has applied the heads of the members named in heads.
 func newSetting(t *testing.T, first echo, heads ...string) (*world, *party.Machine) {
 	t.Helper()
 	w := newWorld(t)
@@ -27,7 +27,7 @@ func newSetting(t *testing.T, first echo, heads ...string) (*world, *party.Machi
 	return w, m
 }
 
-// signed returns the event of a head that a member signs.
+// signed signs head as the sender of slot and returns the verified event.
 func (w *world) signed(t *testing.T, slot schema.Slot, head schema.Head) schema.Event {
 	t.Helper()
 	raw := partytest.SignHead(slot, head)
@@ -41,15 +41,15 @@ func (w *world) signed(t *testing.T, slot schema.Slot, head schema.Head) schema.
 // transcript returns the transcript at the beginning of the session.
 func (w *world) transcript() [32]byte { return schema.InitialTranscript(schema.Keygen, "s", w.roster) }
 
-// parts returns the parts that an honest head of round 0 lists.
+// parts returns the parts listed in the given member's round 0 head.
 func (w *world) parts(t *testing.T, from string) []schema.Ref {
 	return w.event(t, headSlot(0, from)).Head.Parts
 }
 
-// TestRefusedHeads lets bob sign a wrong head, and checks alice's error. Her state must stay as it
-// was.
+// TestRefusedHeads checks that alice rejects invalid heads from bob with the right error and
+// without changing state.
 func TestRefusedHeads(t *testing.T) {
-	ref := schema.Ref{To: "charlie", Size: 10} // alice cannot read that part
+	ref := schema.Ref{To: "charlie", Size: 10} // a private part that alice cannot read
 	for name, c := range map[string]struct {
 		round int
 		head  func(*world) schema.Head
@@ -82,8 +82,8 @@ func TestRefusedHeads(t *testing.T) {
 	}
 }
 
-// TestStale checks events that were applied before, that belong to another session or protocol, and
-// parts that are not awaited.
+// TestStale checks that Apply returns ErrStale for duplicate events, events from another session or
+// protocol, and unexpected parts.
 func TestStale(t *testing.T) {
 	w, m := newSetting(t, echo{rounds: 2, count: 1}, "charlie")
 	head := w.event(t, headSlot(0, "charlie"))
@@ -97,8 +97,8 @@ func TestStale(t *testing.T) {
 	}
 }
 
-// TestAbort checks that an abort ends the session in the current round and in the next one. It
-// needs no valid transcript.
+// TestAbort checks that an abort for the current or next round ends the session, even without a
+// valid transcript.
 func TestAbort(t *testing.T) {
 	for _, round := range []int{0, 1} {
 		w, m := newSetting(t, echo{rounds: 2, count: 1}, "charlie")
@@ -114,7 +114,7 @@ func TestAbort(t *testing.T) {
 	}
 }
 
-// TestOwnAbort checks that a party's abort takes the first free slot for its heads.
+// TestOwnAbort checks that a party's abort uses its first free head slot.
 func TestOwnAbort(t *testing.T) {
 	for _, c := range []struct {
 		heads []string
@@ -140,8 +140,8 @@ func TestOwnAbort(t *testing.T) {
 	}
 }
 
-// complete applies alice's head, which completes round 0, and then the parts that she fetches,
-// until the first error.
+// complete applies alice's head, the last of round 0, and then the parts she must fetch, returning
+// the first error. If non-nil, change alters each part first.
 func complete(t *testing.T, w *world, m *party.Machine, change func(schema.Slot, []byte) []byte) error {
 	t.Helper()
 	if err := m.Apply(w.event(t, headSlot(0, "alice"))); err != nil {
@@ -172,8 +172,8 @@ func complete(t *testing.T, w *world, m *party.Machine, change func(schema.Slot,
 	return nil
 }
 
-// TestChangedPart checks that a part with other bytes than its sender has signed is noise, and that
-// the right one is still accepted.
+// TestChangedPart checks that a part that does not match its signed digest is rejected as
+// untrusted, and that the genuine part is still accepted afterwards.
 func TestChangedPart(t *testing.T) {
 	w, m := newSetting(t, echo{rounds: 2, count: 1}, "bob", "charlie")
 	err := complete(t, w, m, func(slot schema.Slot, raw []byte) []byte {
@@ -194,8 +194,8 @@ func TestChangedPart(t *testing.T) {
 	}
 }
 
-// TestRoundErrors checks which error of the machine follows from an error of a round: a blame, a
-// disagreement, an error about the party's own input, or the error itself.
+// TestRoundErrors checks how the machine reports errors from Verify and Next: as a Blame,
+// ErrDisagree, ErrInput or the original error.
 func TestRoundErrors(t *testing.T) {
 	refuse := func(from, to int, err error) echo {
 		return echo{rounds: 2, count: 1, verify: func(m party.Message, _ []byte) error {
@@ -239,7 +239,7 @@ func TestRoundErrors(t *testing.T) {
 	}
 }
 
-// TestSendFails checks that an error of Send reaches the caller with the name of the round.
+// TestSendFails checks that Ready returns an error from Send, annotated with the round's name.
 func TestSendFails(t *testing.T) {
 	w := newWorld(t)
 	for _, err := range w.machine(t, 0, 0, echo{rounds: 1, sendError: errTest}).Ready() {
@@ -251,8 +251,8 @@ func TestSendFails(t *testing.T) {
 	t.Error("no effect")
 }
 
-// refusesHead checks the error for a head: its text, and what it wraps. If that is nil, the error
-// must blame the sender, and be visible to all.
+// checkHeadError checks that err contains want and wraps the given sentinel. If the sentinel is
+// nil, err must be a non-private Blame of slot's sender.
 func refusesHead(t *testing.T, err error, slot schema.Slot, want string, is error) {
 	t.Helper()
 	var blame *party.Blame
@@ -266,8 +266,8 @@ func refusesHead(t *testing.T, err error, slot schema.Slot, want string, is erro
 	}
 }
 
-// TestOtherPlan checks that a party does not blame itself for a head that does not fit the plan
-// which follows from its manifest of now.
+// TestOwnHeadAfterPlanChange checks that a party reports ErrInput, rather than blaming itself, if
+// its earlier head does not match its current plan.
 func TestOtherPlan(t *testing.T) {
 	w, m := newSetting(t, echo{rounds: 2})
 	if err := m.Apply(w.event(t, headSlot(0, "alice"))); !errors.Is(err, party.ErrInput) || party.Culprit(err) != "" {

@@ -2,8 +2,8 @@ package party
 
 import "riskprop/schema"
 
-// Pages returns the pages of a member whose head is missing: their number, the digest of the last
-// one, and what they list.
+// Pages describes the pages that member has sent ahead of its head: their count, the last one's
+// digest and their combined list of parts.
 func (m *Machine) Pages(member int) (count int, last [32]byte, joined schema.Head) {
 	pages := m.heads.byMember[member].pages
 	return pages.count, pages.last, pages.joined

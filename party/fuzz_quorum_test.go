@@ -13,8 +13,9 @@ import (
 	"riskprop/schema"
 )
 
-// voteSetup has machines in the first round of a vote, the last one for an auditor. Sessions use
-// copies of them, since a machine never changes what it points to.
+// voteSetup holds initial machines for the partytest.Vote protocol: one per member, then an
+// auditor's. Sessions use shallow copies, which is safe because a machine never modifies the data
+// it points to.
 type voteSetup struct {
 	roster   *schema.Roster
 	vote     partytest.Vote
@@ -41,10 +42,10 @@ func newVoteSetup(t testing.TB, vote partytest.Vote) *voteSetup {
 // voteParty is one party of a fuzzed session.
 type voteParty struct {
 	*party.Machine
-	member int // the number of members for the auditor
+	member int // roster index; the auditor comes after the last member
 	read   int // number of heads that were applied
-	sent   int // one more than the last round in which it has sent its head
-	voted  int // number of its last vote
+	sent   int // last round in which the party sent its head, plus one
+	voted  int // round number in the slot of the party's latest vote
 	ended  error
 }
 
@@ -53,11 +54,11 @@ func (e *voteSetup) newParty(member int) *voteParty {
 	return &voteParty{Machine: &fresh, member: member}
 }
 
-// errMissing is the error for a part that the log does not hold as its sender has signed it.
+// errMissing indicates that a part is missing from the log or does not match its signed digest.
 var errMissing = errors.New("the log does not hold what was signed")
 
-// voteSession is a session driven by a fuzz input. All members but one are honest and follow the
-// log, as package node does. The input decides what the other one sends.
+// voteSession is a session driven by fuzz input. One member cheats, sending whatever the input
+// dictates. The others follow the log honestly, as package node does.
 type voteSession struct {
 	*voteSetup
 	*fuzzInput
@@ -65,17 +66,18 @@ type voteSession struct {
 	log     *partytest.Log
 	parties []*voteParty
 	cheat   int
-	cheated bool // the cheat has sent a head of its own
-	aborted bool // somebody has aborted
+	cheated bool // whether the cheater has written a fuzzed head
+	aborted bool // whether any member has aborted
 	done    map[int]*voteParty
 	opened  map[string]schema.Event // verified heads, by subject
 }
 
-// apply applies an event. An event that is refused must leave the state as it was.
+// apply applies event to p and checks that a rejected event leaves the state unchanged.
 func (v *voteSession) apply(p *voteParty, event schema.Event) error {
 	before, beside := p.StateDigest(), p.DigestBesideObjections()
 	err := p.Apply(event)
-	ignored := errors.Is(err, party.ErrStale) || (errors.Is(err, schema.ErrUntrusted) && !errors.Is(err, party.ErrInput))
+	isNoise := errors.Is(err, schema.ErrUntrusted) && !errors.Is(err, party.ErrInput)
+	ignored := errors.Is(err, party.ErrStale) || isNoise
 	if (ignored && p.StateDigest() != before) || (err != nil && p.DigestBesideObjections() != beside) {
 		v.t.Fatalf("member %d: %v: the state has changed", p.member, err)
 	}
@@ -85,8 +87,8 @@ func (v *voteSession) apply(p *voteParty, event schema.Event) error {
 	return err
 }
 
-// step does what is due for a party: it applies a head, fetches parts, or sends messages. It
-// reports whether there was anything to do.
+// step performs p's next action: applying a head, fetching parts, sending messages or voting. It
+// reports whether p made progress.
 func (v *voteSession) step(p *voteParty) bool {
 	if p.ended != nil || p.Done() {
 		return false
@@ -113,7 +115,7 @@ func (v *voteSession) step(p *voteParty) bool {
 	return true
 }
 
-// head opens a head of the log.
+// head returns the verified head stored under subject, caching the result.
 func (v *voteSession) head(subject string) (schema.Event, error) {
 	if event, there := v.opened[subject]; there {
 		return event, nil
@@ -125,17 +127,17 @@ func (v *voteSession) head(subject string) (schema.Event, error) {
 	return event, err
 }
 
-// put appends an abort, unless the slot is taken.
+// appendAbort writes an abort to the log, unless its slot is taken.
 func (v *voteSession) put(effect party.Effect) {
 	v.aborted = v.log.Append(effect) == nil || v.aborted
 }
 
-// fold applies the next head of the log.
+// applyNextHead applies p's next unread head, ignoring a stale or untrusted one.
 func (v *voteSession) fold(p *voteParty) error {
 	event, err := v.head(v.log.Heads[p.read])
 	p.read++
 	if err != nil {
-		return nil // noise
+		return nil // ignore records that fail verification
 	}
 	err = v.apply(p, event)
 	if errors.Is(err, party.ErrStale) || errors.Is(err, schema.ErrUntrusted) {
@@ -144,8 +146,8 @@ func (v *voteSession) fold(p *voteParty) error {
 	return err
 }
 
-// prefetch applies the parts of a round that is not complete, as far as they are there, and reports
-// whether there were any.
+// prefetch applies the parts already available in p's unfinished round, and reports whether it
+// applied any.
 func (v *voteSession) prefetch(p *voteParty) bool {
 	fetched := false
 	for _, slot := range p.Prefetch() {
@@ -155,19 +157,20 @@ func (v *voteSession) prefetch(p *voteParty) bool {
 	return fetched
 }
 
-// castVote appends the vote of a party that is due, and reports whether there was one.
+// castVote writes p's next vote and reports whether it had one to cast. If overdue is set, p stops
+// waiting for missing members.
 func (v *voteSession) castVote(p *voteParty, settle bool) bool {
 	effect, due := p.Vote(settle)
 	if !due || effect.Slot.Round <= p.voted {
 		return false
 	}
 	p.voted = effect.Slot.Round
-	_ = v.log.Append(effect) // another copy may have voted otherwise
+	_ = v.log.Append(effect) // another instance of the member may have taken the slot
 	return true
 }
 
-// fetch applies the parts of a complete round. In a round that is decided by votes, a part that is
-// not there is waited for. Then fetch returns false.
+// fetch applies the parts of a round whose heads are complete. It returns false if p must wait for
+// a missing part, which happens only in rounds decided by votes.
 func (v *voteSession) fetch(p *voteParty) (bool, error) {
 	var slots []schema.Slot
 	for effect, err := range p.Ready() {
@@ -194,7 +197,7 @@ func (v *voteSession) fetch(p *voteParty) (bool, error) {
 	return true, nil
 }
 
-// send appends everything that is due in a round.
+// send writes p's parts and head for the current round.
 func (v *voteSession) send(p *voteParty) error {
 	number := p.Number()
 	for effect, err := range p.Ready() {
@@ -218,8 +221,8 @@ func (v *voteSession) send(p *voteParty) error {
 	return nil
 }
 
-// checkError checks why an honest party stops. Nobody honest may be blamed, and no party may find
-// that its own input has changed. Without a cheat the only reason is an abort.
+// checkError validates the error that stopped an honest party. It must not blame an honest member
+// or be ErrInput. If nobody has cheated, it must be an abort.
 func (v *voteSession) checkError(p *voteParty) {
 	if p.member == v.cheat {
 		return
@@ -243,7 +246,7 @@ func (v *voteSession) checkError(p *voteParty) {
 	}
 }
 
-// countUnfounded counts the reasons that are no aborts.
+// countNonAborts returns the number of errors in reasons that are not aborts.
 func countUnfounded(reasons []error) int {
 	count := 0
 	for _, err := range reasons {
@@ -254,8 +257,8 @@ func countUnfounded(reasons []error) int {
 	return count
 }
 
-// settle lets a party vote that has applied and sent everything, without the members that it lacks,
-// as package node does after its grace.
+// settle makes p vote to continue without the missing members, as package node does after its grace
+// period. It does nothing unless p has read every head on the log.
 func (v *voteSession) settle(p *voteParty) {
 	if p.ended != nil || p.read < len(v.log.Heads) || p.HeadsComplete() {
 		return
@@ -263,7 +266,7 @@ func (v *voteSession) settle(p *voteParty) {
 	v.castVote(p, true)
 }
 
-// giveUp aborts for a party whose deadline has passed.
+// giveUp simulates a timeout: p aborts if it is blocked waiting for other members.
 func (v *voteSession) giveUp(p *voteParty) {
 	if p.ended != nil || p.Done() || p.HeadsComplete() || p.read < len(v.log.Heads) || p.Enough() ||
 		p.sent <= p.Number() || p.member == v.vote.Members {
@@ -274,8 +277,8 @@ func (v *voteSession) giveUp(p *voteParty) {
 	}
 }
 
-// cheatOnce writes a head of the cheat: in any round, with any parts, as a page, a vote or an
-// abort. Its transcript is often the valid one.
+// cheatOnce writes a fuzzed head, page, vote or abort for the cheater, with an arbitrary round and
+// parts. The transcript is usually valid.
 func (v *voteSession) cheatOnce() {
 	kind, slot := v.next(), headSlot(v.next()%(v.vote.Before+(v.vote.Again+2)*(v.vote.Members+1)), v.roster.Member(v.cheat).Name)
 	auditor := v.replay(v.vote.Members, len(v.log.Heads))
@@ -304,7 +307,7 @@ func (v *voteSession) cheatOnce() {
 		if !there {
 			raw = schema.Encode(schema.PartBody{Width: 4, Data: v.bytes(4)}) // up to four bytes
 			if kind&64 == 0 {
-				_ = v.log.Put(part.Subject(), raw) // it cannot fail: the subject is free
+				_ = v.log.Put(part.Subject(), raw) // cannot fail: the subject is unused
 			}
 		}
 		head.Parts = append(head.Parts, schema.NewRef(schema.All, raw))
@@ -320,12 +323,12 @@ func (v *voteSession) cheatOnce() {
 	if _, taken := v.log.Records[slot.Subject()]; taken {
 		return
 	}
-	_ = v.log.Put(slot.Subject(), partytest.SignHead(slot, head)) // it cannot fail: the subject is free
+	_ = v.log.Put(slot.Subject(), partytest.SignHead(slot, head)) // cannot fail: the subject is unused
 	v.cheated, v.aborted = true, v.aborted || head.Abort != nil
 }
 
-// stepCheat lets the cheat follow the protocol for a step. Its machine may panic, since it takes
-// its own messages for honest ones.
+// stepCheat performs one honest step for the cheater. It recovers from panics, because a machine
+// assumes that its own messages are valid.
 func (v *voteSession) stepCheat(p *voteParty) {
 	defer func() {
 		if recover() != nil {
@@ -335,7 +338,7 @@ func (v *voteSession) stepCheat(p *voteParty) {
 	v.step(p)
 }
 
-// perform performs one operation of the input.
+// perform decodes and executes the next operation in the fuzz input.
 func (v *voteSession) perform() {
 	op, who := v.next(), v.next()
 	at := who % len(v.parties)
@@ -388,8 +391,8 @@ func (v *voteSession) replay(member, heads int) *voteParty {
 	return p
 }
 
-// state describes what a party has come to: its round, its transcript, what it has received, and
-// why it has ended.
+// state formats p's round, transcript, received messages and error for comparison with other
+// parties.
 func (p *voteParty) state() string {
 	text := fmt.Sprintf("in round %d (%s) with transcript %x, without %v, waiting for %v, with the votes %s",
 		p.Number(), p.Name(), p.Transcript(), p.Excluded(), p.Waiting(), p.received())
@@ -399,7 +402,7 @@ func (p *voteParty) state() string {
 	return text
 }
 
-// received describes the inboxes of all rounds.
+// received formats p's inboxes from all completed rounds.
 func (p *voteParty) received() string {
 	text := ""
 	for _, in := range p.Round().(*partytest.Vote).Inboxes {
@@ -408,9 +411,9 @@ func (p *voteParty) received() string {
 	return text
 }
 
-// finish lets all honest parties do what they can, and vote when nothing else is left. If nobody
-// has aborted and no honest member is excluded, they must come to the end of every round that can
-// do without the cheat.
+// finish runs the honest parties until they are idle, making them vote whenever they stall. Unless
+// someone aborted or an honest member was excluded, none may be stuck in a round that tolerates
+// absent members.
 func (v *voteSession) finish() {
 	honest := slices.DeleteFunc(slices.Clone(v.parties), func(p *voteParty) bool { return p.member == v.cheat })
 	for moved := true; moved; {
@@ -432,8 +435,8 @@ func (v *voteSession) finish() {
 	}
 }
 
-// conclude lets all parties read the whole log again. A party that was done must come to the same
-// state again, and all that have not aborted to the state of the auditor.
+// checkReplays replays the whole log for each honest member. A member that had finished must reach
+// the same state again, and any that has not aborted must match the auditor.
 func (v *voteSession) conclude() {
 	for _, member := range slices.Sorted(maps.Keys(v.done)) {
 		was := v.done[member]
@@ -460,11 +463,14 @@ func (v *voteSession) hasLeft(member int) bool {
 	})
 }
 
-// FuzzQuorum runs sessions that can do without some members, with slow parties, restarts, parties
-// that vote, wait or give up, and a cheat that sends any heads, early, late or never. Nothing may
-// panic. An event that is refused must leave the state as it was. Nobody honest may be blamed. A
-// party that was done must come to the same result again, and all that have read the same log to
-// the same state. The cheat must not hold up the others.
+// FuzzQuorum runs sessions that tolerate absent members. Parties lag, restart, vote or time out,
+// while one cheater sends arbitrary heads at arbitrary times. It checks that:
+//
+//   - no honest party panics or is blamed;
+//   - a rejected event leaves the state unchanged;
+//   - a finished party reaches the same result on replay;
+//   - parties that read the same log reach the same state; and
+//   - the cheater cannot stall the others.
 func FuzzQuorum(f *testing.F) {
 	electorates := []*voteSetup{
 		newVoteSetup(f, partytest.Vote{Members: 3}),
@@ -476,9 +482,9 @@ func FuzzQuorum(f *testing.F) {
 		s := &fuzzInput{data[:min(len(data), 400)]}
 		v := &voteSession{voteSetup: electorates[s.next()%len(electorates)], fuzzInput: s, t: t,
 			done: make(map[int]*voteParty), opened: make(map[string]schema.Event)}
-		v.log = partytest.NewLog(v.roster) // no replay: it compares its readers itself
+		v.log = partytest.NewLog(v.roster) // no replay: this test replays the log itself
 		v.cheat = s.next() % v.vote.Members
-		for i := range 2*v.vote.Members + 1 { // two copies of every member, and an auditor
+		for i := range 2*v.vote.Members + 1 { // two instances of each member, plus an auditor
 			v.parties = append(v.parties, v.newParty(min(i/2, v.vote.Members)))
 		}
 		for len(s.data) > 0 {

@@ -14,7 +14,7 @@ import (
 	"riskprop/schema"
 )
 
-// fuzzInput decodes the decisions in a fuzzed session.
+// fuzzInput is the stream of bytes that drives the choices in a fuzzed session.
 type fuzzInput struct{ data []byte }
 
 // next returns the next byte, or 0 at the end.
@@ -27,7 +27,7 @@ func (s *fuzzInput) next() int {
 	return int(b)
 }
 
-// bytes returns the next n bytes, or as many as there are.
+// bytes returns the next n bytes, or fewer if the input runs out.
 func (s *fuzzInput) bytes(n int) []byte {
 	n = min(n, len(s.data))
 	out := s.data[:n]
@@ -35,7 +35,8 @@ func (s *fuzzInput) bytes(n int) []byte {
 	return out
 }
 
-// event returns any part or head that passes schema.Open, often an honest one.
+// event builds an honest or arbitrary part or head from the input, and passes it through
+// schema.Open.
 func (s *fuzzInput) event(w *world, m *party.Machine) (schema.Event, error) {
 	names := []string{"alice", "bob", "charlie", schema.All}
 	slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: names[1+s.next()%2],
@@ -43,14 +44,14 @@ func (s *fuzzInput) event(w *world, m *party.Machine) (schema.Event, error) {
 	kind := s.next()
 	slot.Round = []int{0, 0, 0, 1, 1, 2, 3, schema.MaxRound}[s.next()%8]
 	switch {
-	case kind%8 == 0 || m.HeadsComplete(): // a part; when the round is complete, nothing else may be applied
+	case kind%8 == 0 || m.HeadsComplete(): // a part, the only event allowed once the heads are complete
 		slot.To, slot.Part = names[s.next()%4], schema.Part(s.next()%3)
 		raw := s.bytes(s.next())
 		if honest, there := w.log.Records[slot.Subject()]; there && kind%2 == 0 {
 			raw = honest
 		}
 		return schema.Open(slot.Subject(), raw, w.roster)
-	case kind%8 == 1: // an honest record
+	case kind%8 == 1: // an unmodified head from the honest session
 		return schema.Open(slot.Subject(), w.log.Records[slot.Subject()], w.roster)
 	}
 	head := schema.Head{Transcript: m.Transcript()}
@@ -76,7 +77,7 @@ func (s *fuzzInput) event(w *world, m *party.Machine) (schema.Event, error) {
 	return schema.Open(slot.Subject(), partytest.SignHead(slot, head), w.roster)
 }
 
-// ref returns the ref of an honest part, or any ref.
+// ref returns a reference to either an honest part or arbitrary bytes.
 func (s *fuzzInput) ref(w *world, slot schema.Slot, names []string) schema.Ref {
 	slot.To, slot.Part = names[s.next()%4], 0
 	if raw, there := w.log.Records[slot.Subject()]; there && s.next()%4 != 0 {
@@ -85,9 +86,9 @@ func (s *fuzzInput) ref(w *world, slot schema.Slot, names []string) schema.Ref {
 	return schema.NewRef(slot.To, s.bytes(1+s.next()))
 }
 
-// FuzzApply applies anything that the other members can sign to alice's machine, in any order. It
-// must not panic. An event that is refused must leave the state as it was. Only the sender may be
-// blamed, and alice never blames herself.
+// FuzzApply feeds alice's machine arbitrary records from the other members, in any order. It must
+// not panic, change state on a rejected event or blame alice. Only its sender may be blamed for a
+// premature head.
 func FuzzApply(f *testing.F) {
 	w := newWorld(f)
 	honest := echo{rounds: 2, count: 1}
@@ -97,13 +98,13 @@ func FuzzApply(f *testing.F) {
 	template := w.machine(f, 0, 0, honest)
 	f.Add([]byte{1, 1, 0, 0, 1, 0})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		fresh := *template // a machine never changes what it points to
+		fresh := *template // a shallow copy suffices: a machine never modifies the data it points to
 		m, s := &fresh, &fuzzInput{data}
 		for range 40 {
 			if len(s.data) == 0 || m.Done() {
 				return
 			}
-			if s.next()%3 == 0 { // alice has sent her head
+			if s.next()%3 == 0 { // apply alice's own head
 				own := headSlot(m.Number(), "alice")
 				head := schema.Head{Transcript: m.Transcript(), Parts: refsTo(w, own)}
 				err := m.Apply(w.opened(t, own, head))
@@ -114,14 +115,14 @@ func FuzzApply(f *testing.F) {
 			}
 			event, err := s.event(w, m)
 			if err != nil {
-				continue // noise
+				continue // ignore records that fail verification
 			}
 			applyAny(t, m, event)
 		}
 	})
 }
 
-// applyAny applies one event and checks the result.
+// applyAny applies event to m and checks the invariants described at FuzzApply.
 func applyAny(t *testing.T, m *party.Machine, event schema.Event) {
 	t.Helper()
 	before, number := m.StateDigest(), m.Number()
@@ -139,7 +140,7 @@ func applyAny(t *testing.T, m *party.Machine, event schema.Event) {
 	}
 }
 
-// refsTo returns the refs of the parts that a member has written.
+// refsTo returns references to the parts on the log that have the same sender and round as head.
 func refsTo(w *world, head schema.Slot) []schema.Ref {
 	var refs []schema.Ref
 	for _, to := range []string{"alice", schema.All, "bob", "charlie"} {

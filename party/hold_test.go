@@ -8,11 +8,12 @@ import (
 	"riskprop/schema"
 )
 
-// TestHoldWithoutARecord has the log lack erin's head or part, while some votes count her messages
-// and the others list her. Alice and an auditor hold a result only if the record need not be lost.
+// TestHoldWithoutARecord omits erin's head or part from the log and varies who votes her present or
+// absent. Hold must fail for alice or an auditor if they have credible evidence that the log lost
+// the record.
 func TestHoldWithoutARecord(t *testing.T) {
 	for name, c := range map[string]struct {
-		head           bool // is on the log, without its part
+		head           bool // whether erin's head is on the log; her broadcast never is
 		with, without  []string
 		alice, auditor bool
 	}{
@@ -28,7 +29,7 @@ func TestHoldWithoutARecord(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newBallot(t)
-			w.log.Started = nil // its readers differ by design
+			w.log.Started = nil // disable the replay check: these readers are meant to disagree
 			for _, r := range w.readers(t, 0, 1, 2, 3) {
 				w.sendHead(t, r, 0)
 			}
@@ -50,8 +51,9 @@ func TestHoldWithoutARecord(t *testing.T) {
 	}
 }
 
-// The votes leave out erin, and two of the others have sent nonsense. Her late head would make a
-// majority again, but must not count, whether the parts were read before the last vote or after it.
+// TestHoldAfterTheVotes checks that Hold cannot override a vote. Erin is voted absent and two other
+// members sent invalid messages. Her late head would restore a majority but must be ignored,
+// whether the parts are read before or after the last vote.
 func TestHoldAfterTheVotes(t *testing.T) {
 	w := newBallot(t)
 	w.wrong(t, 2, []byte("nonsense"), false)
@@ -71,7 +73,8 @@ func TestHoldAfterTheVotes(t *testing.T) {
 	}
 }
 
-// Too many leave before erin has sent anything. She holds the result that an auditor holds.
+// TestHoldWithoutOwnHead checks that Hold gives erin a result if a majority sends its messages and
+// aborts before she has sent anything.
 func TestHoldWithoutOwnHead(t *testing.T) {
 	w := newBallot(t)
 	readers := w.readers(t, 0, 1, 2)
@@ -98,7 +101,7 @@ func (w ballotWorld) putVote(t *testing.T, voter string, absent ...string) {
 	}
 }
 
-// holds applies all heads and the parts that the log has, and reports whether a result is held.
+// holds applies the log's heads and available parts to m, and reports whether m.Hold succeeds.
 func (w ballotWorld) holds(m *party.Machine) bool {
 	apply := func(subject string) {
 		if event, err := w.log.Event(subject); err == nil {

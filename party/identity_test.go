@@ -9,8 +9,8 @@ import (
 	"riskprop/schema"
 )
 
-// TestGrantIsOfOneSession: the keys that alice grants open what bob has sealed for her in their
-// session and in no other, and hold none of the secrets from which she signs or derives keys.
+// TestGrantIsOfOneSession checks that the session keys alice grants decrypt bob's messages to her
+// in that session only, and contain neither her signing key nor her seed.
 func TestGrantIsOfOneSession(t *testing.T) {
 	must := func(err error) {
 		t.Helper()

@@ -15,14 +15,14 @@ import (
 	"riskprop/schema"
 )
 
-// echo is a small protocol. In every round each member broadcasts an element of 4 bytes, and sends
-// `count` elements to every member, itself included. It has `rounds` rounds.
+// echo is a test protocol with a configurable number of rounds. In each, every member broadcasts
+// one four-byte element and sends count elements to every member, including itself.
 type echo struct {
 	members, rounds, count int
 	inboxes                []party.Inbox
 	verify                 func(party.Message, []byte) error
 	next                   func(party.Inbox) error
-	sendError              error // of Send
+	sendError              error // error for Send to yield, if non-nil
 }
 
 func (r *echo) Plan() party.Plan {
@@ -74,7 +74,7 @@ func (r *echo) Next(in party.Inbox) (party.Round, error) {
 	return &next, nil
 }
 
-// world is a consortium of three with a log.
+// world is a test fixture with a roster, its members' identities and a shared log.
 type world struct {
 	roster     *schema.Roster
 	identities []*party.Identity
@@ -94,7 +94,7 @@ func (w *world) session() party.Session {
 	return party.Session{Proto: schema.Keygen, ID: "s", Roster: w.roster}
 }
 
-// machine returns the machine of member i, or that of an auditor for -1.
+// machine returns an echo machine for member i, or for an auditor if i is -1.
 func (w *world) machine(t testing.TB, i int, input byte, first echo) *party.Machine {
 	t.Helper()
 	first.members = w.roster.Len()
@@ -117,7 +117,7 @@ func (w *world) machines(t testing.TB, first echo) []*party.Machine {
 	return machines
 }
 
-// send appends everything that is due for a machine.
+// send writes all of m's pending records to the log.
 func (w *world) send(t testing.TB, m *party.Machine) {
 	t.Helper()
 	for effect, err := range m.Ready() {
@@ -132,7 +132,7 @@ func (w *world) send(t testing.TB, m *party.Machine) {
 	}
 }
 
-// event opens a record of the log.
+// event returns the verified event for the record in slot.
 func (w *world) event(t testing.TB, slot schema.Slot) schema.Event {
 	t.Helper()
 	event, err := schema.Open(slot.Subject(), w.log.Records[slot.Subject()], w.roster)
@@ -146,8 +146,8 @@ func headSlot(round int, from string) schema.Slot {
 	return schema.Slot{Session: "s", Proto: schema.Keygen, Round: round, To: schema.All, From: from, Part: schema.HeadPart}
 }
 
-// TestSession runs a session with messages of several parts and an auditor, and compares everything
-// that was received. Some members write pages, which may end within a message.
+// TestSession runs a session with multi-part messages and checks the inboxes of every member and an
+// auditor. Two members use small pages, so page boundaries can fall inside a message.
 func TestSession(t *testing.T) {
 	w := newWorld(t)
 	count := 3*schema.PerPart(4) + 1 // four parts
@@ -197,8 +197,8 @@ func checkInbox(t *testing.T, i, count int, in, public party.Inbox) {
 	}
 }
 
-// dealer sends elements that take turns in one array: the first of each member, the second, and so
-// on.
+// interleavedEcho is a variant of echo whose chunks share one backing array, in which the
+// recipients' elements are interleaved.
 type dealer struct{ *echo }
 
 func (r dealer) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
@@ -218,8 +218,8 @@ func (r dealer) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// TestChunksOfOneArray checks that the machine does not write to the memory behind a chunk, where
-// the elements for other members may be.
+// TestChunksSharingAnArray checks that the machine does not write past the end of a chunk, where
+// other members' elements may be stored.
 func TestChunksOfOneArray(t *testing.T) {
 	w := newWorld(t)
 	var machines []*party.Machine
@@ -250,7 +250,7 @@ func TestSealed(t *testing.T) {
 	if err := partytest.Run(w.log, machines...); err != nil {
 		t.Fatal(err)
 	}
-	plain := []byte{0, 1, 0, 0, 0, 1, 0, 1} // alice to bob
+	plain := []byte{0, 1, 0, 0, 0, 1, 0, 1} // start of alice's message to bob
 	for subject, raw := range w.log.Records {
 		if bytes.Contains(raw, plain) {
 			t.Errorf("%s holds a private message in the clear", subject)
@@ -258,14 +258,13 @@ func TestSealed(t *testing.T) {
 	}
 }
 
-// TestRestart checks that a restarted machine sends the same bytes, and one with other input
-// different ones.
+// TestRestart checks that a restarted machine sends the same bytes unless its input has changed.
 func TestRestart(t *testing.T) {
 	w := newWorld(t)
 	first := echo{rounds: 2, count: 2}
 	w.send(t, w.machine(t, 0, 0, first))
 	before := len(w.log.Records)
-	w.send(t, w.machine(t, 0, 0, first)) // the log refuses other bytes
+	w.send(t, w.machine(t, 0, 0, first)) // fails if any record differs from the one already stored
 	if len(w.log.Records) != before {
 		t.Error("a restarted machine wrote new records")
 	}
@@ -284,7 +283,8 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestReadyStops checks that a caller can stop after any effect, and call Ready again.
+// TestReadyStops checks that a caller can stop iterating over Ready after any effect and then start
+// again.
 func TestReadyStops(t *testing.T) {
 	w := newWorld(t)
 	m := w.machine(t, 0, 0, echo{rounds: 1, count: 2})

@@ -14,16 +14,16 @@ import (
 	"riskprop/schema"
 )
 
-// bulky is a protocol of one round, in which every member broadcasts one element and sends some
-// parts to every member, in two chunks. With collect, only the broadcasts and the own message are
-// whole.
+// bulky is a one-round test protocol with large messages. Each member broadcasts one element and
+// sends every member a long message in two chunks. If collect is set, private messages from other
+// members go to a Collector.
 type bulky struct {
 	parts     int
 	collect   bool
-	short     bool         // the last element is missing
-	made      func([]byte) // gets every large chunk
+	short     bool         // whether to drop the last element of the message to bob
+	made      func([]byte) // if non-nil, called with each large message before it is sent
 	verified  []party.Message
-	allocated uint64 // by the process, at the last call of Verify
+	allocated uint64 // total bytes the process had allocated at the last Verify call
 	collected [3][]byte
 	inbox     party.Inbox
 }
@@ -49,7 +49,7 @@ func (r *bulky) Plan() party.Plan {
 		plan.Collect = func() party.Collector { return r }
 	}
 	if r.short {
-		plan.Messages[4].Min-- // from alice to bob
+		plan.Messages[4].Min-- // the message from alice to bob
 	}
 	return plan
 }
@@ -136,7 +136,8 @@ func TestShortMessageBesideWholeOnes(t *testing.T) {
 	}
 }
 
-// Parts give the same message in any order, and joining them takes no second copy of it.
+// TestPartsAreJoinedInPlace checks that parts applied in any order yield the same message. Joining
+// them must not copy the message, unless part 0 arrives last.
 func TestPartsAreJoinedInPlace(t *testing.T) {
 	const parts = 4
 	w := newWorld(t)
@@ -177,7 +178,8 @@ func TestPartsAreJoinedInPlace(t *testing.T) {
 	}
 }
 
-// The writer does not keep a chunk for the sake of its last elements.
+// TestSentChunksAreFreed checks that the writer does not keep a whole chunk alive while buffering
+// its trailing elements.
 func TestSentChunksAreFreed(t *testing.T) {
 	var last weak.Pointer[byte]
 	m := newWorld(t).machinesOf(t, &bulky{parts: 2, made: func(chunk []byte) {
@@ -190,7 +192,8 @@ func TestSentChunksAreFreed(t *testing.T) {
 	}
 }
 
-// Unseal vouches for the very records that it was given, and for no wrong one.
+// TestUnseal checks that Apply rejects forged parts and accepts genuine ones after Unseal, whether
+// Unseal was given the forgeries or the originals.
 func TestUnseal(t *testing.T) {
 	w, round := newWorld(t), &bulky{parts: 2}
 	if err := partytest.Run(w.log, w.machinesOf(t, &bulky{parts: 2}, &bulky{parts: 2}, &bulky{parts: 2})...); err != nil {
@@ -207,7 +210,7 @@ func TestUnseal(t *testing.T) {
 		event, _ := w.log.Event(effect.Slot.Subject())
 		parts = append(parts, event)
 		event.Raw = slices.Clone(event.Raw)
-		event.Raw[len(event.Raw)-1]++ // a broadcast still decodes
+		event.Raw[len(event.Raw)-1]++ // corrupt the last byte, so that a broadcast still decodes
 		forged = append(forged, event)
 	}
 	for _, unsealed := range [][]schema.Event{forged, parts} {

@@ -43,7 +43,8 @@ func TestPagesWithCrashes(t *testing.T) {
 	}
 }
 
-// TestPropagationWithPages: pages change no result, also in the rounds that are decided by votes.
+// TestPropagationWithPages checks that using pages does not change the results, even in rounds
+// decided by votes.
 func TestPropagationWithPages(t *testing.T) {
 	session, start := propagateSession(t)
 	want, err := session.Run()
@@ -67,7 +68,8 @@ func TestPropagationWithPages(t *testing.T) {
 	}
 }
 
-// TestLatePages: a page that comes again, after the head, or after the round has no effect.
+// TestLatePages checks that a duplicate page is ignored, whether it arrives before the head, after
+// it or in the next round.
 func TestLatePages(t *testing.T) {
 	log := echoes(t, 1).Log
 	w := newWorld(t)
@@ -110,8 +112,8 @@ func TestLatePages(t *testing.T) {
 	stale(1)
 }
 
-// TestPagesWithoutHead: the others go on without a member that has signed pages and no head. What
-// comes from it later has no effect.
+// TestPagesWithoutHead checks that the session continues without a member that has sent a page but
+// no head, and ignores that member's late head.
 func TestPagesWithoutHead(t *testing.T) {
 	w := newBallot(t)
 	dave := w.reader(t, 3)
@@ -138,9 +140,9 @@ func TestPagesWithoutHead(t *testing.T) {
 	}
 }
 
-// TestTwoPages lets bob sign two first pages. The log shows one to alice and the other to charlie.
-// Who is shown the one that bob's head does not follow stops. Bob is not blamed, since the log may
-// as well have hidden the right page.
+// TestTwoPages has bob sign two versions of his first page. Alice must stop if she is shown the
+// version that his head does not link to. She must not blame bob, because the log could have hidden
+// the right page.
 func TestTwoPages(t *testing.T) {
 	for _, same := range []bool{true, false} {
 		w := newWorld(t)
@@ -165,7 +167,8 @@ func TestTwoPages(t *testing.T) {
 	}
 }
 
-// TestTakenPage: a page of another copy of the party serves if it says the same.
+// TestPageSlotConflict checks that ResolveConflict accepts a page written by another instance of
+// the party only if the contents match.
 func TestTakenPage(t *testing.T) {
 	w := newWorld(t)
 	m := w.machine(t, 0, 0, echo{rounds: 1, count: 1})
@@ -198,8 +201,8 @@ func TestTakenPage(t *testing.T) {
 	}
 }
 
-// TestReplayOfPages: a replay has no signing key, so its pages have other digests, and yet say the
-// same.
+// TestReplayOfPages checks that replayed pages have the same contents as the originals. Their
+// digests differ, because a replay has no signing key.
 func TestReplayOfPages(t *testing.T) {
 	w, first := newWorld(t), &echo{members: 3, rounds: 1, count: 1}
 	keys, err := party.NewSessionKeys(w.identities[0], w.session(), [32]byte{})
@@ -228,8 +231,8 @@ func TestReplayOfPages(t *testing.T) {
 	}
 }
 
-// TestOwnPages checks that a party whose own pages do not fit what it brings now says so, and
-// blames nobody.
+// TestOwnPages checks that a party reports ErrInput, rather than blaming anyone, if one of its own
+// pages is out of sequence.
 func TestOwnPages(t *testing.T) {
 	event, err := echoes(t, 1).Log.Event(pageSlot(2, "alice").Subject())
 	if err != nil {

@@ -26,12 +26,12 @@ func firstPart(from string) string {
 	return slot.Subject()
 }
 
-// TestPrefetch checks that a party that has sent its head fetches the messages to it as soon as
-// their heads are there. When the round is complete, it fetches only the rest.
+// TestPrefetch checks that, after sending its own head, a party fetches each message as soon as the
+// sender's head arrives, and does not fetch it again when the round completes.
 func TestPrefetch(t *testing.T) {
 	w, vote := newWorld(t), partytest.Vote{Before: 1}
 	alice, bob, charlie := w.voterOf(t, 0, vote), w.voterOf(t, 1, vote), w.voterOf(t, 2, vote)
-	var fetched []string // by bob
+	var fetched []string // subjects that bob has fetched
 	bob.Fault = func(s partytest.Step) error {
 		if s.Op == partytest.Fetch && s.After {
 			fetched = append(fetched, s.Subject)
@@ -63,8 +63,8 @@ func TestPrefetch(t *testing.T) {
 	}
 }
 
-// TestFailedPrefetch checks that a part that is missing or wrong has no consequence before the
-// round is complete. It is fetched again then.
+// TestFailedPrefetch checks that a missing or corrupt part causes no error during prefetching, and
+// is fetched again once the round's heads are complete.
 func TestFailedPrefetch(t *testing.T) {
 	for name, change := range map[string]func([]byte) []byte{
 		"other bytes": func(raw []byte) []byte { other := slices.Clone(raw); other[len(other)-1] ^= 1; return other },

@@ -18,8 +18,8 @@ import (
 	"riskprop/party/partytest/hermetic"
 )
 
-// What could make two runs of a party differ. It is forbidden in schema, crypto and the rounds.
-// Another test checks all imports; this one checks those that matter here.
+// These are the sources of nondeterminism that are forbidden in schema, crypto and the protocol
+// rounds. This file checks only the imports that affect determinism; another test checks the rest.
 const (
 	mapOrder  = "order of a map"
 	parallel  = "goroutine"
@@ -30,7 +30,7 @@ const (
 	floatText = "text of a floating point number"
 )
 
-// exception allows one kind of finding in a function, or in a whole folder, for a reason.
+// exception exempts a function or a whole package from one rule, and records why.
 type exception struct{ where, rule, reason string }
 
 func exceptions() []exception {
@@ -78,13 +78,14 @@ func (e exception) allows(f finding) bool {
 	return e.rule == f.rule && folder == f.folder && (!one || function == f.function)
 }
 
-// listed has the files of the packages to check, and the export data of their imports.
+// packageList holds the source files of the packages to check, and the export data of their
+// imports.
 type listed struct {
-	files   map[string][]string // by import path
-	exports map[string]string   // by import path
+	files   map[string][]string // source file paths, keyed by directory within the module
+	exports map[string]string   // export data files, keyed by import path
 }
 
-// list lists the packages with the go command, which compiles them if need be.
+// listPackages runs "go list -export", which compiles the packages if necessary.
 func list(t *testing.T) listed {
 	t.Helper()
 	const format = `{{.ImportPath}}|{{.Export}}|{{.Dir}}|{{join .GoFiles ","}}`
@@ -112,7 +113,8 @@ func list(t *testing.T) listed {
 	return l
 }
 
-// TestNothingBreaksDeterminism looks for everything that could make two runs of a party differ.
+// TestNothingBreaksDeterminism scans the protocol packages for code that could make a party
+// nondeterministic.
 func TestNothingBreaksDeterminism(t *testing.T) {
 	l := list(t)
 	if len(l.files) < 10 {
@@ -146,7 +148,7 @@ func TestNothingBreaksDeterminism(t *testing.T) {
 	}
 }
 
-// inspect returns the findings in a package.
+// inspect type-checks a package and returns its violations of the determinism rules.
 func inspect(t *testing.T, l listed, fset *token.FileSet, folder string, files []*ast.File) []finding {
 	t.Helper()
 	lookup := func(path string) (io.ReadCloser, error) {
@@ -209,7 +211,8 @@ func (p *purity) declaration(decl ast.Decl) {
 	p.function = ""
 }
 
-// variables reports package-level variables, except errors and assertions about types.
+// variables reports package-level variables, except errors and blank variables used for
+// compile-time type checks.
 func (p *purity) variables(decl *ast.GenDecl) {
 	for _, spec := range decl.Specs {
 		for _, name := range spec.(*ast.ValueSpec).Names {
@@ -258,7 +261,7 @@ func (p *purity) call(call *ast.CallExpr) {
 		p.found(floatText, call)
 	}
 	if strings.HasSuffix(name, ".GenerateKey") {
-		p.found(outside, call) // with a nil reader it uses the randomness of the system
+		p.found(outside, call) // given a nil reader, GenerateKey uses the system RNG
 	}
 	if strings.HasPrefix(name, "fmt.") && slices.ContainsFunc(call.Args,
 		func(arg ast.Expr) bool { return isFloat(p.info.TypeOf(arg)) }) {
@@ -294,7 +297,8 @@ func isFloat(t types.Type) bool {
 	return ok && basic.Info()&(types.IsFloat|types.IsComplex) != 0
 }
 
-// TestPurityFinds checks that forbidden code is found, and similar code that is allowed is not.
+// TestPurityChecker checks that the checker flags forbidden code and accepts similar, permitted
+// code.
 func TestPurityFinds(t *testing.T) {
 	l := list(t)
 	for code, want := range map[string]string{

@@ -10,19 +10,19 @@ import (
 	"riskprop/schema"
 )
 
-// The tests of this file change the order of records around a round with a quorum. A restarted
-// party must come to the same result, whatever the others have written meanwhile. Nobody may be
-// blamed for what the log may have hidden.
+// These tests vary the order of records in and around rounds decided by votes. A restarted party
+// must reach the same result whatever the others have written since, and nobody may be blamed for a
+// record that the log could have hidden.
 
-// runErrors steps the readers until none can go on, and returns the error of each.
+// runErrors steps readers until none can make progress, and returns each reader's error.
 func runErrors(readers ...*partytest.Reader) []error {
 	errs := make([]error, len(readers))
 	runAll(readers, make([]bool, len(readers)), errs)
 	return errs
 }
 
-// TestDoneThenAborted lets charlie abort when alice and bob have sent their heads, before or after
-// they vote to go on without him. They must get the result, and alice again after a restart.
+// TestDoneThenAborted has charlie abort either before or after alice and bob vote to continue
+// without him. Both must get the result, and alice must get it again after a restart.
 func TestDoneThenAborted(t *testing.T) {
 	for _, before := range []bool{true, false} {
 		w := newWorld(t)
@@ -47,8 +47,8 @@ func TestDoneThenAborted(t *testing.T) {
 	}
 }
 
-// TestDoneThenAbortedInConfirm lets bob abort when alice has confirmed. She must get her result,
-// also after a restart.
+// TestDoneThenAbortedInConfirm has bob try to abort after alice has confirmed. She must get her
+// result, even after a restart.
 func TestDoneThenAbortedInConfirm(t *testing.T) {
 	w := newWorld(t)
 	alice, bob := w.voter(t, 0), w.voter(t, 1)
@@ -82,7 +82,8 @@ func TestHiddenHead(t *testing.T) {
 	if err := m.Apply(w.event(t, headSlot(0, "bob"))); err != nil {
 		t.Fatal(err)
 	}
-	// The log hides charlie's head of round 0, and shows bob's of round 1. All are honest.
+	// All members are honest, but the log hides charlie's round 0 head and delivers bob's round 1
+	// head.
 	err := m.Apply(w.event(t, headSlot(1, "bob")))
 	var blame *party.Blame
 	if !errors.Is(err, party.ErrSplit) || errors.As(err, &blame) {
@@ -90,8 +91,8 @@ func TestHiddenHead(t *testing.T) {
 	}
 }
 
-// TestHiddenHeadAroundAQuorum shows alice a round that was settled without charlie, and the others
-// the same round with his head. She must notice at the next head, and blame nobody.
+// TestHiddenHeadAroundAQuorum shows alice a round decided without charlie, while the others see it
+// include him. Once she reads both of their next heads, she must report ErrSplit and blame nobody.
 func TestHiddenHeadAroundAQuorum(t *testing.T) {
 	w := newWorld(t)
 	alice, bob := w.voter(t, 0), w.voter(t, 1)
@@ -117,8 +118,8 @@ func TestHiddenHeadAroundAQuorum(t *testing.T) {
 	}
 }
 
-// TestSettleBeforeSending checks that alice cannot vote before she has sent her own head,
-// although two of three heads are there.
+// TestSettleBeforeSending checks that alice cannot vote before sending her own head, even though
+// she has two of the three heads.
 func TestSettleBeforeSending(t *testing.T) {
 	w := newWorld(t)
 	run(t, w.voter(t, 1))
@@ -132,7 +133,8 @@ func TestSettleBeforeSending(t *testing.T) {
 	settle(t, false, alice)
 }
 
-// TestTooManyAbort checks that the session ends for all when no majority is left.
+// TestTooManyAbort checks that the session ends once aborts leave fewer than a majority of the
+// members.
 func TestTooManyAbort(t *testing.T) {
 	w := newWorld(t)
 	alice, auditor := w.voter(t, 0), w.voter(t, -1)
@@ -142,7 +144,9 @@ func TestTooManyAbort(t *testing.T) {
 		for _, r := range []*partytest.Reader{alice, auditor} {
 			var aborted *party.Aborted
 			err := r.Machine.Apply(abort)
-			if last := i == 1; last != errors.As(err, &aborted) || (!last && err != nil) || (last && aborted.By != name) {
+			last, isAbort := i == 1, errors.As(err, &aborted)
+			failedEarly := !last && err != nil
+			if last != isAbort || failedEarly || (last && aborted.By != name) {
 				t.Errorf("abort of %s: %v", name, err)
 			}
 		}

@@ -14,8 +14,8 @@ import (
 	"riskprop/schema"
 )
 
-// threeRounds is a protocol for n members: a round that needs all, and two that can do without
-// some.
+// threeRounds is a test protocol for n members. Its first round requires all of them, and the other
+// two tolerate absent members.
 type threeRounds struct {
 	n, step int
 	inboxes []party.Inbox
@@ -53,9 +53,9 @@ func (r *threeRounds) Next(in party.Inbox) (party.Round, error) {
 	return &threeRounds{r.n, r.step + 1, append(append([]party.Inbox{}, r.inboxes...), in)}, nil
 }
 
-// randomRun runs a session in a random order, with crashes, second copies and, if aborts is set, an
-// abort. Then all parties start again. They must all come to the state of the auditor, and those
-// that had a result must have it again.
+// randomRun runs a randomly scheduled session with crashes, duplicate instances and, if aborts is
+// set, at most one abort. It then restarts every party. Parties not stopped by the abort must match
+// the auditor, and none may lose a result it already had.
 func randomRun(t *testing.T, seed uint64, n int, aborts bool) (problem error) {
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	names := []string{"a", "b", "c", "d", "e"}[:n]
@@ -99,7 +99,7 @@ func randomRun(t *testing.T, seed uint64, n int, aborts bool) (problem error) {
 		member := i
 		if i > n {
 			member = i - n - 1
-			if rnd.IntN(3) > 0 { // a second copy of only some members
+			if rnd.IntN(3) > 0 { // only about a third of the members get a second instance
 				continue
 			}
 		}
@@ -141,7 +141,7 @@ func randomRun(t *testing.T, seed uint64, n int, aborts bool) (problem error) {
 				continue
 			}
 			switch {
-			case rnd.IntN(150) == 0: // crash
+			case rnd.IntN(150) == 0: // simulate a crash and restart
 				p.Close()
 				procs[i] = &proc{Reader: start(p.member), member: p.member}
 				continue
@@ -181,7 +181,7 @@ func randomRun(t *testing.T, seed uint64, n int, aborts bool) (problem error) {
 	if err := drain(settleRate, 200+rnd.IntN(600)); err != nil {
 		return fmt.Errorf("seed %d: %w", seed, err)
 	}
-	// In the end all parties are restarted, and vote after a time.
+	// Finally, restart every party and run to completion, voting after random delays.
 	for i := range procs {
 		procs[i].Close()
 		procs[i] = &proc{Reader: start(procs[i].member), member: procs[i].member}
@@ -232,7 +232,7 @@ func randomRun(t *testing.T, seed uint64, n int, aborts bool) (problem error) {
 	return nil
 }
 
-// TestQuorumAtRandom runs 100 random sessions without an abort, and 100 with one.
+// TestQuorumAtRandom runs random sessions of three and five members, with and without aborts.
 func TestQuorumAtRandom(t *testing.T) {
 	long.NoRace(t)
 	for _, aborts := range []bool{false, true} {

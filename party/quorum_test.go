@@ -13,8 +13,8 @@ import (
 	"riskprop/schema"
 )
 
-// votes returns whose votes a machine has received, for every round but the last. A member without
-// a vote must be absent, and stay absent.
+// votes lists the members whose broadcasts m received in each round but the last, for example "012
+// 01". It checks that all other members are marked absent and stay absent.
 func votes(t *testing.T, m *party.Machine) string {
 	t.Helper()
 	if !m.Done() {
@@ -46,7 +46,7 @@ func (w *world) voter(t *testing.T, i int) *partytest.Reader {
 	return w.voterOf(t, i, partytest.Vote{})
 }
 
-// voterOf is like voter, with another form of the vote.
+// voterOf is like voter, but takes the protocol's configuration from vote.
 func (w *world) voterOf(t *testing.T, i int, vote partytest.Vote) *partytest.Reader {
 	t.Helper()
 	var identity *party.Identity
@@ -69,8 +69,8 @@ func run(t *testing.T, readers ...*partytest.Reader) {
 	}
 }
 
-// settle lets readers vote to go on without the members that are missing, and checks whether they
-// can.
+// settle asks each reader to vote to continue without the missing members, and checks that it votes
+// if and only if want is true.
 func settle(t *testing.T, want bool, readers ...*partytest.Reader) {
 	t.Helper()
 	for _, r := range readers {
@@ -84,7 +84,7 @@ func settle(t *testing.T, want bool, readers ...*partytest.Reader) {
 	}
 }
 
-// sendHead steps a reader until its head of a round is on the log.
+// sendHead steps r until its head for round is on the log.
 func (w *world) sendHead(t *testing.T, r *partytest.Reader, round int) {
 	t.Helper()
 	for w.log.Records[headSlot(round, r.Machine.Self()).Subject()] == nil {
@@ -94,9 +94,9 @@ func (w *world) sendHead(t *testing.T, r *partytest.Reader, round int) {
 	}
 }
 
-// TestQuorum stops charlie before he sends. Alice alone cannot complete the round without him. When
-// bob votes like her, the two get their result. Charlie gets the same result from the log when he
-// comes back, and sends nothing. So do an auditor, and all parties after a restart.
+// TestQuorum checks that completing a round without charlie takes votes from both alice and bob.
+// Charlie later gets the same result from the log without sending anything, as do an auditor and
+// every restarted party.
 func TestQuorum(t *testing.T) {
 	w := newWorld(t)
 	alice, bob, auditor := w.voter(t, 0), w.voter(t, 1), w.voter(t, -1)
@@ -109,7 +109,7 @@ func TestQuorum(t *testing.T) {
 	}
 	settle(t, true, alice)
 	run(t, alice, bob, auditor)
-	settle(t, false, alice) // she has nothing new to say
+	settle(t, false, alice) // alice does not repeat an unchanged vote
 	if alice.Machine.Number() != 0 || auditor.Machine.Number() != 0 {
 		t.Fatal("alice alone has completed the round")
 	}
@@ -125,20 +125,20 @@ func TestQuorum(t *testing.T) {
 			t.Errorf("%s has the votes %s", who, got)
 		}
 	}
-	for _, member := range []int{0, 1, 2, -1} { // after a restart
+	for _, member := range []int{0, 1, 2, -1} { // restart every member and the auditor
 		restarted := w.voter(t, member)
 		run(t, restarted)
 		if got := votes(t, restarted.Machine); got != "01" || restarted.Machine.Transcript() != alice.Machine.Transcript() {
 			t.Errorf("member %d has the votes %s after a restart", member, got)
 		}
 	}
-	if records := len(w.log.Order); records != 2*(3+2) { // a part, two heads and two votes of each
+	if records := len(w.log.Order); records != 2*(3+2) { // alice and bob each wrote one part, two heads and two votes
 		t.Errorf("%d records", records)
 	}
 }
 
-// TestQuorumOfAnAuditor checks that an auditor sees that a round can do without charlie, but does
-// not vote.
+// TestAuditorDoesNotVote checks that an auditor does not vote, even when it sees that the round
+// could complete without charlie.
 func TestQuorumOfAnAuditor(t *testing.T) {
 	w := newWorld(t)
 	alice, bob, auditor := w.voter(t, 0), w.voter(t, 1), w.voter(t, -1)
@@ -148,15 +148,16 @@ func TestQuorumOfAnAuditor(t *testing.T) {
 	}
 }
 
-// TestQuorumOvertaken writes charlie's head between the votes of alice and bob, or just after them.
-// The order on the log decides for all whether it counts.
+// TestLateHeadRacesVotes writes charlie's head either between alice's and bob's votes or just after
+// them. For every party, the log order determines whether his message is included.
 func TestQuorumOvertaken(t *testing.T) {
 	for want, charlieFirst := range map[string]bool{"012": true, "01": false} {
 		w := newWorld(t)
 		alice, bob, charlie := w.voter(t, 0), w.voter(t, 1), w.voter(t, 2)
 		part := headSlot(0, "charlie")
 		part.Part = 0
-		for w.log.Records[part.Subject()] == nil { // he is about to write his head, and reads nothing meanwhile
+		// Pause charlie just before his head, so that he later writes it without reading the votes.
+		for w.log.Records[part.Subject()] == nil {
 			if _, err := charlie.Step(); err != nil {
 				t.Fatal(err)
 			}
@@ -178,7 +179,7 @@ func TestQuorumOvertaken(t *testing.T) {
 	}
 }
 
-// TestQuorumTwins lets two copies of alice, and bob, vote at once.
+// TestQuorumTwins has bob and two instances of alice vote at the same time.
 func TestQuorumTwins(t *testing.T) {
 	w := newWorld(t)
 	one, two, bob := w.voter(t, 0), w.voter(t, 0), w.voter(t, 1)
@@ -191,8 +192,8 @@ func TestQuorumTwins(t *testing.T) {
 	}
 }
 
-// TestTwinsDisagree lets one copy of alice vote without charlie while the other has read
-// everything. The vote that is first on the log counts, and she votes again.
+// TestTwinsDisagree has one instance of alice vote to omit charlie while another votes to include
+// him. The first vote on the log takes effect; if it omits charlie, alice votes again.
 func TestTwinsDisagree(t *testing.T) {
 	w := newWorld(t)
 	one, two, bob, charlie := w.voter(t, 0), w.voter(t, 0), w.voter(t, 1), w.voter(t, 2)
@@ -213,7 +214,7 @@ func TestTwinsDisagree(t *testing.T) {
 	if got := votes(t, one.Machine); got != "012" {
 		t.Error(got)
 	}
-	w = newWorld(t) // the other way round
+	w = newWorld(t) // this time, the vote to omit charlie is written first
 	one, bob = w.voter(t, 0), w.voter(t, 1)
 	run(t, one, bob)
 	settle(t, true, one)
@@ -223,7 +224,7 @@ func TestTwinsDisagree(t *testing.T) {
 	}
 }
 
-// runUntilVoted steps a reader until a vote is on the log.
+// runUntilVoted steps r until the log holds a vote in slot.
 func runUntilVoted(t *testing.T, w *world, r *partytest.Reader, slot schema.Slot) {
 	t.Helper()
 	for w.log.Records[slot.Subject()] == nil {
@@ -233,8 +234,8 @@ func runUntilVoted(t *testing.T, w *world, r *partytest.Reader, slot schema.Slot
 	}
 }
 
-// TestQuorumAwaitsRevision lets bob vote without charlie, who then sends his head and leaves. Alice
-// has read the head, so her vote differs, and bob has to vote again.
+// TestQuorumAwaitsRevision has bob vote to omit charlie, who then sends his head and aborts. Alice
+// reads the head and votes to include charlie, so bob must vote again.
 func TestQuorumAwaitsRevision(t *testing.T) {
 	w := newWorld(t)
 	alice, bob, charlie := w.voter(t, 0), w.voter(t, 1), w.voter(t, 2)
@@ -258,8 +259,8 @@ func TestQuorumAwaitsRevision(t *testing.T) {
 	}
 }
 
-// TestQuorumStale checks that repeated heads, and late ones of a member that was excluded, change
-// nothing.
+// TestQuorumStale checks that duplicate heads, and late heads from an excluded member, leave the
+// state unchanged.
 func TestQuorumStale(t *testing.T) {
 	w := newWorld(t)
 	alice, bob := w.voter(t, 0), w.voter(t, 1)
@@ -285,8 +286,8 @@ func TestQuorumStale(t *testing.T) {
 	stale(w.signed(t, headSlot(1, "charlie"), schema.Head{Transcript: w.transcript(), Kind: schema.Vote}))
 }
 
-// TestMembersStopOneByOne has five members. One member stops in each of two rounds, before or after
-// it has sent its head. The others go on without them.
+// TestMembersStopOneByOne stops two of five members in consecutive rounds, either before or after
+// they send their heads. The others must continue without them.
 func TestMembersStopOneByOne(t *testing.T) {
 	names := []string{"alice", "bob", "charlie", "dave", "erin"}
 	for want, sent := range map[string]bool{"0123 012 012": false, "01234 0123 012": true} {
@@ -311,7 +312,7 @@ func TestMembersStopOneByOne(t *testing.T) {
 		}
 		run(t, readers...)
 		for range 2 {
-			if sent { // each of them is missing one round later
+			if sent { // a member that stops after its head is not missed until the next round
 				settle(t, true, readers[:3]...)
 				run(t, readers...)
 			}
@@ -326,7 +327,7 @@ func TestMembersStopOneByOne(t *testing.T) {
 	}
 }
 
-// newWorldOf is like newWorld with other members.
+// newWorldOf is like newWorld, but uses the given member names.
 func newWorldOf(t *testing.T, names ...string) *world {
 	t.Helper()
 	roster, identities, err := partytest.Identities(names...)
@@ -336,7 +337,7 @@ func newWorldOf(t *testing.T, names ...string) *world {
 	return &world{roster, identities, replaytest.NewLog(t, roster)}
 }
 
-// runUntil steps the readers until all are in the given round or later, or none can go on.
+// runUntil steps each reader until it reaches round or can make no progress.
 func runUntil(t *testing.T, round int, readers ...*partytest.Reader) {
 	t.Helper()
 	for moved := true; moved; {
@@ -354,8 +355,8 @@ func runUntil(t *testing.T, round int, readers ...*partytest.Reader) {
 	}
 }
 
-// TestExcludedAborts checks that an excluded member can take part in the next round, and that the
-// others report its abort and go on if it does not.
+// TestExcludedAborts checks that an excluded member may rejoin in the next round. If it aborts
+// instead, the others report the abort and continue.
 func TestExcludedAborts(t *testing.T) {
 	w := newWorld(t)
 	alice, bob, charlie := w.voter(t, 0), w.voter(t, 1), w.voter(t, 2)
@@ -390,13 +391,13 @@ func TestExcludedAborts(t *testing.T) {
 	}
 }
 
-// lastInbox returns what a reader has received in the last round.
+// lastInbox returns r's inbox from the last completed round.
 func lastInbox(r *partytest.Reader) party.Inbox {
 	inboxes := r.Machine.Round().(*partytest.Vote).Inboxes
 	return inboxes[len(inboxes)-1]
 }
 
-// aborter returns who has aborted, if err is an abort.
+// aborter returns the name of the member that aborted, or "" if err is not an abort.
 func aborter(err error) string {
 	var aborted *party.Aborted
 	if !errors.As(err, &aborted) {
@@ -405,8 +406,9 @@ func aborter(err error) string {
 	return aborted.By
 }
 
-// TestAbortsAndReadsOn lets alice abort while the others can go on without her. She reads on and
-// gets the same result as they. If two of three members abort, the session ends for all.
+// TestAbortedPartyKeepsReading checks that alice keeps reading after she aborts, and gets the same
+// result as the members that continue. If two of the three members abort, the session ends for
+// everyone.
 func TestAbortsAndReadsOn(t *testing.T) {
 	for name, want := range map[string]string{"after her head": "012", "before her head": "12"} {
 		w := newWorld(t)
@@ -432,7 +434,7 @@ func TestAbortsAndReadsOn(t *testing.T) {
 		}
 	}
 	w := newWorld(t)
-	for i := range 2 { // two of three
+	for i := range 2 { // two of the three members abort
 		abort, _ := w.voter(t, i).Machine.Abort("", "the deadline has passed")
 		if err := w.log.Append(abort); err != nil {
 			t.Fatal(err)
@@ -445,8 +447,8 @@ func TestAbortsAndReadsOn(t *testing.T) {
 	}
 }
 
-// TestAbortAfterDecision lets alice abort when a round is decided, but she has not read that or not
-// its parts. The others must see the abort, and go on.
+// TestAbortAfterDecision has alice abort after a round is decided, but before she reads the
+// deciding votes or the round's parts. The others must see the abort and continue.
 func TestAbortAfterDecision(t *testing.T) {
 	for _, decided := range []bool{true, false} {
 		w := newWorldOf(t, "alice", "bob", "charlie", "dave")
@@ -476,8 +478,9 @@ func TestAbortAfterDecision(t *testing.T) {
 	}
 }
 
-// TestTooFewForTheNextRound excludes charlie, and lets bob abort in the next round. Charlie could
-// come back. When he aborts as well, alice alone is no majority, and the session ends for all.
+// TestTooFewForTheNextRound excludes charlie and has bob abort in the next round. The session
+// continues, because charlie could rejoin. Once charlie aborts too, no majority remains and the
+// session ends.
 func TestTooFewForTheNextRound(t *testing.T) {
 	w := newWorld(t)
 	vote := partytest.Vote{Again: 1}
