@@ -20,7 +20,7 @@ func checkingFunctions() map[string][]string {
 		".": {"applyHead", "checkHead", "checkVote", "errOutOfOrder", "errOtherTranscript", "checkRefs", "leave",
 			"applyPart", "openPart", "proceed", "nextRound", "newInbox", "verified", "join", "count", "store"},
 		"keygen":    {"Verify", "Next", "open", "values", "checkUnits"},
-		"propagate": {"Verify", "Next", "match", "refusal", "decrypt", "scoresOf", "Add", "checked", "compare", "checkTags"},
+		"propagate": {"Verify", "Next", "match", "checkPolicies", "decrypt", "scoresOf", "Add", "checkedSources", "compare", "checkTags"},
 		"../schema": {"Count", "Follows"},
 	}
 }
