@@ -14,8 +14,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Every section of help.txt belongs to a command, every command has an example, and each example
-// parses as a call of that command.
+// Every section of help.txt must name a command. Every command except version and completion must
+// have an example that parses as an invocation of it.
 func TestExamples(t *testing.T) {
 	long.NoRace(t)
 	root := newParser(new(commandLine)).Model.Node
@@ -28,7 +28,7 @@ func TestExamples(t *testing.T) {
 	for _, example := range regexp.MustCompile(`(?m)^  riskprop ([^>\n]*)`).FindAllStringSubmatch(helpText, -1) {
 		args := strings.Fields(example[1])
 		c, err := newParser(new(commandLine), skipOtherCommands(args)).Parse(args)
-		if _, unread := errors.AsType[configError](err); unread { // it takes its session from a file
+		if _, unread := errors.AsType[configError](err); unread { // the example needs a configuration file
 			continue
 		}
 		if err != nil {
@@ -118,8 +118,8 @@ func TestComplete(t *testing.T) {
 	}
 }
 
-// The script of each installed shell gets its candidates from the program. zsh completes only at a
-// terminal, so compadd is replaced.
+// The completion script for each installed shell must get its candidates from riskprop. The test
+// stubs compadd because zsh completion requires a terminal.
 func TestCompletionScripts(t *testing.T) {
 	long.NoRace(t)
 	program, err := os.Executable()
@@ -127,7 +127,8 @@ func TestCompletionScripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	bin := t.TempDir()
-	if err := os.Symlink(program, filepath.Join(bin, "riskprop")); err != nil { // see TestMain
+	// The test binary acts as riskprop when run under that name; see TestMain.
+	if err := os.Symlink(program, filepath.Join(bin, "riskprop")); err != nil {
 		t.Fatal(err)
 	}
 	for shell, script := range map[string]string{
@@ -142,7 +143,7 @@ func TestCompletionScripts(t *testing.T) {
 			}
 			cmd := exec.CommandContext(t.Context(), shell, "-c", script)
 			cmd.Env = []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "HOME=" + t.TempDir()}
-			cmd.Env = append(cmd.Env, "GOCOVERDIR="+t.TempDir()) // or go test -cover adds a warning
+			cmd.Env = append(cmd.Env, "GOCOVERDIR="+t.TempDir()) // avoids a warning under go test -cover
 			if out, err := cmd.CombinedOutput(); err != nil || !slices.Equal(strings.Fields(string(out)), []string{"--role=auditor"}) {
 				t.Errorf("%v: %s", err, out)
 			}
@@ -150,8 +151,8 @@ func TestCompletionScripts(t *testing.T) {
 	}
 }
 
-// A folder stands for its configuration, and that names the session unless the call selects
-// another.
+// --config accepts a folder containing config.yaml. That file supplies the default session unless
+// the invocation selects another.
 func TestFolderAndItsSession(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const text = "version: 1\nname: a\nidentity: i\nconsortium: c\nservers: [tls://h:1]\nsession: s.yaml\n"

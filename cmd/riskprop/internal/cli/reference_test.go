@@ -43,7 +43,8 @@ func TestCLIReference(t *testing.T) {
 
 const referenceIntroduction = "The `help` command prints the same flags and examples at the terminal: `riskprop help party`.\n"
 
-// referenceConventions has apostrophes in place of backticks. Possessives keep theirs.
+// referenceConventions is Markdown with apostrophes in place of backticks, which a raw string
+// cannot contain. TestCLIReference converts them, except in possessives.
 const referenceConventions = `
 Wherever '--config' names a party's configuration, it also accepts the folder that contains 'config.yaml'.
 
@@ -97,7 +98,7 @@ func commandLink(command *kong.Node) string {
 	return fmt.Sprintf("[`%s`](#%s)", command.Path(), strings.ReplaceAll(command.Path(), " ", "-"))
 }
 
-// commandSection describes one command.
+// commandSection returns the Markdown section for command.
 func commandSection(command *kong.Node, described describedFlags) string {
 	rest, statuses, _ := strings.Cut(epilogue(command)+"\n", "Exit status:")
 	about, examples, _ := strings.Cut(rest, "Examples:")
@@ -108,20 +109,21 @@ func commandSection(command *kong.Node, described describedFlags) string {
 	if examples != "" {
 		text += "\n```sh\n" + strings.TrimSpace(strings.ReplaceAll(examples, "\n  ", "\n")) + "\n```\n"
 	}
-	statuses = strings.Replace(statuses, "  2  an invalid command line\n", "", 1) // as for every command
+	// Omit the usage status, which is documented once for all commands.
+	statuses = strings.Replace(statuses, "  2  an invalid command line\n", "", 1)
 	return text + described.table(command) + statusTable(statuses)
 }
 
-// describedFlags maps the row of a flag to the first command that has it.
+// describedFlags maps a flag's table row to an earlier command whose section contains that row.
 type describedFlags map[string]*kong.Node
 
-// table lists a command's arguments and its own flags. For a flag that an earlier command has too,
-// it refers to that command.
+// table returns a Markdown table of command's arguments and flags. Optional flags already described
+// for an earlier command are replaced by a link to it.
 func (d describedFlags) table(command *kong.Node) (text string) {
 	for _, argument := range command.Positional {
 		text += valueRow(argument.Summary(), "", argument)
 	}
-	shared := map[string][]string{} // by the link to the earlier command
+	shared := map[string][]string{} // flag names, keyed by the link to the earlier command
 	for _, f := range command.Flags {
 		row := flagRow(command, f)
 		switch first := d[row]; {
@@ -170,7 +172,7 @@ func valueRow(name, usual string, v *kong.Value) string {
 	return fmt.Sprintf("| `%s` | %s | %s |\n", strings.ReplaceAll(name, "|", `\|`), usual, help)
 }
 
-// placeholder stands for the value of a flag that names none.
+// placeholder returns a generic value name for a flag that does not declare one.
 func placeholder(f *kong.Flag) string {
 	if _, err := strconv.Atoi(f.Default); err == nil {
 		return "N"
@@ -192,8 +194,8 @@ func statusTable(section string) (rows string) {
 // Every command has --json, unless it is listed here as having nothing to report.
 func TestReportingCommandsHaveJSON(t *testing.T) {
 	silent := []string{
-		"gen", "key export", "key import", "audit export", "audit grant", // write the file that they are given
-		"server", "log watch", "worker", // services, with --json-logs
+		"gen", "key export", "key import", "audit export", "audit grant", // these write their results to files
+		"server", "log watch", "worker", // services use --json-logs instead
 		"help", "completion", "version",
 	}
 	for _, command := range newParser(new(commandLine)).Model.Leaves(true) {

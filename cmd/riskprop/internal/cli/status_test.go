@@ -13,8 +13,7 @@ import (
 	"riskprop/schema"
 )
 
-// TestStoppedParty: the pause of a party is told as what it is, and the end of a session never as
-// an interrupt.
+// Errors for a paused party or an ended session must not be reworded as an interruption.
 func TestStoppedParty(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("interrupt signal received"))
@@ -31,7 +30,7 @@ func TestStoppedParty(t *testing.T) {
 	}
 }
 
-// TestStatusOf: what ends a session for all has another status than what only this party has to mend.
+// Errors that end the session for all members have a different exit status from local errors.
 func TestStatusOf(t *testing.T) {
 	for _, c := range []struct {
 		err     error

@@ -17,8 +17,8 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// TestStopped: a run that is stopped, in any phase, leaves no file and says why. So does one whose
-// standard output fails.
+// If demo is interrupted or its standard output fails, in any phase, it reports the cause and
+// leaves no files.
 func TestStopped(t *testing.T) {
 	long.Gate(t)
 	cause := errors.New("the operator has had enough")
@@ -27,7 +27,7 @@ func TestStopped(t *testing.T) {
 		"while scores travel": "  keygen", "while scores are opened": "  packing",
 	} {
 		args := []string{"demo", "--key-bits=256", "--iterations=1"}
-		if at == "  setup" { // only with alerts does a phase come before the key
+		if at == "  setup" { // enable alerts so that a setup phase precedes key generation
 			args = append(args, "--alert-share=0.1")
 		}
 		t.Run(name, func(t *testing.T) {
@@ -58,7 +58,7 @@ func TestStopped(t *testing.T) {
 	}
 }
 
-// TestStoppedBeforeItBegins: the other subcommands look at the context before they write.
+// The gen and plain commands check for cancellation before writing files.
 func TestStoppedBeforeItBegins(t *testing.T) {
 	clitest.ChdirTemp(t)
 	if got := clitest.Run(t, "gen", "--out=data"); got.Status != cli.StatusOK {
@@ -78,7 +78,7 @@ func TestStoppedBeforeItBegins(t *testing.T) {
 	clitest.NothingLeft(t)
 }
 
-// TestOutputFailsAtTheEnd: the files are there, but the run was not told to the end.
+// A command fails if its final write to standard output fails.
 func TestOutputFailsAtTheEnd(t *testing.T) {
 	clitest.ChdirTemp(t)
 	var stderr bytes.Buffer
@@ -88,8 +88,8 @@ func TestOutputFailsAtTheEnd(t *testing.T) {
 	}
 }
 
-// TestSignal: SIGINT in the middle of the search for a key, to the real process. SIGHUP before that
-// does nothing.
+// TestSignal signals a real process during key generation. The process must ignore SIGHUP and stop
+// cleanly on SIGINT.
 func TestSignal(t *testing.T) {
 	clitest.ChdirTemp(t)
 	program, err := os.Executable()
@@ -98,7 +98,7 @@ func TestSignal(t *testing.T) {
 	}
 	var stderr bytes.Buffer
 	c := exec.CommandContext(t.Context(), program, "demo")
-	c.Args[0] = "riskprop" // what makes the test binary the program, see TestMain
+	c.Args[0] = "riskprop" // makes the test binary run as riskprop; see TestMain
 	c.Stderr = &stderr
 	pipe, err := c.StdoutPipe()
 	if err != nil {
@@ -120,8 +120,8 @@ func TestSignal(t *testing.T) {
 	clitest.NothingLeft(t)
 }
 
-// A closed pipe causes no message unless it prevents files from being written. The status is never
-// 0, since a replay that was cut short has verified nothing.
+// A closed output pipe is reported only if it prevents files from being written. The exit status is
+// still non-zero, so that an incomplete replay is not mistaken for a successful verification.
 func TestClosedPipe(t *testing.T) {
 	clitest.ChdirTemp(t)
 	const demo = "demo --key-bits=256 --iterations=1"

@@ -13,7 +13,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// payments returns 100 rows between different accounts, since a few accounts raise no alarm.
+// payments returns 100 CSV rows with distinct accounts. With too few accounts, no alarm is raised.
 func payments(month string, amount int) (rows string) {
 	for i := range 100 {
 		rows += fmt.Sprintf("%s-01,a%d,alice,b%d,bob,%d\n", month, i, i, amount)

@@ -31,17 +31,17 @@ var fullDetection = flag.Bool("full-detection", false, "run TestDetectionWithRea
 type booking struct {
 	payer, payerBank, payee, payeeBank, kind string
 	amount                                   float64
-	day                                      int // of February 2026; 0 and 29 are outside it
+	day                                      int // day of February 2026; 0 and 29 fall in the adjacent months
 }
 
-// payment is a transfer between two members, for a scenario to book.
+// payment is a transfer between two member banks, and the input to a scenario.
 type payment struct {
 	booking
-	chance     float64 // uniform in [0, 1)
-	launderers bool    // on both sides
+	chance     float64 // uniform random value in [0, 1)
+	launderers bool    // payer and payee are both launderers
 }
 
-// scenario returns the rows of the payer's bank and of the payee's.
+// A scenario returns the rows that the payer's bank and the payee's bank export for p.
 type scenario func(p payment) (sent, received []booking)
 
 func centOff(share float64) scenario {
@@ -54,8 +54,9 @@ func centOff(share float64) scenario {
 	}
 }
 
-// dayLate delays a share of the payments. Those of the last day leave the payee's month, and as
-// many of January enter it on existing edges.
+// dayLate books the given share of payments a day late at the payee's bank, or at both banks if
+// both is set. Delayed payments from 28 February move into March. To compensate, those from 14
+// February are duplicated on 31 January and move into February.
 func dayLate(share float64, both bool) scenario {
 	return func(p payment) (sent, received []booking) {
 		sent = []booking{p.booking}
@@ -104,8 +105,9 @@ func extraEuro(p payment) (sent, received []booking) {
 	return sent, received
 }
 
-// TestDetectionWithRealBooks takes generated networks through exports that differ, prepare and the
-// plain computation, and compares precision at 20 % recall with that on clean books.
+// TestDetectionWithRealBooks adds discrepancies to the banks' exports of generated networks, runs
+// prepare and the plaintext computation, and compares precision at 20 % recall with that of clean
+// exports.
 func TestDetectionWithRealBooks(t *testing.T) {
 	long.Test(t)
 	accounts, seeds := 3000, 1
@@ -155,7 +157,7 @@ func TestDetectionWithRealBooks(t *testing.T) {
 	}
 }
 
-// generated returns the rows of a generated file, by bank.
+// generated returns each bank's rows from the named generated file, without the header.
 func generated(t *testing.T, name string) map[string][][]string {
 	byBank := make(map[string][][]string)
 	for _, bank := range exampledata.BankNames(3) {
@@ -172,7 +174,8 @@ func generated(t *testing.T, name string) map[string][][]string {
 	return byBank
 }
 
-// prepareBooks dates the generated payments, exports them as a scenario says, and runs prepare.
+// prepareBooks gives the generated payments random dates, applies the scenario book, and runs
+// prepare on each bank's export.
 func prepareBooks(t *testing.T, dir string, book scenario, labels map[string]string, seed uint64) {
 	rows, exports, random := generated(t, config.TransactionsFile), make(map[string][]booking), rand.New(rand.NewPCG(seed, 0))
 	for _, bank := range slices.Sorted(maps.Keys(rows)) {
@@ -207,7 +210,7 @@ time: {layout: YYYY-MM-DD, period: month, start: 2026-02-01, end: 2026-02-28}
 	}
 }
 
-// precision returns the mean over the banks, in percent, with the default iterations.
+// precision returns the banks' mean precision at 20 % recall, in percent, after three iterations.
 func precision(t *testing.T, dir string, rules ledger.Rules, labels map[string]string) (mean float64) {
 	_, data, err := folders.Find(dir)
 	if err != nil {

@@ -50,7 +50,7 @@ func TestLabelsInTables(t *testing.T) {
 	clitest.Check(t, book.SetSheetRow("Sheet1", "B5", &[]any{"a\nb", 4100123456, "déclaré", day}))
 	clitest.Check(t, book.SaveAs(path("labels.xlsx")))
 	want(5, 1)
-	write("monthly.json", `{"version":1,"labels_file":"labels.csv"}`) // from before the bank changed the format
+	write("monthly.json", `{"version":1,"labels_file":"labels.csv"}`) // stale entry from when the labels were CSV
 	want(5, 1)
 
 	write("labels.xlsx", "PK\x03\x04 and no more")

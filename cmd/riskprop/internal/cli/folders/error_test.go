@@ -25,7 +25,8 @@ func TestLargestError(t *testing.T) {
 	}
 }
 
-// With alert_share, opening another account is as large an error as the two joint scores differ.
+// With alert_share, if a different account's score is released, the error is the difference between
+// the two released scores.
 func TestLargestErrorOfAnotherAlert(t *testing.T) {
 	in, err := New("example", "", exampledata.Folders(), config.Parameters{}.Rules())
 	if err != nil {

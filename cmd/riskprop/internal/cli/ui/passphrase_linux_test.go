@@ -14,7 +14,7 @@ import (
 	"riskprop/party/config"
 )
 
-// pseudoTerminal makes this process's standard input a terminal, and returns its other end.
+// pseudoTerminal replaces os.Stdin with a pseudo-terminal and returns its master side.
 func pseudoTerminal(t *testing.T) (control *os.File) {
 	t.Helper()
 	control, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -39,7 +39,7 @@ func pseudoTerminal(t *testing.T) (control *os.File) {
 	return control
 }
 
-// echoes tells whether the terminal at standard input shows what is typed.
+// echoes reports whether the terminal on standard input has echo enabled.
 func echoes(t *testing.T) bool {
 	t.Helper()
 	state, err := unix.IoctlGetTermios(int(os.Stdin.Fd()), unix.TCGETS)
@@ -49,7 +49,7 @@ func echoes(t *testing.T) bool {
 	return state.Lflag&unix.ECHO != 0
 }
 
-// An interrupt while a passphrase is asked for ends the wait, and the terminal shows again what is typed.
+// An interrupt cancels the passphrase prompt and restores terminal echo.
 func TestInterruptAtThePrompt(t *testing.T) {
 	control := pseudoTerminal(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -60,7 +60,7 @@ func TestInterruptAtThePrompt(t *testing.T) {
 		_, err := New(&bytes.Buffer{}, &stderr, cancel).NewPassphrase(ctx, "", "it")
 		answered <- err
 	}()
-	for echoes(t) { // until the prompt is there
+	for echoes(t) { // wait for the prompt to disable echo
 		runtime.Gosched()
 	}
 	cancel(cause)
@@ -76,8 +76,8 @@ func TestInterruptAtThePrompt(t *testing.T) {
 	finish(t, control)
 }
 
-// finish lets the read that was given up end, which it shows by giving the terminal its echo back:
-// it must not do so to another file of the same number.
+// finishAbandonedRead unblocks the cancelled prompt's read and waits for it to restore echo.
+// Otherwise it could later change another terminal that reuses the file descriptor.
 func finish(t *testing.T, control *os.File) {
 	t.Helper()
 	terminal := int(os.Stdin.Fd())
@@ -97,7 +97,7 @@ func finish(t *testing.T, control *os.File) {
 	}
 }
 
-// A passphrase that is known already is asked for once, and never shown.
+// KnownPassphrase prompts once and does not echo the input.
 func TestKnownPassphrase(t *testing.T) {
 	control := pseudoTerminal(t)
 	u := New(&bytes.Buffer{}, &bytes.Buffer{}, func(error) {})
@@ -128,7 +128,7 @@ func TestKnownPassphrase(t *testing.T) {
 	}
 }
 
-// A file is never asked for at the terminal.
+// KnownPassphrase does not prompt if a passphrase file is configured.
 func TestKnownPassphraseOfAFile(t *testing.T) {
 	path := t.TempDir() + "/passphrase"
 	if err := os.WriteFile(path, []byte("open sesame\n"), 0o600); err != nil {

@@ -12,7 +12,7 @@ import (
 	_ "riskprop/party/partytest/hermetic"
 )
 
-// TestStreams: what goes where, with --json and without.
+// TestStreams checks which messages go to stdout and stderr, with and without --json.
 func TestStreams(t *testing.T) {
 	for _, c := range []struct {
 		json           bool
@@ -37,8 +37,7 @@ func TestStreams(t *testing.T) {
 	}
 }
 
-// TestInPlace: on a terminal the line that says what is going on is gone before anything else is
-// written, on either stream.
+// On a terminal, the progress line is erased before anything else is written to either stream.
 func TestInPlace(t *testing.T) {
 	stdout := new(bytes.Buffer)
 	u := New(stdout, io.Discard, nil)
@@ -62,12 +61,12 @@ func TestBar(t *testing.T) {
 	}
 }
 
-// failing is a stream that cannot be written.
+// failingWriter fails every write.
 type failing struct{}
 
 func (failing) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
-// TestStreamsThatFail: standard output ends the run, standard error does not.
+// A write error on stdout cancels the command; one on stderr is ignored.
 func TestStreamsThatFail(t *testing.T) {
 	var cause error
 	u := New(failing{}, new(failing), func(err error) { cause = err })

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Each stream is wrapped only if it is a terminal itself, and the content of a file never is.
+// Lines are wrapped only on a stream that is a terminal. Verbatim output is never wrapped.
 func TestWrapsOnlyOnTerminal(t *testing.T) {
 	screen := bufio.NewReader(pseudoTerminal(t))
 	if err := unix.IoctlSetWinsize(int(os.Stdin.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: 20}); err != nil {

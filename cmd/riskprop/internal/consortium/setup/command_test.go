@@ -11,8 +11,8 @@ import (
 	"riskprop/party/config"
 )
 
-// The folder and the secret are for their owner alone, the public file for everybody, and both are
-// what the other commands read.
+// init makes the folder and identity file private and the public file world-readable. Both files
+// must load and describe the same identity.
 func TestInitFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if got := clitest.Run(t, "init", "alice", "--dir=banks/alice"); got.Status != cli.StatusOK {
@@ -34,8 +34,8 @@ func TestInitFiles(t *testing.T) {
 	}
 }
 
-// The configuration of every role is valid as it is written, also for names that YAML could
-// misread.
+// init writes a valid configuration for each role, even for names that YAML could parse as
+// non-strings.
 func TestInitConfiguration(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("phrase", []byte("a secret passphrase\n"), 0o600); err != nil {
@@ -50,7 +50,8 @@ func TestInitConfiguration(t *testing.T) {
 	}
 }
 
-// Outside a party's folder, join gives one remedy. With that remedy, it begins with the main terms.
+// Outside a party's folder, join suggests adding -c. With -c, its output starts with a summary of
+// the main terms.
 func TestJoinWithoutConfig(t *testing.T) {
 	t.Chdir(t.TempDir())
 	template := "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"

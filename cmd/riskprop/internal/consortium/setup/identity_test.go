@@ -11,14 +11,13 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 )
 
-// obstructing puts a folder in the way of the public file when init consults its context, which is
-// between checking the names and writing.
+// obstructingContext creates a folder at the public file's path when Err is called. The init
+// command calls it between checking the file names and writing the files.
 type obstructing struct{ context.Context }
 
 func (obstructing) Err() error { return os.MkdirAll("new/alice.pub.yaml", 0o700) }
 
-// TestBothFilesOrNone: where the public file cannot be written the secret does not stay, since nothing
-// would tell whose it is.
+// If init cannot write the public file, it must not leave an orphaned secret identity file.
 func TestBothFilesOrNone(t *testing.T) {
 	t.Chdir(t.TempDir())
 	u := ui.New(io.Discard, io.Discard, nil)
@@ -26,7 +25,7 @@ func TestBothFilesOrNone(t *testing.T) {
 	if err := c.Run(obstructing{t.Context()}, u); err == nil || !strings.Contains(err.Error(), "alice.pub.yaml") {
 		t.Errorf("%v", err)
 	}
-	if left, err := filepath.Glob("new/[a-z]*"); err != nil || len(left) != 1 { // the obstacle
+	if left, err := filepath.Glob("new/[a-z]*"); err != nil || len(left) != 1 { // only the obstructing folder remains
 		t.Errorf("left %v, %v", left, err)
 	}
 	if err := os.RemoveAll("new"); err != nil {

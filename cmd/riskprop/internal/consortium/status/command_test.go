@@ -12,8 +12,8 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// TestStatusOverAServer: with the permissions that the three roles have, from the files of
-// the consortium, over TLS.
+// TestStatusOverAServer runs status over TLS as a member, an auditor and an operator, with server
+// permissions derived from the consortium's files.
 func TestStatusOverAServer(t *testing.T) {
 	long.Gate(t)
 	c := testbed.NewSite(t).Start(true)
@@ -34,7 +34,8 @@ func TestStatusOverAServer(t *testing.T) {
 	sessions.BeginRun()
 	sessions.Play(map[string]int{"bob": 2})
 	c.Publish(sessions)
-	c.Write("run.yaml", terms+"deadline: "+sessions.Run().Deadline.Format(time.RFC3339)+"\n") // as signed
+	// Use the deadline that the members signed.
+	c.Write("run.yaml", terms+"deadline: "+sessions.Run().Deadline.Format(time.RFC3339)+"\n")
 	const waiting = "\nWaiting for bob in round 2 (scores.0.1).\nThe round began "
 	for _, name := range []string{"alice", "audrey", "oscar"} {
 		got := clitest.Run(t, "status", "--config="+name+".yaml", "--session=run.yaml")
@@ -69,7 +70,7 @@ func TestStatusOverAServer(t *testing.T) {
 	}
 }
 
-// TestStatusRefuses: what the command needs is checked before anything is read.
+// status rejects invalid flags and configuration files before reading the log.
 func TestStatusRefuses(t *testing.T) {
 	clitest.ChdirTemp(t)
 	if err := os.WriteFile("alice.yaml", []byte("version: 1\n"), 0o600); err != nil {

@@ -21,13 +21,13 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// epoch is when the log begins.
+// epoch is the start time of the test log.
 var epoch = testbed.Epoch()
 
-// sessions are sessions in lock step whose status is shown.
+// sessions is a fixture that runs sessions in lockstep and captures their status output.
 type sessions struct {
 	*testbed.Sessions
-	passed time.Duration // since the last record
+	passed time.Duration // simulated time since the last log record
 	hook   mem.Hook
 	ticks  chan time.Time
 	outage func() (jet.Outage, bool)
@@ -38,7 +38,7 @@ func newSessions(t *testing.T) *sessions {
 	return &sessions{Sessions: testbed.NewSessions(t), passed: 10 * time.Second}
 }
 
-// newKey returns sessions whose key generation has ended.
+// afterKeygen returns a fixture that has completed key generation.
 func newKey(t *testing.T) *sessions {
 	t.Helper()
 	s := newSessions(t)
@@ -47,7 +47,7 @@ func newKey(t *testing.T) *sessions {
 	return s
 }
 
-// run returns a run over a store.
+// run returns a status invocation that reads from store and uses a fixed clock.
 func (s *sessions) run(store *mem.Store, u *ui.UI, options Options) *run {
 	now := epoch.Add(time.Duration(len(s.Log.Order))*time.Second + s.passed)
 	return &run{Options: options, log: testbed.Timed(store.Open(s.hook)), partTimeout: time.Millisecond,
@@ -55,7 +55,7 @@ func (s *sessions) run(store *mem.Store, u *ui.UI, options Options) *run {
 		screen: watch.Screen{UI: u, All: options.All, Now: func() time.Time { return now }}}
 }
 
-// showFile shows a session as its file describes it.
+// showFile prints the status of the session that file describes.
 func (r *run) showFile(ctx context.Context, file *config.Session, c *config.Consortium) error {
 	s, err := describe(file, c)
 	if err != nil {
@@ -64,7 +64,7 @@ func (r *run) showFile(ctx context.Context, file *config.Session, c *config.Cons
 	return r.showSession(ctx, s)
 }
 
-// tryShow returns what is written about a session, and the error.
+// tryShow returns the status output for session and any error.
 func (s *sessions) tryShow(ctx context.Context, session *config.Session, options Options) (string, error) {
 	s.T.Helper()
 	stdout := new(bytes.Buffer)
@@ -73,7 +73,7 @@ func (s *sessions) tryShow(ctx context.Context, session *config.Session, options
 	return stdout.String(), err
 }
 
-// show returns what is written about a session.
+// show is like tryShow, but fails the test on any error other than ErrNoResult.
 func (s *sessions) show(session *config.Session, options Options) string {
 	s.T.Helper()
 	text, err := s.tryShow(s.T.Context(), session, options)
@@ -83,7 +83,7 @@ func (s *sessions) show(session *config.Session, options Options) string {
 	return text
 }
 
-// report returns the JSON object about a session.
+// report returns the decoded --json output for session.
 func (s *sessions) report(session *config.Session) lookup.Status {
 	s.T.Helper()
 	var got lookup.Status

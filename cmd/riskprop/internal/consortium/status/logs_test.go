@@ -15,11 +15,11 @@ import (
 	"riskprop/schema"
 )
 
-// fourLogs is the consortium of the banks a to d, with a log for each of 2025-01 to 2025-03, and
-// one for all later months.
+// fourLogs is a test consortium of banks a to d. It has one log per month from 2025-01 to 2025-03,
+// and a fourth for all later months.
 type fourLogs struct {
 	*testing.T
-	party *config.Party // of a
+	party *config.Party // bank a's configuration
 	conn  *jet.Conn
 }
 
@@ -82,7 +82,8 @@ func (f fourLogs) open(log, member string) *jet.Log {
 	return handle
 }
 
-// begin writes first heads whose content is the name of their log.
+// begin writes a round 0 head of session id to log for each one-letter bank name in senders. The
+// payload is the log's name, so that expect can tell which log was read.
 func (f fourLogs) begin(id, log, senders string) {
 	for name := range strings.SplitSeq(senders, "") {
 		subject := schema.Prefix(id, schema.Propagate) + "0.all." + name + ".head"
@@ -107,12 +108,12 @@ func (f fourLogs) expect(id, want string) {
 	}
 }
 
-// If several logs have a session, status shows the copy that an audit verifies.
+// If a session appears on several logs, status selects the same log as audit.
 func TestLogOfASession(t *testing.T) {
 	f := newFourLogs(t)
 	for _, c := range []struct {
 		id      string
-		senders map[string]string // by log
+		senders map[string]string // banks that started the session, by log name
 		want    string
 	}{
 		{"majority-2025-01", map[string]string{"JAN": "abc", "FEB": "abcd"}, "JAN"},
@@ -130,7 +131,7 @@ func TestLogOfASession(t *testing.T) {
 		f.expect(c.id, c.want)
 	}
 
-	// A month whose log is retired is not looked for on other retired logs.
+	// If a month's log is retired, status does not search other retired logs for the session.
 	for _, log := range []string{"JAN", "FEB"} {
 		f.check(os.MkdirAll(filepath.Dir(f.party.HeadsFile(log)), 0o700))
 		f.check(os.WriteFile(f.party.HeadsFile(log), nil, 0o600))

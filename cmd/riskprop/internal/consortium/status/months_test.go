@@ -20,7 +20,7 @@ import (
 	"riskprop/schema"
 )
 
-// invited returns a server whose parties have an invitation.
+// invited starts a server and configures every party with an invitation built from template.
 func invited(t *testing.T, template string) (*testbed.Site, *testbed.Sessions, *config.Invitation) {
 	c, s := testbed.NewSite(t).Start(true), testbed.NewSessions(t)
 	v := s.Invite(template)
@@ -31,7 +31,7 @@ func invited(t *testing.T, template string) (*testbed.Site, *testbed.Sessions, *
 	return c, s, v
 }
 
-// report returns the JSON of a command that must have an exit status.
+// report runs the command line with --json, checks its exit status and returns the decoded output.
 func report[T any](t *testing.T, status int, line string) (result T) {
 	t.Helper()
 	got := clitest.Run(t, strings.Fields(line+" --json")...)
@@ -100,7 +100,7 @@ func TestEveryRoleSeesWhoHoldsUp(t *testing.T) {
 	}
 }
 
-// TestEventsSurviveARestore: the commands that look at every head accept events.
+// Month events survive a backup and restore, and commands that scan all heads accept them.
 func TestEventsSurviveARestore(t *testing.T) {
 	c, s, v := invited(t, "")
 	s.Announce(s.Terms(v, "last"), schema.MonthReady, "alice", "bob")
@@ -125,7 +125,8 @@ func TestEventsSurviveARestore(t *testing.T) {
 	}
 }
 
-// TestAttemptsOfAMonth: status follows the current attempt, and the audit the latest begun one.
+// status shows a month's current attempt, whereas audit selects the latest attempt that all members
+// started.
 func TestAttemptsOfAMonth(t *testing.T) {
 	c, s, v := invited(t, "")
 	terms := s.Terms(v, "2026-01")

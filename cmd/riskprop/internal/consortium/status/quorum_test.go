@@ -12,8 +12,8 @@ import (
 	"riskprop/schema"
 )
 
-// beforeOpen returns sessions in which all scores were sent. The next round is open, which can do
-// without one member.
+// beforeOpen returns a fixture in which all scores have been sent. The next round, "open", can
+// complete with one member missing.
 func beforeOpen(t *testing.T) *sessions {
 	t.Helper()
 	s := newKey(t)
@@ -22,7 +22,8 @@ func beforeOpen(t *testing.T) *sessions {
 	return s
 }
 
-// TestLateHead checks that a member whose head comes after the round was decided is absent from it.
+// TestLateHead checks that a member is reported as absent from a round if its head arrives after
+// the others voted to continue.
 func TestLateHead(t *testing.T) {
 	s := beforeOpen(t)
 	charlie := s.Reader("charlie")
@@ -51,7 +52,8 @@ func TestLateHead(t *testing.T) {
 	}
 }
 
-// TestPages checks that pages are no heads, and that the head stands for the parts that they list.
+// TestPages checks that pages are not counted as heads, and that the parts they list are attributed
+// to the sender's head.
 func TestPages(t *testing.T) {
 	s := newSessions(t)
 	s.PerPage = map[string]int{"bob": 1}
@@ -73,8 +75,8 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// TestDeadlineWithQuorum checks that the deadline does not end a session that can go on without a
-// member.
+// TestDeadlineWithQuorum checks that, after the deadline, status predicts a vote instead of an
+// abort if the session can continue without the missing member.
 func TestDeadlineWithQuorum(t *testing.T) {
 	s := beforeOpen(t)
 	s.Play(map[string]int{"charlie": 6})
@@ -85,8 +87,8 @@ func TestDeadlineWithQuorum(t *testing.T) {
 	}
 }
 
-// TestWithheld checks that a member that has signed its values, and does not publish them, is
-// awaited.
+// TestWithheld checks that status reports waiting for a member that has sent its head but not yet
+// published the values it committed to.
 func TestWithheld(t *testing.T) {
 	s := newSessions(t)
 	s.BeginKeys()
@@ -104,10 +106,11 @@ func TestWithheld(t *testing.T) {
 	}
 }
 
-// TestAbortWithQuorum checks that an abort is not shown as the end if the others went on.
+// TestAbortWithQuorum checks that an abort is not reported as ending the session if the other
+// members continued.
 func TestAbortWithQuorum(t *testing.T) {
 	s := beforeOpen(t)
-	s.Abort("charlie", "bob", "x") // in place of its head of open
+	s.Abort("charlie", "bob", "x") // sent instead of charlie's head for the "open" round
 	s.Play(map[string]int{"charlie": 0})
 	text := s.show(s.Run(), Options{})
 	if !strings.Contains(text, "charlie aborted, the others continued") || strings.Contains(text, "aborted the session") ||

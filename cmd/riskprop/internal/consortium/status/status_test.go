@@ -20,21 +20,21 @@ import (
 	"riskprop/schema"
 )
 
-// TestStories plays the scripts in testdata and compares what is shown with what they contain.
-// Identities, clock and log are always the same. After a change of texts, write the scripts again
-// and read the diff:
+// TestStories runs the scripts in testdata and compares the status output with their expected text.
+// Identities, clock and log are deterministic. After changing the output, regenerate the scripts
+// and review the diff:
 //
 //	go test ./cmd/riskprop/internal/consortium/status -run Stories -rewrite
 //
 // The commands are:
 //
-//	begin keygen | propagate       all members begin the session
-//	play [alice= bob= charlie=]    all members go on; those that are named stop in a round
-//	until <round>                  all members go on until alice is in a round with this name
-//	settle <names>                 each of these members votes to go on without those that are missing
-//	abort <name> blames= reason=   a member aborts
-//	split <name>                   a member signs another transcript
-//	clock <seconds>                the time since the last record; 10 seconds if not set
+//	begin keygen | propagate       start the session at all members
+//	play [alice= bob= charlie=]    advance all members; named ones stop at the given round
+//	until <round>                  advance all members until alice reaches the named round
+//	settle <names>                 the named members vote to continue without the missing ones
+//	abort <name> blames= reason=   the member aborts
+//	split <name>                   the member signs a diverging transcript
+//	clock <seconds>                set the time since the last record (default 10)
 //	status keygen | propagate [all]
 func TestStories(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*")
@@ -53,7 +53,7 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// command carries out one command of a script.
+// command executes one script command and returns its output.
 func (s *sessions) command(d *datadriven.TestData) string {
 	s.T.Helper()
 	first := ""
@@ -102,7 +102,8 @@ func (s *sessions) command(d *datadriven.TestData) string {
 	return "ok"
 }
 
-// TestJSON checks the names of the fields, and that the bytes of all rounds are those on the log.
+// TestJSON checks the JSON field names, and that the rounds' byte counts add up to the session's
+// size on the log.
 func TestJSON(t *testing.T) {
 	s := newKey(t)
 	s.BeginRun()
@@ -144,7 +145,7 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-// TestNoise checks that records which no member signed are not shown, nor heads that are far ahead.
+// status ignores unsigned records and heads far ahead of the current round.
 func TestNoise(t *testing.T) {
 	s := newSessions(t)
 	s.BeginKeys()
@@ -165,8 +166,8 @@ func TestNoise(t *testing.T) {
 	}
 }
 
-// TestMissingPart checks that a session has failed if the log does not hold a part that a head
-// lists.
+// TestMissingPart checks that a session is reported as failed if a part listed in a head is missing
+// from the log.
 func TestMissingPart(t *testing.T) {
 	s := newSessions(t)
 	s.BeginKeys()
@@ -179,7 +180,7 @@ func TestMissingPart(t *testing.T) {
 	}
 }
 
-// TestBrokenLog checks that an error of the log is returned, and not taken for the end of the
+// TestBrokenLog checks that a log read error is returned instead of being treated as the end of the
 // session.
 func TestBrokenLog(t *testing.T) {
 	s := newKey(t)

@@ -17,9 +17,8 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// watch shows a session with Watch, over the log as it is now. As soon as the first table has been
-// written it calls then, whose parameter add brings to the log what the members have sent in the
-// meantime.
+// watch runs status --watch on a copy of the log and returns the output. After the first table is
+// printed, it calls afterTable, which can call add to append the members' new records to the copy.
 func (s *sessions) watch(
 	ctx context.Context, session *config.Session, terminal bool, then func(add func()),
 ) (string, error) {
@@ -43,8 +42,8 @@ func (s *sessions) watch(
 	return stdout.Seen.String(), err
 }
 
-// TestWatch checks that without a terminal there is one table, then a line for every head, then the
-// end.
+// TestWatch checks the output without a terminal: one table, a line per head or vote, and the
+// session's outcome.
 func TestWatch(t *testing.T) {
 	s := beforeOpen(t)
 	got, err := s.watch(t.Context(), s.Run(), false, func(add func()) {
@@ -84,7 +83,7 @@ func TestWatch(t *testing.T) {
 	}
 }
 
-// TestWatchAbort checks that an abort is written as a line, and then as the end.
+// TestWatchAbort checks that an abort is printed both as an event and as the session's outcome.
 func TestWatchAbort(t *testing.T) {
 	s := newSessions(t)
 	s.BeginKeys()
@@ -100,8 +99,8 @@ func TestWatchAbort(t *testing.T) {
 	}
 }
 
-// TestWatchOnTerminal checks that a terminal shows the table again after every change and every
-// tick, and above it an outage of the log.
+// TestWatchOnTerminal checks that the table is redrawn on every change and tick, with any log
+// outage reported above it.
 func TestWatchOnTerminal(t *testing.T) {
 	s := newSessions(t)
 	s.BeginKeys()
@@ -109,7 +108,7 @@ func TestWatchOnTerminal(t *testing.T) {
 	s.ticks = make(chan time.Time)
 	var calls atomic.Int32
 	since := epoch.Add(time.Duration(len(s.Log.Order))*time.Second + s.passed - time.Minute)
-	s.outage = func() (jet.Outage, bool) { // only when the table is first drawn
+	s.outage = func() (jet.Outage, bool) { // report an outage on the first draw only
 		return jet.Outage{Err: testbed.ErrBroken, Since: since}, calls.Add(1) == 1
 	}
 	got, err := s.watch(t.Context(), s.Keys(), true, func(add func()) {
@@ -133,8 +132,8 @@ func TestWatchOnTerminal(t *testing.T) {
 	}
 }
 
-// TestWatchKeyGeneration checks that a propagation whose key is still being generated is shown
-// after the key generation.
+// TestWatchKeyGeneration checks that watching a propagation whose key is not ready shows the key
+// generation first.
 func TestWatchKeyGeneration(t *testing.T) {
 	s := newSessions(t)
 	s.BeginKeys()
@@ -161,7 +160,7 @@ func TestWatchKeyGeneration(t *testing.T) {
 	}
 }
 
-// TestWatchError checks that an interrupt or an error of the log ends it.
+// TestWatchError checks that --watch stops on an interrupt or a log error.
 func TestWatchError(t *testing.T) {
 	s := newSessions(t)
 	s.BeginKeys()

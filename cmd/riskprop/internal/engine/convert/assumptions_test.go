@@ -27,7 +27,8 @@ func TestDraftShowsAssumptions(t *testing.T) {
 	}
 }
 
-// A status flag is skipped by the draft, and gets a warning under a mapping that ignores it.
+// The suggested mapping skips rows that a boolean column marks as unbooked. A mapping that ignores
+// the column causes a warning.
 func TestStatusFlags(t *testing.T) {
 	for _, c := range []struct{ column, unbooked, booked, id string }{
 		{"pending", "True", "False", "T1"}, {"IS_POSTED", "0", "1", "T1"}, {"Vorgemerkt", "X", "", "T1"},

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// unusualTable returns rows in which values of many forms first appear late. Each of its flaws
-// replaces a text in a few rows.
+// unusualTable returns a random table in which new value formats keep appearing in later rows.
+// flaws lists old, new string pairs to replace in a few rows.
 func unusualTable(seed uint64, flaws ...string) string {
 	const rows = 800
 	r := rand.New(rand.NewPCG(seed, 1))
@@ -45,8 +45,8 @@ func unusualTable(seed uint64, flaws ...string) string {
 	return text.String()
 }
 
-// withoutGaps returns a table without the lines that forks leave to the table, so that the parsing of
-// one batch overlaps the booking of another.
+// withoutIrregularLines removes blank lines, comments and field values that only the main parser
+// can handle, so that one batch is parsed while the previous one is booked.
 func withoutGaps(table string) string {
 	gaps := strings.NewReplacer("\n\n", "\n", "\n# comment", "", "two\nlines", "", `5" disk`, "", "\xe9", "")
 	return gaps.Replace(table)

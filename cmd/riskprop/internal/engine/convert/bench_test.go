@@ -12,7 +12,8 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 )
 
-// BenchmarkPrepare reads a million rows between few accounts and between many, also with ids.
+// BenchmarkPrepare converts a million rows with few accounts, with many accounts, and with
+// transaction ids.
 func BenchmarkPrepare(b *testing.B) {
 	for name, accounts := range map[string]int{"1": 1, "150000": 150_000, "ids": 150_000} {
 		b.Run(name, func(b *testing.B) {

@@ -24,22 +24,22 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write what the presets come to anew")
 
-// plainMap describes the tables of most tests.
+// plainMap is the mapping that most tests use.
 const plainMap = `version: 1
 transactions: {source: from, source_bank: from bank, destination: to, destination_bank: to bank, amount: amount, time: date}
 time: {layout: YYYY-MM-DD, period: 7d}
 `
 
-// header is that of the tables of plainMap.
+// header is the CSV header that matches plainMap.
 const header = "from,from bank,to,to bank,amount,date\n"
 
-// outcome is what a run leaves.
+// outcome holds the output and error of a prepare invocation.
 type outcome struct {
-	stdout, stderr string // without the error that ends the run
+	stdout, stderr string // printed output, which does not include err
 	err            error
 }
 
-// prepare runs with a description and tables, in a new folder, as bank a.
+// prepare converts tables using mapping, as bank a, in a new working directory.
 func prepare(t *testing.T, description string, tables ...string) outcome {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -71,7 +71,7 @@ func write(t *testing.T, name, text string) {
 	}
 }
 
-// wantFile checks the content of a file that was written.
+// wantFile checks that the named output file contains exactly want.
 func wantFile(t *testing.T, name, want string) {
 	t.Helper()
 	if got, err := os.ReadFile(filepath.Join("out", name)); err != nil || string(got) != want {
@@ -86,7 +86,7 @@ func (o outcome) wantSuccess(t *testing.T) {
 	}
 }
 
-// wantProblem checks the one problem of a run.
+// wantProblem checks that prepare failed with an error containing want.
 func (o outcome) wantProblem(t *testing.T, want string) {
 	t.Helper()
 	if o.err == nil || !strings.Contains(o.err.Error(), want) {
@@ -96,7 +96,8 @@ func (o outcome) wantProblem(t *testing.T, want string) {
 
 const transactions = "id_source,bank_source,id_destination,bank_destination,amount,period,kind\n"
 
-// TestIDs: ids stay as they are, whatever is in them. Spaces around them do not count.
+// Account ids keep leading zeros, quotes and non-ASCII text. Surrounding spaces are trimmed, and
+// formulas are escaped.
 func TestIDs(t *testing.T) {
 	prepare(t, plainMap, header+
 		"007,a,\"x, \"\"y\"\"\",b,1.50,2026-10-01\n"+
@@ -109,8 +110,8 @@ func TestIDs(t *testing.T) {
 	wantFile(t, "a/accounts.csv", "id,risk_score\n007,0.000000\n00,0.000000\n'=1+1,0.000000\n")
 }
 
-// TestFormulas: no text that a payer has chosen is a formula in a spreadsheet, and a party reads it
-// as it was.
+// Payer-controlled text is escaped so that spreadsheets do not evaluate it as a formula. Reading
+// the ledger restores the original text.
 func TestFormulas(t *testing.T) {
 	prepare(t, strings.Replace(plainMap, "time: date", "time: date, kind: kind, label: label", 1),
 		"from,from bank,to,to bank,amount,date,kind,label\n+31,@b,-7,a,3,2026-10-01,=A1,1\n").wantSuccess(t)
@@ -129,7 +130,7 @@ func TestFormulas(t *testing.T) {
 	}
 }
 
-// TestProgress: a terminal shows how much of a large file was read and written.
+// On a terminal, prepare shows progress while reading and writing a large file.
 func TestProgress(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "map.yaml", plainMap)
@@ -144,8 +145,8 @@ func TestProgress(t *testing.T) {
 	}
 }
 
-// TestPeriods: periods begin on the first day, in whatever order the rows are, and payments of the
-// same two accounts are added up within a period.
+// By default, periods start at the earliest date, regardless of row order. Payments with the same
+// payer and payee are summed per period.
 func TestPeriods(t *testing.T) {
 	const rows = header +
 		"1,a,2,a,10,2026-02-10\n" +
@@ -168,7 +169,7 @@ func TestPeriods(t *testing.T) {
 	}
 }
 
-// TestNumberedDays: banks whose first payments are on different days get the same periods.
+// With day numbers instead of dates, period boundaries do not depend on a bank's first payment.
 func TestNumberedDays(t *testing.T) {
 	days := strings.Replace(plainMap, "YYYY-MM-DD", "days", 1)
 	for _, first := range []string{"3", "5"} {
@@ -177,8 +178,8 @@ func TestNumberedDays(t *testing.T) {
 	}
 }
 
-// TestMoney: another delimiter, decimal commas and currencies. Every bank converts an amount to the
-// same number.
+// TestMoney covers a custom delimiter, decimal commas and currency conversion, which must give the
+// same amount at every bank.
 func TestMoney(t *testing.T) {
 	const german = `version: 1
 delimiter: ;
@@ -203,8 +204,7 @@ rates: {EUR: 1, JPY: 0.0061}
 		`t1.csv:3: column Währung: this payment is in "JPY", but the first is in "USD"`)
 }
 
-// TestCash: cash that is paid in is own funds and makes the initial score, and cash that is paid
-// out is left out.
+// Cash deposits are treated as own funds and determine the initial score. Withdrawals are skipped.
 func TestCash(t *testing.T) {
 	const cash = `version: 1
 transactions: {source: from, destination: to, amount: amount, kind: kind, label: bad}
@@ -224,7 +224,7 @@ score: {constant: 500}
 	}
 }
 
-// TestCashWithoutPayer: a table may name the bank of a payment in cash, and nobody who paid.
+// A cash deposit may have a source bank but no payer.
 func TestCashWithoutPayer(t *testing.T) {
 	const cash = `version: 1
 transactions: {source: from, source_bank: bank, destination: to, destination_bank: other, amount: amount, kind: kind}
@@ -237,7 +237,7 @@ cash: {in: [deposit]}
 	wantFile(t, "a/transactions.csv", transactions+"(no payer),(outside),1,a,1000,0,transfer\n")
 }
 
-// TestBusiness: what is usual in a line of business is no risk.
+// An account scores 0 unless its cash ratio exceeds the median for its line of business.
 func TestBusiness(t *testing.T) {
 	const text = `version: 1
 transactions: {source: from, destination: to, amount: amount}
@@ -249,8 +249,7 @@ accounts: {id: id, own_funds: cash, business: trade}
 		"1,0.000000,1000\n2,0.000000,1000\n3,0.600000,4000\n4,0.500000,1000\n5,0.000000,0\n6,0.000000,\n")
 }
 
-// TestBusinessUnknown: an account that is in no table of accounts has no line of business, not the
-// first one.
+// An account missing from the accounts table must not default to the first line of business.
 func TestBusinessUnknown(t *testing.T) {
 	const text = `version: 1
 transactions: {source: from, destination: to, amount: amount}
@@ -260,8 +259,8 @@ accounts: {id: id, own_funds: cash, business: trade}
 	wantFile(t, "a/accounts.csv", "id,risk_score,own_funds\n9,0.500000,\n1,0.000000,1000\n")
 }
 
-// TestScores: scores can come from the table of accounts. An account that receives money must be
-// there.
+// Scores can be read from the accounts table, which must then list each of the bank's accounts that
+// receives money.
 func TestScores(t *testing.T) {
 	const text = `version: 1
 decimal: ","
@@ -277,7 +276,8 @@ accounts: {id: id, score: score}
 		wantProblem(t, `t1.csv:3: column id: duplicate account with different values`)
 }
 
-// TestOneProblem: each says where it is, and what to do.
+// TestInvalidTableErrors checks the error message, including any location and remedy, for tables
+// with a single problem.
 func TestOneProblem(t *testing.T) {
 	const row = "1,a,2,b,3,2026-10-01\n"
 	for table, want := range map[string]string{
@@ -313,7 +313,8 @@ func TestOneProblem(t *testing.T) {
 	}
 }
 
-// TestDates: spreadsheets leave out zeros, and databases add fractions and time zones.
+// Dates may omit leading zeros, as in spreadsheets, or have fractional seconds and time zones, as
+// in databases.
 func TestDates(t *testing.T) {
 	american := strings.Replace(plainMap, "YYYY-MM-DD", "MM/DD/YYYY", 1)
 	prepare(t, american, header+"1,a,2,b,3,10/2/2026\n1,a,2,b,4,10/12/2026\n").wantSuccess(t)
@@ -322,8 +323,8 @@ func TestDates(t *testing.T) {
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,b,7,0,\n")
 }
 
-// TestSpreadsheetIDs: a spreadsheet that has opened a table rounds long account numbers, and
-// removes zeros at their beginnings. Then the accounts of the two tables are not the same any more.
+// Spreadsheets round long account numbers and strip leading zeros, so that ids no longer match
+// across tables. prepare must report this damage.
 func TestSpreadsheetIDs(t *testing.T) {
 	const text = `version: 1
 transactions: {source: from, destination: to, amount: amount}
@@ -341,13 +342,13 @@ accounts: {id: id}
 		`t1.csv:2: column from: the account id is a failed spreadsheet lookup (correct it in the spreadsheet), found "#N/A"`)
 }
 
-// TestNull: databases write that there is no value in their own ways.
+// The database null markers \N and NULL are read as empty values.
 func TestNull(t *testing.T) {
 	prepare(t, plainMap, header+`\N,\N,1,a,3,2026-10-01`+"\n1,NULL,2,b,3,2026-10-01\n").wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+",,1,a,3,0,\n1,a,2,b,3,0,\n")
 }
 
-// TestManyProblems: the first 20 are shown, and all are counted, in all files.
+// Problems are counted across all files, but only the first 20 are printed.
 func TestManyProblems(t *testing.T) {
 	bad := header + strings.Repeat("1,a,2,b,x,yesterday\n", 15)
 	o := prepare(t, plainMap, bad, bad, "from\n")
@@ -360,7 +361,7 @@ func TestManyProblems(t *testing.T) {
 	}
 }
 
-// TestTwice: rows that are there twice are mentioned, and count.
+// Duplicate rows cause a warning but are still included in the sums.
 func TestTwice(t *testing.T) {
 	const row = "1,a,2,b,3,2026-10-01\n"
 	o := prepare(t, plainMap, header+row+row+row)
@@ -371,7 +372,7 @@ func TestTwice(t *testing.T) {
 	}
 }
 
-// TestPacked: the content tells how a file is compressed, not its name.
+// Compression is detected from a file's content, not its name.
 func TestPacked(t *testing.T) {
 	const text = "\ufeff" + header + "1,a,2,b,3,2026-10-01\r\n"
 	var zipped, fast bytes.Buffer
@@ -398,19 +399,19 @@ func TestPacked(t *testing.T) {
 	prepare(t, plainMap, zipped.String()[:zipped.Len()-9]).wantProblem(t, "unexpected EOF")
 }
 
-// TestBankNames: the consortium's names of banks replace those of the tables.
+// The mapping translates bank codes in the input to the consortium's bank names.
 func TestBankNames(t *testing.T) {
 	prepare(t, plainMap+"banks: {RABONL2U: a, INGBNL2A: b}\n", header+"1,RABONL2U,2,INGBNL2A,3,2026-10-01\n3,,2,OTHER 1,3,2026-10-01\n").wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,b,3,0,\n3,a,2,OTHER 1,3,0,\n")
 
-	// The code of a head office may end in XXX.
+	// A head office's BIC matches with or without the XXX suffix.
 	prepare(t, plainMap+"banks: {RABONL2U: a, INGBNL2AXXX: b}\n", header+"1,RABONL2UXXX,2,INGBNL2A,3,2026-10-01\n").wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,b,3,0,\n")
 
 	prepare(t, plainMap, header+"1,A,2,INGBNL2A,3,2026-10-01\n").wantProblem(t,
 		`no account belongs to bank a: the tables name the banks "A", "INGBNL2A"; map its code to its name under banks`)
 
-	// Here the own bank has another name, except where the table leaves it out.
+	// The unmapped name "A" does not match bank a, but an empty bank column does.
 	const others = header + "1,A,2,INGBNL2A,3,2026-10-01\n"
 	o := prepare(t, plainMap, others+"1,A,2,,3,2026-10-01\n")
 	o.wantSuccess(t)
@@ -426,14 +427,14 @@ func TestBankNames(t *testing.T) {
 	runWith(t, options).wantProblem(t, `may hold only letters, digits, - and _; map the bank to another name under banks`)
 }
 
-// TestWhoseAccounts: a table of accounts that names no banks needs --bank.
+// An accounts table without a bank column requires --bank.
 func TestWhoseAccounts(t *testing.T) {
 	options := Options{From: "reference", Out: "out", Banks: 3, Files: []string{"testdata/nodes_local0.csv", "testdata/transactions_local0_period0.csv"}}
 	runWith(t, options).wantProblem(t, "testdata/nodes_local0.csv: cannot tell which bank these accounts belong to: "+
 		"run prepare separately for each bank, with --bank; nothing was written")
 }
 
-// TestNothingOverwritten: a bank's folder that is there stays as it is.
+// prepare refuses to overwrite a bank's existing output folder.
 func TestNothingOverwritten(t *testing.T) {
 	const row = "1,a,2,b,3,2026-10-01\n"
 	prepare(t, plainMap, header+row).wantSuccess(t)
@@ -447,7 +448,7 @@ func TestNothingOverwritten(t *testing.T) {
 	}
 }
 
-// TestPresets: the files of every public data set are read as they are published.
+// Each preset must read a sample of its public data set in the published format.
 func TestPresets(t *testing.T) {
 	samples := map[string][]string{
 		"amlworld": {"HI-Small_Trans.csv", "HI-Small_accounts.csv"}, "saml-d": {"SAML-D.csv"}, "paysim": {"paysim.csv"},
@@ -491,7 +492,7 @@ func TestPresets(t *testing.T) {
 	}
 }
 
-// TestPage: the example of docs/data.md works, and the page names all presets.
+// The example in docs/data.md must work, and that page must list every preset.
 func TestPage(t *testing.T) {
 	page, err := os.ReadFile("../../../../../docs/data.md")
 	if err != nil {
@@ -519,7 +520,6 @@ func TestPage(t *testing.T) {
 	wantFile(t, "alice/accounts.csv", "id,risk_score\nNL01,0.555556\nNL02,0.000000\nNL03,0.000000\n")
 }
 
-// TestStopped: an interrupted run writes nothing.
 func TestStopped(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -531,7 +531,7 @@ func TestStopped(t *testing.T) {
 	}
 }
 
-// TestSmallConstant: a median of 1 is no division by zero.
+// A tiny score constant can make the median cash ratio 1, which must not cause a division by zero.
 func TestSmallConstant(t *testing.T) {
 	const text = `version: 1
 transactions: {source: from, destination: to, amount: amount}
@@ -542,7 +542,7 @@ score: {constant: 0.0000000000001}
 	wantFile(t, "a/accounts.csv", "id,risk_score,own_funds\n1,0.000000,9000\n3,0.000000,0\n2,0.000000,9000\n")
 }
 
-// TestModes: the tables of a bank are for nobody else.
+// Output files and folders are accessible only to their owner.
 func TestModes(t *testing.T) {
 	prepare(t, plainMap, header+"1,a,2,b,3,2026-10-01\n").wantSuccess(t)
 	for _, name := range []string{"out", "out/a", "out/a/accounts.csv", "out/a/transactions.csv"} {
@@ -552,8 +552,8 @@ func TestModes(t *testing.T) {
 	}
 }
 
-// TestPaymentsAreNoAccounts: a table of transactions that lacks a column is no table of accounts,
-// although it has the column of their ids.
+// A transactions table with a missing column must not be mistaken for an accounts table just
+// because it has the account id column.
 func TestPaymentsAreNoAccounts(t *testing.T) {
 	const text = `version: 1
 transactions: {source: account, destination: to, amount: amount}

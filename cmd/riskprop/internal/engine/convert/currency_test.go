@@ -9,7 +9,7 @@ import (
 
 func TestCurrencyOfTheResult(t *testing.T) {
 	const rates = "currency: SEK / rates: {EUR: 1, SEK: 0.1}"
-	for _, c := range []struct{ mapping, tables, sum, currency string }{ // without a sum: refused
+	for _, c := range []struct{ mapping, tables, sum, currency string }{ // an empty sum means an error is expected
 		{"", "Amount=5", "5", ""},
 		{"", "Amount (all)=5|SDD_AMOUNT=1", "6", ""},
 		{"", "Amount (€)=5|amount_eur=1|Amount=€ 1", "7", "EUR"},
@@ -43,7 +43,8 @@ func TestCurrencyOfTheResult(t *testing.T) {
 	}
 }
 
-// The column of currencies may name those in which converted payments were sent.
+// The currency column may give a payment's original currency even though the amount is already
+// converted.
 func TestHeaderAndColumnNameTwoCurrencies(t *testing.T) {
 	for rates, read := range map[string]bool{"": true, "rates: {EUR: 1, USD: 1}": true, "rates: {USD: 0.9}": false} {
 		t.Run(rates, func(t *testing.T) {

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Tests of what data frames, spreadsheets and warehouses do to a table on its way here.
+// These tests cover the ways in which data frames, spreadsheets and data warehouses alter exported
+// tables.
 
 const pairs = "transactions: {source: f, source_bank: fb, destination: t, destination_bank: tb, amount: x}"
 

@@ -9,7 +9,8 @@ import (
 	"riskprop/party/config"
 )
 
-// prepareDraft converts a table with its unedited draft, and returns the draft too.
+// prepareDraft converts table using the unedited mapping from --suggest, and returns that mapping
+// and the outcome.
 func prepareDraft(t *testing.T, table string) (*config.Map, outcome) {
 	t.Helper()
 	draft := suggestFor(t, lines(table))
@@ -136,7 +137,7 @@ func TestOneAccountPerRow(t *testing.T) {
 		t.Errorf("no warning that risk cannot spread: %s", o.stderr)
 	}
 
-	prepareDraft(t, "date,account,amount / 2026-11-01,K1,9000") // nothing suggests cash
+	prepareDraft(t, "date,account,amount / 2026-11-01,K1,9000") // no column marks the payment as cash
 	wantFile(t, "a/accounts.csv", "id,risk_score\nK1,0.000000\n")
 
 	if o := suggestFor(t, lines("account,paid_to,amount / A1,A2,5 / A2,A1,6")); !strings.Contains(o.stdout, "FILL IN") {
@@ -166,7 +167,8 @@ func TestGroupedIDs(t *testing.T) {
 	}
 }
 
-// Without bank columns, two spellings of an id can end up at different made-up banks.
+// Ids that differ only in leading zeros must cause a warning even without bank columns, when they
+// may be assigned to different synthetic banks.
 func TestPaddedIDsInPooledFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "map.yaml", lines("version: 1 / transactions: {source: from, destination: to, amount: amount}"))

@@ -41,7 +41,8 @@ func TestFolderOfParts(t *testing.T) {
 	}
 }
 
-// The first payment is 5 EUR and the second is 800 HUF, by a column that the mapping may lack.
+// The workbook has payments of 5 EUR and 800 HUF. If its currency column is not mapped, the cells'
+// number formats determine the currency.
 func TestCurrencyInNumberFormat(t *testing.T) {
 	const start = "version: 1\ntransactions: {source: from, destination: to, amount: amount"
 	const converted = ", currency: currency}\nrates: {EUR: 1, HUF: 0.0025}"
@@ -75,7 +76,8 @@ func TestCurrencyInNumberFormat(t *testing.T) {
 	}
 }
 
-// TestSuggestForAFolder: the draft has the partition column, and reads the folder.
+// The mapping suggested for a partitioned folder must use the partition column and convert the
+// folder successfully.
 func TestSuggestForAFolder(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, day := range []string{"2026-10-01", "2026-10-02"} {
@@ -94,7 +96,7 @@ func TestSuggestForAFolder(t *testing.T) {
 	}
 }
 
-// prepareFolder prepares a folder with these files.
+// prepareFolder runs prepare on a new folder containing files, a map from path to content.
 func prepareFolder(t *testing.T, columns string, files map[string]string) outcome {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -126,14 +128,14 @@ func TestDelimiterOfPartsWithoutAHeader(t *testing.T) {
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,7,0,\n")
 }
 
-// Compressed text is never empty, so a part of no bytes is a failed copy.
+// A valid compressed file is never empty, so a zero-byte one indicates a failed copy.
 func TestCompressedPartOfNoBytes(t *testing.T) {
 	prepareFolder(t, "source: f, destination: t, amount: x, time: d", map[string]string{
 		"part-00000.csv": "f,t,x,d\n1,2,3,2026-10-01\n", "part-00001.csv.gz": "",
 	}).wantProblem(t, "part-00001.csv.gz")
 }
 
-// Parquet keeps a time in UTC, and so loses the day on which it was booked.
+// Parquet stores timestamps in UTC, so the local booking date is uncertain without time.zone.
 func TestInstantsWithoutAZone(t *testing.T) {
 	type row struct {
 		F, T, X int64

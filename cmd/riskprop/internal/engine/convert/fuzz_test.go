@@ -14,8 +14,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// FuzzPrepare checks that whatever is written can be read by a party, and that all else gives short
-// messages.
+// FuzzPrepare checks that prepare either writes files that a party can read, or fails with messages
+// of bounded length.
 func FuzzPrepare(f *testing.F) {
 	dir := f.TempDir()
 	described := filepath.Join(dir, "map.yaml")
@@ -49,7 +49,8 @@ func FuzzPrepare(f *testing.F) {
 			t.Fatal(err)
 		}
 		_, err = input.Read(ledger.DefaultRules(), "a", []string{"a", "b"})
-		// prepare does not guess that "A" or "B" is a member. The party refuses such a name, with the remedy.
+		// prepare does not treat "A" or "B" as member a or b. The party rejects these spellings and
+		// explains the fix.
 		if err != nil && !strings.Contains(err.Error(), "in the consortium: use the same spelling") {
 			t.Errorf("%q gives files that are refused: %v", table, err)
 		}

@@ -32,7 +32,7 @@ func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
 			}
 		})
 	}
-	// These may be the status of a payment or of a review.
+	// These columns are ambiguous: they could hold a payment status or a review status.
 	for _, c := range [][2]string{
 		{"status", "Closed"}, {"status", "cleared / 5,6,8,escalated"}, {"item_status", "ok"},
 	} {

@@ -11,7 +11,7 @@ func TestWarningsAcrossFiles(t *testing.T) {
 	const deposit = "date,from,to,amount,type / 2026-11-23,@A,@B,5,transfer / 2026-11-23,,@A,9400,cash deposit"
 	for name, c := range map[string]struct {
 		files
-		named bool // the file that begins with z
+		named bool // whether a warning should name the file starting with z
 	}{
 		"overlap":        {files{"a.csv": loaded + row + "a", "z.csv": loaded + row + "z / " + other + "z"}, true},
 		"next day":       {files{"a.csv": loaded + row + "a", "z.csv": loaded + other + "z"}, false},

@@ -7,11 +7,12 @@ import (
 	"testing"
 )
 
-// example is a table, and the rows that bank a's folder should get. Lines are separated by " / ".
+// example is a test case with an input table and bank a's expected output. Lines are separated by "
+// / ".
 type example struct {
 	name, mapping, rows string
 	want, margin        string
-	warning, problem    string // fragments; without them there must be none
+	warning, problem    string // expected substrings of the warning and error; empty if none is expected
 }
 
 func lines(text string) string {
@@ -21,7 +22,8 @@ func lines(text string) string {
 	return strings.ReplaceAll(text, " / ", "\n") + "\n"
 }
 
-// runExamples prepares examples whose mappings and tables begin alike.
+// runExamples runs each example as a subtest, prepending mapping to its mapping and header to its
+// rows.
 func runExamples(t *testing.T, mapping, header string, examples []example) {
 	t.Helper()
 	for _, e := range examples {
@@ -189,7 +191,7 @@ func TestDays(t *testing.T) {
 	}
 }
 
-// With days, cash that was paid out is written for the report.
+// With Days set, the output includes cash withdrawals for use in the report.
 func TestWithdrawals(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "map.yaml", lines("version: 1 / cash: {in: [cash], out: [atm]} / "+months+" / "+
@@ -200,7 +202,7 @@ func TestWithdrawals(t *testing.T) {
 		lines("day,count,date / 2,b,1,a,90,0,,2,1,2026-10-03 / 1,a,,,80,0,withdrawal,3,2,2026-10-04"))
 }
 
-// TestDateColumn: only dates give the column date, and it has the day in the consortium's zone.
+// The date column is written only if the input has calendar dates. It uses the mapping's time zone.
 func TestDateColumn(t *testing.T) {
 	for _, c := range []struct{ layout, time, want string }{
 		{"YYYY-MM-DD, period: 7d, zone: Europe/Amsterdam", "2026-11-02T23:30:00Z", "day,count,date / 1,a,2,b,5,0,,0,1,2026-11-03"},

@@ -14,14 +14,14 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// entry is a row of a made-up export.
+// entry is a row of a synthetic export.
 type entry struct {
 	from, fromBank, to, toBank, kind string
 	amount                           float64
 	date                             time.Time
 }
 
-// madeUpMonth returns payments of 1,000 customers of bank a in a month of 2026.
+// syntheticMonth returns random payments for 1,000 customers of bank a in the given month of 2026.
 func madeUpMonth(month time.Month) []entry {
 	r := rand.New(rand.NewPCG(uint64(month), 0))
 	days := time.Date(2026, month+1, 0, 0, 0, 0, 0, time.UTC).Day()
@@ -43,7 +43,7 @@ func madeUpMonth(month time.Month) []entry {
 	return entries
 }
 
-// prepareMonth prepares entries into out, with the mapping of a month.
+// prepareMonth converts entries into the folder out, using a mapping that covers month.
 func prepareMonth(t *testing.T, month time.Month, entries []entry, out, previous string) outcome {
 	t.Helper()
 	first := time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC)
@@ -64,7 +64,8 @@ func prepareMonth(t *testing.T, month time.Month, entries []entry, out, previous
 	})
 }
 
-// alarmsOf prepares a month, and returns the figures of its alarms and their messages.
+// alarmsOf runs prepareMonth and returns the names of the statistics that raised alarms, and the
+// alarm messages.
 func alarmsOf(t *testing.T, month time.Month, entries []entry, out, previous string) (figures, messages string) {
 	t.Helper()
 	o := prepareMonth(t, month, entries, out, previous)
@@ -79,7 +80,8 @@ func alarmsOf(t *testing.T, month time.Month, entries []entry, out, previous str
 	return strings.TrimSpace(figures), messages
 }
 
-// TestFaultsShowAgainstLastMonth spoils March in ways that no reader can notice.
+// TestFaultyExportsRaiseAlarms corrupts the March export in ways that parsing cannot detect, and
+// checks that comparing it with February raises alarms.
 func TestFaultsShowAgainstLastMonth(t *testing.T) {
 	long.Test(t)
 	t.Chdir(t.TempDir())
@@ -144,7 +146,7 @@ func TestFaultsShowAgainstLastMonth(t *testing.T) {
 	}
 }
 
-// TestCleanMonths: neither weekends, short months nor few rows raise an alarm.
+// Weekend gaps, short months and small exports must not raise alarms.
 func TestCleanMonths(t *testing.T) {
 	long.NoRace(t)
 	for name, thin := range map[string]func([]entry) []entry{
