@@ -21,7 +21,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	parameters.KeyBits = 256 // cmd/riskprop has a slow test with the real key and processes
+	parameters.KeyBits = 256 // a slow test in cmd/riskprop uses a full-size key and separate processes
 	m.Run()
 }
 
@@ -32,7 +32,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// plaintext returns the output that some players should print, computed without encryption.
+// plaintext returns the expected output of the named players, computed without encryption.
 func plaintext(t *testing.T, names ...string) string {
 	run := riskprop.Local{Banks: make(map[string]riskprop.Data), Parameters: parameters, Plaintext: true}
 	for name, data := range records {
@@ -68,7 +68,7 @@ func TestSeparatePlayers(t *testing.T) {
 	if err := runOnServer(t.Context(), io.Discard, as("alice")); !errors.Is(err, fs.ErrNotExist) {
 		t.Fatalf("before the setup: %v", err)
 	}
-	for range 2 { // both steps can be repeated
+	for range 2 { // both the setup and the run must be repeatable
 		check(t, runOnServer(t.Context(), io.Discard, as("")))
 		outputs := make([]strings.Builder, len(players))
 		group, ctx := errgroup.WithContext(t.Context())
@@ -99,8 +99,8 @@ func TestManualShowsThePlayerAndItsOutput(t *testing.T) {
 	}
 }
 
-// TestOnlySupportedAPI checks the names that the program uses against the package comments, which
-// list the names that are meant for programs.
+// TestOnlySupportedAPI checks that the example uses only identifiers that the package comments list
+// as supported for programs.
 func TestOnlySupportedAPI(t *testing.T) {
 	source := read(t, "main.go") + read(t, "player.go") + read(t, "setup.go")
 	for _, folder := range []string{"party/config", "party/analysis", "bus/natsserver"} {

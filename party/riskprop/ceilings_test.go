@@ -11,8 +11,8 @@ import (
 	"riskprop/schema"
 )
 
-// paddedBanks gives bob 40 real accounts and some made-up ones. His ceiling is 50 in run.yaml, and
-// open.yaml has the same manifest without ceilings.
+// paddedBanks returns banks in which bob has 40 real accounts plus madeUp fake ones. run.yaml
+// limits him to 50 accounts; open.yaml has the same manifest but no ceilings.
 func paddedBanks(t *testing.T, madeUp int) *banks {
 	b := newBanks(t)
 	b.write(t, "open.yaml", strings.Replace(testAlerts, "alert_share: 1", "alert_share: 0.02", 1))
@@ -49,7 +49,8 @@ func TestCeilingBoundsTheAlerts(t *testing.T) {
 	}
 }
 
-// Only alice has the ceilings. To her, a program that ignores them looks like one with another file.
+// Alice must refuse a session in which bob exceeds his ceiling. The others use a session file
+// without ceilings, which simulates a program that ignores them.
 func TestPaddingIsRefused(t *testing.T) {
 	for _, madeUp := range []int{11, 1960} {
 		b := paddedBanks(t, madeUp)

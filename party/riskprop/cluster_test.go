@@ -32,9 +32,9 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// startCluster writes the files of a consortium into a new folder, starts its server, and lets
-// alice and charlie take part in keys.yaml and run.yaml. Charlie has its data from the program, and
-// no folder for scores.
+// startCluster sets up a consortium in a temporary folder, starts its server, and runs keys.yaml
+// and run.yaml as alice and charlie in the background. Charlie uses Party.Data and has no scores
+// folder.
 func startCluster() (dir string, stop func()) {
 	dir = must(os.MkdirTemp("", "example"))
 	write := func(name, text string) string {
@@ -78,7 +78,9 @@ func startCluster() (dir string, stop func()) {
 			for _, session := range []string{"keys.yaml", "run.yaml"} {
 				p := must(riskprop.LoadParty(filepath.Join(dir, name+".yaml"), filepath.Join(dir, session)))
 				p.Data = data
-				if outcome := must(p.Run(ctx)); session == "run.yaml" && (outcome.Result == nil || (outcome.Scores == "") != (data != nil)) {
+				outcome := must(p.Run(ctx))
+				wroteScores, wantScores := outcome.Scores != "", data == nil
+				if session == "run.yaml" && (outcome.Result == nil || wroteScores != wantScores) {
 					panic(fmt.Sprintf("%s: %+v", name, outcome))
 				}
 			}
@@ -91,7 +93,8 @@ func startCluster() (dir string, stop func()) {
 	}
 }
 
-// TestLoadedPartyUsesASharedKey runs two sessions of version 2 from the command's files.
+// TestLoadedPartyUsesASharedKey runs a key generation and then a propagation, both loaded from
+// version 2 session files.
 func TestLoadedPartyUsesASharedKey(t *testing.T) {
 	t.Parallel()
 	dir, stop := startCluster()

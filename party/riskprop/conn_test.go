@@ -24,7 +24,7 @@ func TestRunsLeaveTheConnectionAsItWas(t *testing.T) {
 	t.Parallel()
 	onError := func(_ *nats.Conn, _ *nats.Subscription, err error) { t.Error(err) }
 	s := startPlayers(t, nats.ErrorHandler(onError), nats.NoEcho(), nats.CustomInboxPrefix("app.replies"))
-	nc := s.conns["bob"]           // not used so far
+	nc := s.conns["bob"]           // riskprop has not used this connection yet
 	options := fmt.Sprint(nc.Opts) // prints the addresses of the handlers
 	check(riskprop.CreateLog(t.Context(), nc, s.consortium, "", 0))
 	subscriptions := nc.NumSubscriptions()
@@ -78,8 +78,8 @@ func TestRunBuffersNothingDuringAnOutage(t *testing.T) {
 	s.run("run") // begins while the connections are still down
 }
 
-// delayedLink holds back all outgoing data from the first publish whose subject begins with
-// trigger.
+// delayedLink is a connection that buffers all writes, starting at the first publish whose subject
+// begins with trigger, until release is called.
 type delayedLink struct {
 	net.Conn
 	trigger string
@@ -114,8 +114,8 @@ func (l *delayedLink) release() {
 	l.released = true
 }
 
-// A write from the reconnect buffer can arrive while a later Run repeats the same round. Round 0 has
-// fresh randomness, so there the two records differ.
+// A write from the reconnect buffer can arrive while a later Run repeats the same round. Round 0
+// uses fresh randomness, so its late record differs from the repeated one.
 func TestLateWriteDoesNotDisturbTheNextRun(t *testing.T) {
 	t.Parallel()
 	s := startPlayers(t)
@@ -166,7 +166,7 @@ func TestRunResumesOnANewConnection(t *testing.T) {
 	s.run("run")
 }
 
-// connectTo logs a party in to its own account.
+// connectTo connects to site with the named party's credentials.
 func (s *players) connectTo(site *servertest.Site, name string, options ...nats.Option) *nats.Conn {
 	login := site.Credentials(name)
 	defaults := []nats.Option{nats.Nkey(login.NKey, login.Sign), nats.CustomInboxPrefix("_INBOX_" + name)}
@@ -197,7 +197,8 @@ func TestDeniedSubjectEndsTheRunAndReachesTheHandler(t *testing.T) {
 	if err := <-reported; !errors.Is(err, nats.ErrPermissionViolation) {
 		t.Error(err)
 	}
-	check(s.conns["alice"].Publish("_INBOX_alice.denied", nil)) // the caller's violations are not the run's
+	// A permission violation by the caller must not fail the run.
+	check(s.conns["alice"].Publish("_INBOX_alice.denied", nil))
 	s.run("run", separateAccounts)
 }
 
@@ -236,7 +237,8 @@ func TestDefaultConnectionSurvivesALeaderChange(t *testing.T) {
 	}
 }
 
-// On its own connection, a party would try another server after ten seconds without an answer.
+// A party that owns its connection switches servers after ten seconds without a reply. It must not
+// do so on a connection supplied by the caller.
 func TestRunNeverForcesAReconnect(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

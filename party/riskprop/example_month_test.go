@@ -8,7 +8,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// A bank's scheduler calls this daily, with the configuration that riskprop join has written.
+// A bank's scheduler runs this daily, using the configuration written by "riskprop join".
 func ExampleMonth_Run() {
 	m, err := riskprop.LoadMonth("/etc/riskprop/config.yaml", "last")
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// One bank takes part in a run, on its own connection. The program in cmd/example also creates the
-// identities and the log, and runs the other banks.
+// This example runs one bank's party on a NATS connection supplied by the caller. See cmd/example
+// for a program that also creates the identities and the log, and runs the other banks.
 func ExampleParty_Run() {
 	nc, err := nats.Connect(nats.DefaultURL, nats.MaxReconnects(-1))
 	if err != nil {

@@ -24,7 +24,8 @@ func (printer) Event(e audit.Event) {
 	}
 }
 
-// A view receives every record of a session, with the state of the reducer after it.
+// This example replays a run through an audit.View, which receives each record together with the
+// resulting session state.
 func ExampleAudit_replay() {
 	dir, err := os.MkdirTemp("", "example")
 	if err != nil {
@@ -46,11 +47,12 @@ func ExampleAudit_replay() {
 		log.Fatal(err)
 	}
 
-	// To read from the servers instead, set Config and Session, and Follow for a running session.
+	// To read from the servers instead, set Config and Session. For a session that is still
+	// running, also set Follow.
 	options := riskprop.AuditOptions{Files: []string{run.Evidence}}
 	options.Trace.View = printer{}
 	if _, err := riskprop.Audit(context.Background(), options); err != nil {
-		log.Fatal(err) // the events are only verified if there is no error
+		log.Fatal(err) // on error, the printed events are unverified
 	}
 	// Output:
 	// session keygen

@@ -19,8 +19,8 @@ import (
 	"riskprop/party/session"
 )
 
-// Alice sends a false share in release. Every call of the others fails alike and writes no scores,
-// and the audit confirms none.
+// Alice sends a corrupted share in the release round. The other parties must fail with the same
+// verdict on every invocation and write no scores, and an audit must not confirm any scores.
 func TestFalseShareOnEveryCall(t *testing.T) {
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)

@@ -23,19 +23,20 @@ import (
 
 var errFull = errors.New("the disk is full")
 
-// TestPartyNamesNoAccount: warnings about the data name accounts, and what a party prints may go to
-// a log.
+// A party's output may be logged, so it must omit the account ids that appear in data warnings.
 func TestPartyNamesNoAccount(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-c9,charlie,acc-b1,bob,20\n")
 	for name, a := range b.succeed(t, "run.yaml") {
-		if strings.Contains(a.out, "acc-") || (name == "charlie" && !strings.Contains(a.out, "1 warning about the data")) {
+		missingWarning := name == "charlie" && !strings.Contains(a.out, "1 warning about the data")
+		if strings.Contains(a.out, "acc-") || missingWarning {
 			t.Errorf("%s: %s", name, a.out)
 		}
 	}
 }
 
-// cheat takes part in the key generation as charlie, who lies where nobody can tell who it was.
+// cheat runs the key generation as charlie and corrupts his messages in the moduli round, where the
+// fault cannot be attributed to him.
 func (b *banks) cheat(t *testing.T) {
 	t.Helper()
 	m, err := b.open(t.Context(), "charlie", "keys.yaml", Hooks{})
@@ -71,9 +72,8 @@ func (b *banks) cheat(t *testing.T) {
 	}
 }
 
-// TestPartyThatMeetsNonsense: where what all have said does not fit together, and nothing tells
-// whose fault that is, the session has ended: with the same status at all, today and whenever they
-// look again. So it is for who needs its key.
+// Inconsistent messages end a key generation even if the culprit cannot be identified. Each honest
+// party reports the same verdict when restarted, and a propagation that needs the key fails too.
 func TestPartyThatMeetsNonsense(t *testing.T) {
 	b := newBanks(t)
 	var cheating sync.WaitGroup
@@ -90,13 +90,15 @@ func TestPartyThatMeetsNonsense(t *testing.T) {
 		if party.VerdictOf(again.err) != a.run.outcome.Verdict {
 			t.Errorf("%s: first %v, then %v", name, a.err, again.err)
 		}
-		if (a.run.outcome.Verdict != "unfit" && a.run.outcome.Verdict != "aborted") || a.run.outcome.Reason != a.err.Error() {
+		o := a.run.outcome
+		unfitOrAborted := o.Verdict == "unfit" || o.Verdict == "aborted"
+		if !unfitOrAborted || o.Reason != a.err.Error() {
 			t.Errorf("%+v", a.run.outcome)
 		}
 	}
 }
 
-// TestReplayThatDisagrees: a key generation that has failed is not one that is still to end.
+// A propagation that replays a failed key generation must report it as failed, not as unfinished.
 func TestReplayThatDisagrees(t *testing.T) {
 	b := newBanks(t)
 	b.edit(t, "keys.yaml", "other.yaml", "kappa: 100")
@@ -111,7 +113,7 @@ func TestReplayThatDisagrees(t *testing.T) {
 	}
 }
 
-// lossy is a log that has lost a part of the key generation.
+// lossyLog simulates a log that has lost the parts of round 2 of the key generation.
 type lossy struct{ bus.Log }
 
 func (l lossy) Get(ctx context.Context, subject string) ([]byte, error) {
@@ -121,8 +123,8 @@ func (l lossy) Get(ctx context.Context, subject string) ([]byte, error) {
 	return l.Log.Get(ctx, subject)
 }
 
-// TestReplayOfALogWithAHole: what the log has lost of the key generation is no verdict on the
-// propagation that needs the key.
+// Missing key generation records cause an error, but must not permanently end the propagation that
+// needs the key.
 func TestReplayOfALogWithAHole(t *testing.T) {
 	b := newBanksWithKey(t)
 	m, err := b.open(t.Context(), "alice", "run.yaml", Hooks{})
@@ -136,7 +138,7 @@ func TestReplayOfALogWithAHole(t *testing.T) {
 	}
 }
 
-// TestPartyTroubleWithTheLog: trouble with the log is no verdict on the session.
+// An I/O error from the log stops the party, but leaves the session resumable.
 func TestPartyTroubleWithTheLog(t *testing.T) {
 	for _, trouble := range []error{errFull, context.DeadlineExceeded} {
 		for _, op := range []mem.Op{mem.Append, mem.Get, mem.Deliver} {
@@ -154,8 +156,8 @@ func TestPartyTroubleWithTheLog(t *testing.T) {
 	}
 }
 
-// TestPartyThatStartsTooLate: a party that has not begun before the deadline is told what to do, and has
-// not ended the session for the others.
+// A party that first starts after the deadline fails with a suggested remedy. It writes nothing, so
+// it does not abort the session for the others.
 func TestPartyThatStartsTooLate(t *testing.T) {
 	b := newBanks(t)
 	b.edit(t, "keys.yaml", "late.yaml", "deadline: 2026-01-01T00:00:00Z")
@@ -168,7 +170,7 @@ func TestPartyThatStartsTooLate(t *testing.T) {
 	}
 }
 
-// TestPause: a party that is interrupted in the middle of a session says so.
+// An interrupted party returns a Paused error that names the round and the cause.
 func TestPause(t *testing.T) {
 	b := newBanks(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -179,8 +181,7 @@ func TestPause(t *testing.T) {
 	}
 }
 
-// TestPartyWaitsForServers: a party that is started while no server runs says so and goes on trying
-// until it is stopped.
+// A party that cannot reach a server reports this and retries until it is cancelled.
 func TestPartyWaitsForServers(t *testing.T) {
 	b := newBanks(t)
 	text, err := os.ReadFile(b.path("alice.yaml"))

@@ -80,7 +80,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 	if !errors.As(err, new(*ledger.ValueError)) || strings.Contains(err.Error(), "47.11") {
 		t.Errorf("an invalid score: %v", err)
 	}
-	s.run("run") // no refusal has used up the id
+	s.run("run") // the rejected calls must have left the session id usable
 
 	if outcome, err := new(riskprop.Month).Run(t.Context()); err == nil || outcome.State != "failed" {
 		t.Errorf("a Month literal: %v, %+v", err, outcome)
@@ -114,7 +114,9 @@ func TestDoubtfulFieldsGetAWarning(t *testing.T) {
 func TestBanksDoNotOverwriteEachOthersResults(t *testing.T) {
 	t.Parallel()
 	s := startPlayers(t)
-	for range 2 { // found at the end of the session, and then before it
+	// The shared folder is detected after the session the first time, and before it the second
+	// time.
+	for range 2 {
 		_, err := s.try("run", func(p *riskprop.Party) { p.Config.Scores = s.path("scores") })
 		if err == nil || !strings.Contains(err.Error(), "its own folder") {
 			t.Fatal(err)
@@ -136,8 +138,8 @@ func TestDeadlineParameter(t *testing.T) {
 	}
 }
 
-// checkGuards checks that alice's files remember the session run, which has used up max_runs. It
-// uses an empty log, which cannot tell.
+// checkGuards checks that alice's state files record the session "run", which has exhausted
+// max_runs. It switches to an empty log, so that the files are the only evidence of that session.
 func (s *players) checkGuards() {
 	s.Helper()
 	check(riskprop.CreateLog(s.Context(), s.conns["alice"], s.consortium, "EMPTY", 0))
@@ -172,7 +174,8 @@ func TestGuardsAreBesideTheIdentity(t *testing.T) {
 
 func TestGuardsInTheWorkingDirectoryAreAdopted(t *testing.T) {
 	s := startLimitedPlayers(t)
-	s.run("run", func(p *riskprop.Party) { p.Config.State = "." }) // as up to release 0.5.0
+	// Releases up to 0.5.0 kept the state files in the working directory.
+	s.run("run", func(p *riskprop.Party) { p.Config.State = "." })
 	s.checkGuards()
 	t.Chdir(t.TempDir())
 	s.checkGuards()

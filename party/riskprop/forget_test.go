@@ -16,7 +16,8 @@ import (
 	"riskprop/party/riskprop/internal/datadir"
 )
 
-// writtenByRiskprop returns a bank's files of the months 2020-01 and 2020-03, by path.
+// writtenByRiskprop returns sample riskprop files for 2020-01 and 2020-03, as a map from path to
+// content.
 func writtenByRiskprop() map[string]string {
 	const record = `{"version": 1, "export": "digest", "session": %q}`
 	const run = `{"bank": "a", "session": %q, "consortium": "c", "parameters": {"covers": "2020-01"}}`
@@ -40,7 +41,8 @@ func writtenByRiskprop() map[string]string {
 	}
 }
 
-// bankToForget returns a bank's folder, and the files that remain without 2020-01 and 2020-03.
+// bankToForget creates a bank's folder. It returns the bank's configuration and the files that
+// should remain after forgetting 2020-01 and 2020-03.
 func bankToForget(t *testing.T) (c *config.Party, kept []string) {
 	files := make(fstest.MapFS)
 	for name, text := range writtenByRiskprop() {
@@ -73,7 +75,8 @@ func filesBelow(dir string) (names []string) {
 	return names
 }
 
-// After a kill at any file, even a call for fewer months completes the work.
+// If Forget is killed after deleting any number of files, the next call finishes the deletion, even
+// if it specifies fewer months.
 func TestForgetResumes(t *testing.T) {
 	t.Parallel()
 	months := config.Forgotten{Before: "2020-04", Except: []string{"2020-02"}}

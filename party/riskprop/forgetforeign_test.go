@@ -14,7 +14,8 @@ import (
 	"riskprop/party/config"
 )
 
-// The places and names that a person is likely to choose, and those that look most like riskprop's.
+// Folders and names for simulated user files: either likely choices, or easily confused with
+// riskprop's own.
 var (
 	ownFolders = []string{"data/2020-01/a", "data/2020-01/a.run-2020-01", "data/2020-01/.a.replaced",
 		"data/2020-01/a/.riskprop-cache", "scores/trial", "scores/run-2020-03", "scores/local/2020-03"}
@@ -26,7 +27,8 @@ var (
 		"monthly.json", "ledger"}
 )
 
-// scatter adds one file, link or folder of a person, unless its place is taken, and returns its paths.
+// addForeignEntry creates a random user file, symlink or folder under root and returns the new
+// paths. It returns nil if the chosen path is taken or reserved.
 func scatter(t *testing.T, random *rand.Rand, root string) []string {
 	pick := func(from []string) string { return from[random.IntN(len(from))] }
 	place, name := pick(likelyPlaces), pick(slices.Concat(likelyNames, reservedNames))
@@ -38,12 +40,12 @@ func scatter(t *testing.T, random *rand.Rand, root string) []string {
 	var err error
 	switch form := random.IntN(5); {
 	case form == 0 && slices.Contains(ownFolders, place) && slices.Contains(reservedNames, name):
-		return nil // nothing tells it from a file of riskprop
+		return nil // indistinguishable from a file written by riskprop
 	case form == 0:
 		err = os.WriteFile(target, []byte("a person's notes"), 0o600)
 	case form == 1:
 		err = os.Symlink(filepath.Join(root, pick(ownFolders)), target)
-	case form == 2 && made[0] != "scores/local/2020-01": // an empty folder at riskprop's own path goes
+	case form == 2 && made[0] != "scores/local/2020-01": // Forget would delete an empty folder at this path
 		err = os.Mkdir(target, 0o700)
 	case form == 3:
 		made = append(made, path.Join(made[0], pick(reservedNames)))
@@ -74,7 +76,7 @@ func TestForgetLeavesForeignFiles(t *testing.T) {
 		for range 25 {
 			foreign = append(foreign, scatter(t, random, c.State)...)
 		}
-		for call := range 2 { // the second call finds the folders without their records
+		for call := range 2 { // the second call runs after the folders' metadata files are gone
 			e, err := Forget(c, months, false)
 			if err != nil {
 				t.Fatalf("seed %d: %v", seed, err)

@@ -8,8 +8,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestPartyWithDataOfLastMonth: a party does not begin the session of a month with the data of
-// another one. It can repeat the month, and start a session again that has begun.
+// A party must reject data that it has already used for a different month. It may reuse them to
+// repeat the same month or to restart a session.
 func TestPartyWithDataOfLastMonth(t *testing.T) {
 	long.Gate(t)
 	b := newBanksWithKey(t)
@@ -32,7 +32,8 @@ func TestPartyWithDataOfLastMonth(t *testing.T) {
 	}
 }
 
-// A program that passes its data and takes no files is refused another month too.
+// Data from the wrong month are rejected even if they are passed in memory and there is no scores
+// folder.
 func TestPartyInMemoryWithDatesOfLastMonth(t *testing.T) {
 	b := newBanks(t)
 	b.edit(t, "run.yaml", "run.yaml", "covers: 2026-11")
@@ -51,8 +52,8 @@ func TestPartyInMemoryWithDatesOfLastMonth(t *testing.T) {
 	}
 }
 
-// countedData counts the readings of a party's data. Each is one pass: see package ledger's
-// TestItemizingTakesOnePass.
+// countedData counts calls to Read. Each call makes one pass over the data; see
+// TestItemizingTakesOnePass in package ledger.
 type countedData struct {
 	Data
 	readings int
@@ -63,12 +64,13 @@ func (c *countedData) Read(rules ledger.Rules, bank string, banks []string) (*le
 	return c.Data.Read(rules, bank, banks)
 }
 
-// The results take one more reading. An earlier result of the other protocol takes one only if it
-// is about another month, and the data have no dates that tell.
+// After the initial load, producing the results reads the data once more. checkFresh rereads them
+// only if an earlier run used the other protocol version for a different month, and the payment
+// dates do not rule that month out.
 func TestReadingsAfterTheFirst(t *testing.T) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,date\n"
 	const row = "acc-a1,alice,acc-b1,bob,10,"
-	const accounts = "acc-a1,0.5\nnl91 abna 0417 1643 00,0\n" // the protocols spell an IBAN differently
+	const accounts = "acc-a1,0.5\nnl91 abna 0417 1643 00,0\n" // the protocol versions normalize IBANs differently
 	b := newBanksWithKey(t)
 	b.data(t, "alice", accounts, header+row)
 	b.edit(t, "run.yaml", "run.yaml", "covers: 2026-10")

@@ -14,7 +14,8 @@ import (
 
 const testNeighbourhood = "version: 2\nkind: propagate\nsession: run\nkey_session: keys\nmethod: neighbourhood\n"
 
-// Bob's account has two counterparties. He resumes with another limit, and without his state.
+// A run keeps its original hub limit even if bob resumes with a different limit and an empty state
+// folder. His account has two counterparties, so a limit of 1 affects its score.
 func TestRunKeepsItsHubLimit(t *testing.T) {
 	long.NoRace(t)
 	stops := map[string]func(*banks){
@@ -42,7 +43,7 @@ func TestRunKeepsItsHubLimit(t *testing.T) {
 		"in the last step": func(b *banks) { b.stopIn(t, "run.yaml", "final") },
 		"after the end":    func(b *banks) { b.succeed(t, "run.yaml") },
 	}
-	scores := make(map[uint32]string) // by the first limit
+	scores := make(map[uint32]string) // contents of scores.csv, keyed by the original hub limit
 	for where, stop := range stops {
 		for _, limits := range [][2]uint32{{0, 1}, {1, 0}} {
 			b, first := newBanksWithKey(t), limits[0]

@@ -16,7 +16,8 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// The zero parameters are the command's defaults, for which expected.csv was computed.
+// Unset Parameters fields must select the command's defaults, which were used to compute
+// expected.csv.
 func TestLocalHasTheDefaultsOfTheCommand(t *testing.T) {
 	long.Gate(t)
 	for _, plaintext := range []bool{true, false} {
@@ -78,7 +79,7 @@ func TestLocalIsCancelled(t *testing.T) {
 	}
 }
 
-// Records have the digest of the files with the same content, in both protocols.
+// Records and equivalent CSV files must produce the same ledger digest in both protocol versions.
 func TestRecordsAreReadLikeFiles(t *testing.T) {
 	records := riskprop.Records{
 		Accounts: []riskprop.Account{{ID: "007", Score: 0.125, OwnFunds: 1.234}, {ID: `a,"b"`, Score: 1},
@@ -156,7 +157,8 @@ func TestLocalWarnsOfUnmatchedPayments(t *testing.T) {
 	}
 }
 
-// If nothing else changes, a month without a bank shows that bank's part of last month's score.
+// Comparing two otherwise identical months, one with a bank and one without, reveals that bank's
+// contribution to a score.
 func TestTwoMonthsShowAnAbsentBanksPart(t *testing.T) {
 	bank := func(id string, score float64, payments ...riskprop.Payment) riskprop.Data {
 		return riskprop.Records{Accounts: []riskprop.Account{{ID: id, Score: score}}, Payments: payments}

@@ -11,8 +11,8 @@ import (
 
 func TestMain(m *testing.M) {
 	testbed.UseWeakEncryption()
-	// The README's Example generates a key of 2048 bits, so it is a slow test, but cannot skip
-	// itself. m.Run parses the command line, where -skip overrides this.
+	// The README's Example generates a 2048-bit key, which is slow, and examples cannot skip
+	// themselves. An explicit -skip flag overrides this setting when m.Run parses the command line.
 	if !long.Enabled() {
 		if err := flag.Set("test.skip", "^Example$"); err != nil {
 			log.Fatal(err)

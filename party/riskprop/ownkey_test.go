@@ -23,12 +23,12 @@ import (
 const testAlerts = "version: 3\nkind: propagate\nsession: run\nkey_bits: 256\nperiods: 1\ndelta: [0.5]\n" +
 	"alert_share: 1\ncovers: Q4\nmax_runs: 1\ndeadline: 2099-01-01T00:00:00Z\n"
 
-// stopIn runs a session until each party is about to write its head in the round of a name. It
-// returns the number of the round.
+// stopIn runs the session in file and stops each party just before it writes its head in the named
+// round. It returns that round's number.
 func (b *banks) stopIn(t *testing.T, file, name string) int {
 	t.Helper()
 	stop := errors.New("stop")
-	var reached sync.Map // numbers of the rounds with that name
+	var reached sync.Map // set of round numbers whose round name matches
 	b.hook = func(step mem.Step) error {
 		slot, _ := schema.ParseSubject(step.Subject)
 		if _, there := reached.Load(slot.Round); there && step.Op == mem.Append && slot.Part == schema.HeadPart {
@@ -53,7 +53,7 @@ func (b *banks) stopIn(t *testing.T, file, name string) int {
 	return 0
 }
 
-// status returns where the session "run" stands for an auditor.
+// status returns the status of the session "run" as an auditor sees it.
 func (b *banks) status(t *testing.T) session.Status {
 	t.Helper()
 	log := b.store.Open(nil)
@@ -72,8 +72,8 @@ func (b *banks) status(t *testing.T) session.Status {
 	return tracker.Status(time.Now())
 }
 
-// TestOwnKeyResumesUnlessSetBack stops all parties in one round of each phase. They write nothing to a
-// log that is set back from there, and go on with the whole one.
+// TestOwnKeyResumesUnlessRolledBack stops all parties in one round of each phase. A party must
+// write nothing if the log is then rolled back, and must resume if it is intact.
 func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)
@@ -109,14 +109,15 @@ func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
 	}
 }
 
-// The first round of scores has no fixed number.
+// A session that generates its own key counts towards max_runs once it sends scores, even though
+// the number of that round varies.
 func TestOwnKeyRunsCountOnceScoresAreSent(t *testing.T) {
 	for name, sent := range map[string]bool{"prove": false, "scores.0.0": true} {
 		b := newBanks(t)
 		b.write(t, "run.yaml", testAlerts)
 		b.write(t, "second.yaml", strings.Replace(testAlerts, "session: run", "session: second", 1))
 		b.stopIn(t, "run.yaml", name)
-		b.remove(t, "*.sent") // the log alone must tell
+		b.remove(t, "*.sent") // leave the log as the only evidence of the run
 		b.one(t.Context(), "bob", "run.yaml", clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
 		if s := b.status(t); s.EndedBy != "bob" || s.Code != schema.AbortDeadline {
 			t.Fatalf("%s: the session is %s, with the code %q", name, s.State, s.Code)
@@ -127,7 +128,7 @@ func TestOwnKeyRunsCountOnceScoresAreSent(t *testing.T) {
 	}
 }
 
-// garbling is a round of a member that sends bob the ciphertext of a random number as a score.
+// garblingRound corrupts the encrypted scores sent to bob, so that one decrypts to a random number.
 type garbling struct{ party.Round }
 
 func (r garbling) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
@@ -148,7 +149,8 @@ func (r garbling) Next(in party.Inbox) (party.Round, error) {
 	return garbling{next}, err
 }
 
-// A score out of range is an error of its bank alone: the log shows a session with a result.
+// An out-of-range score fails only the bank that receives it. The log still shows a successful
+// session.
 func TestOwnKeyKeepsRangeErrorsLocal(t *testing.T) {
 	b := newBanks(t)
 	b.write(t, "run.yaml", strings.Replace(testAlerts, "alert_share: 1\n", "", 1))

@@ -20,7 +20,7 @@ import (
 
 var playerNames = []string{"alice", "bob", "charlie"}
 
-// players is a consortium that a program has set up, with connections of its own.
+// players is a test consortium that uses the library API with caller-supplied NATS connections.
 type players struct {
 	*testing.T
 	dir        string
@@ -44,7 +44,8 @@ func newPlayers(t *testing.T) *players {
 	return s
 }
 
-// startPlayers also starts a server without logins, connects each player and creates the log.
+// startPlayers is like newPlayers, but also starts a server without authentication, connects each
+// player and creates the log.
 func startPlayers(t *testing.T, options ...nats.Option) *players {
 	s := newPlayers(t)
 	s.port = must(linktest.FreePorts(1))
@@ -69,7 +70,7 @@ func (s *players) connect(url string, options ...nats.Option) *nats.Conn {
 	return nc
 }
 
-// party returns a player of a chain of payments from alice through bob to charlie.
+// party returns the named player's Party. In the test data, alice pays bob, who pays charlie.
 func (s *players) party(name, session string) *riskprop.Party {
 	ab := riskprop.Payment{FromBank: "alice", From: "x", ToBank: "bob", To: "x", Amount: 9000}
 	bc := riskprop.Payment{FromBank: "bob", From: "x", ToBank: "charlie", To: "x", Amount: 8800}
@@ -87,7 +88,7 @@ func (s *players) party(name, session string) *riskprop.Party {
 	}
 }
 
-// context returns a context that ends a run which hangs.
+// context returns a context with a timeout, in case a run hangs.
 func (s *players) context() context.Context {
 	ctx, cancel := context.WithTimeout(s.Context(), 4*time.Minute)
 	s.Cleanup(cancel)
@@ -111,7 +112,7 @@ func (s *players) try(session string, changes ...func(*riskprop.Party)) ([]*risk
 	return outcomes, group.Wait()
 }
 
-// run is try for a session that must give the right scores. It returns alice's outcome.
+// run is like try, but fails the test on an error or a wrong score. It returns alice's outcome.
 func (s *players) run(session string, changes ...func(*riskprop.Party)) *riskprop.Outcome {
 	s.Helper()
 	outcomes, err := s.try(session, changes...)
@@ -126,7 +127,8 @@ func (s *players) run(session string, changes ...func(*riskprop.Party)) *riskpro
 	return outcomes[0]
 }
 
-// inRound returns a change that makes alice call f when a round begins, before she writes in it.
+// inRound returns a Party modifier that makes alice call f at the start of round, before she writes
+// any of its records.
 func inRound(round int, f func()) func(*riskprop.Party) {
 	return func(p *riskprop.Party) {
 		p.Trace.Observe = func(e node.Event) {

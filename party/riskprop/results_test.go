@@ -17,7 +17,7 @@ var completeResult = []string{
 	"unmatched.csv",
 }
 
-// wantFiles compares the names in a folder with a sorted list.
+// wantFiles checks that folder contains exactly the names in want, which must be sorted.
 func (b *banks) wantFiles(t *testing.T, folder string, want ...string) {
 	t.Helper()
 	entries, err := os.ReadDir(b.path(folder))
@@ -30,8 +30,8 @@ func (b *banks) wantFiles(t *testing.T, folder string, want ...string) {
 	}
 }
 
-// A bank whose data change while its session runs gets its scores, but under another name and with
-// an error. With the old data it gets the rest.
+// If a bank's data change during a session, it writes only scores-unranked.csv and fails. Rerunning
+// with the original data produces the complete results.
 func TestDataThatChangeInASession(t *testing.T) {
 	b := newBanksWithKey(t)
 	accounts := b.read(t, "bob/accounts.csv")
@@ -65,7 +65,8 @@ func TestDataThatChangeInASession(t *testing.T) {
 
 var afterOctober snapshot
 
-// newMonths returns banks that have run October, and have data and a file for November.
+// newMonths returns banks that have completed October's run and have data and a session file for
+// November.
 func newMonths(t *testing.T) *banks {
 	t.Helper()
 	return afterOctober.restore(t, func() *banks {
@@ -78,7 +79,8 @@ func newMonths(t *testing.T) *banks {
 	})
 }
 
-// A report without the outcomes or the previous month would show old alerts as new ones.
+// No report is written if the labels or the previous month's results are unreadable, because it
+// would show old alerts as new.
 func TestReportWithoutItsInputs(t *testing.T) {
 	long.Test(t)
 	const folder = "scores-alice/run-2026-11"
@@ -93,7 +95,7 @@ func TestReportWithoutItsInputs(t *testing.T) {
 			t.Errorf("%s: %v\n%s", file, alice.err, alice.out)
 		}
 		written := []string{"alerts.json", "run.json", "scores.csv", "unmatched.csv"}
-		if file == "alice/labels.csv" { // nothing is frozen without the outcomes
+		if file == "alice/labels.csv" { // alerts.json is not written if the labels are unreadable
 			written = written[1:]
 		}
 		b.wantFiles(t, folder, written...)
@@ -113,7 +115,7 @@ func TestReportWithoutItsInputs(t *testing.T) {
 	}
 }
 
-// A link to labels that are gone is not a bank without labels.
+// A dangling labels.csv symlink is an error, and must not be treated as having no labels.
 func TestLinkToMissingLabels(t *testing.T) {
 	b := newMonths(t)
 	labels := b.path("alice/labels.csv")
@@ -127,7 +129,8 @@ func TestLinkToMissingLabels(t *testing.T) {
 	}
 }
 
-// A bank that gives its accounts new ids each month has nothing to compare, and lacks nothing.
+// A bank whose account ids change every month gets complete results, although no account matches
+// the previous month.
 func TestPreviousMonthWithOtherIDs(t *testing.T) {
 	b := newMonths(t)
 	for _, file := range []string{"alice/accounts.csv", "alice/transactions.csv", "alice/labels.csv"} {

@@ -25,13 +25,13 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// banks are three members with their files in a folder, and a log in memory in place of the
-// servers: what is between a party and its log is tested elsewhere.
+// banks is a fixture of three members with their files in one folder. An in-memory log replaces the
+// servers, since the transport is tested elsewhere.
 type banks struct {
 	dir   string
 	names []string
 	store *mem.Store
-	hook  mem.Hook // of the parties' logs; may be nil
+	hook  mem.Hook // intercepts the parties' log operations; may be nil
 }
 
 const (
@@ -75,13 +75,13 @@ func newBanks(t *testing.T) *banks {
 	return b
 }
 
-// A snapshot keeps the files and the log of banks, so that several tests can start from them.
+// A snapshot caches the files and log of a banks fixture for reuse by several tests.
 type snapshot struct {
 	files map[string]string
 	banks *banks
 }
 
-// restore returns a copy of the banks that prepare has returned on the first call.
+// restore returns a fresh copy of the cached fixture, calling prepare to build it on first use.
 func (s *snapshot) restore(t *testing.T, prepare func() *banks) *banks {
 	t.Helper()
 	if s.banks == nil {
@@ -112,7 +112,8 @@ func (s *snapshot) restore(t *testing.T, prepare func() *banks) *banks {
 
 var afterKeys snapshot
 
-// newBanksWithKey returns banks that have run keys.yaml. It is not for parallel tests.
+// newBanksWithKey returns banks that have completed the key generation. It is not safe for parallel
+// tests.
 func newBanksWithKey(t *testing.T) *banks {
 	t.Helper()
 	return afterKeys.restore(t, func() *banks {
@@ -149,7 +150,7 @@ func (b *banks) data(t *testing.T, bank, accounts, transactions string) {
 	b.write(t, bank+"/transactions.csv", transactions)
 }
 
-// edit makes a session's file of another one and some lines more.
+// edit copies a file and appends line to the copy. The paths from and to may be equal.
 func (b *banks) edit(t *testing.T, from, to, line string) {
 	t.Helper()
 	text, err := os.ReadFile(b.path(from))
@@ -159,14 +160,15 @@ func (b *banks) edit(t *testing.T, from, to, line string) {
 	b.write(t, to, string(text)+line+"\n")
 }
 
-// attempt is one run of a party.
+// attempt is the result of running a party once.
 type attempt struct {
 	run *run
 	err error
-	out string // both streams: the story and the log
+	out string // progress messages and log output, interleaved
 }
 
-// take lets some members take part in a session, each with a file of its own, until all have ended.
+// runParties runs members concurrently and waits for their results. sessions maps each member's
+// name to its session file.
 func (b *banks) take(t *testing.T, ctx context.Context, sessions map[string]string, change func(*run)) map[string]attempt {
 	t.Helper()
 	var mu sync.Mutex
@@ -219,7 +221,7 @@ func (b *banks) one(ctx context.Context, name, session string, change func(*run)
 	return attempt{run, err, out.String()}
 }
 
-// together is one session's file for all.
+// forAll returns a map that assigns the same session file to every member.
 func (b *banks) together(session string) map[string]string {
 	sessions := make(map[string]string)
 	for _, name := range b.names {
@@ -228,7 +230,7 @@ func (b *banks) together(session string) map[string]string {
 	return sessions
 }
 
-// succeed takes everybody through a session.
+// succeed runs session at every member and fails the test on any error.
 func (b *banks) succeed(t *testing.T, session string) map[string]attempt {
 	t.Helper()
 	ended := b.take(t, t.Context(), b.together(session), nil)
@@ -240,8 +242,8 @@ func (b *banks) succeed(t *testing.T, session string) map[string]attempt {
 	return ended
 }
 
-// TestPartyFromKeyToScores: three members come from their files to their scores. What they print
-// and log on the way, down to the level debug, holds no account, no score, no seed and no share.
+// TestPartyFromKeyToScores runs a key generation and a propagation with three members. Their
+// output, including debug logs, must not contain account ids, scores, seeds or key shares.
 func TestPartyFromKeyToScores(t *testing.T) {
 	b := newBanks(t)
 	said := ""
@@ -273,7 +275,9 @@ func TestPartyFromKeyToScores(t *testing.T) {
 			t.Fatal(err)
 		}
 		secrets = append(secrets, share.Share.String(), fmt.Sprintf("%x", share.Share))
-		if a.run.outcome.Accounts != 1 || a.run.outcome.Scores != path || (*a.run.outcome.Single == 0 && name == "bob") {
+		o := a.run.outcome
+		wroteScore := o.Accounts == 1 && o.Scores == path
+		if !wroteScore || (*o.Single == 0 && name == "bob") {
 			t.Errorf("%s tells %+v", name, a.run.outcome)
 		}
 	}
@@ -289,8 +293,8 @@ func TestPartyFromKeyToScores(t *testing.T) {
 	}
 }
 
-// TestPartyWithDataOfAnotherMonth: banks are told if nothing that they list fits, or if one lists
-// nothing.
+// A bank is warned if it has no transactions, or if none of its transactions with a peer match the
+// peer's.
 func TestPartyWithDataOfAnotherMonth(t *testing.T) {
 	b := newBanksWithKey(t)
 	const columns = "id_source,bank_source,id_destination,bank_destination,amount\n"
@@ -320,7 +324,7 @@ func TestPartyOfProtocol4WithAmountsInCents(t *testing.T) {
 	}
 }
 
-// TestPartyWithoutRoomForItsScores: it says how to get them later.
+// A party that cannot write its scores explains how to recover them, and a rerun succeeds.
 func TestPartyWithoutRoomForItsScores(t *testing.T) {
 	b := newBanksWithKey(t)
 	ended := b.take(t, t.Context(), b.together("run.yaml"), func(r *run) {
@@ -336,8 +340,7 @@ func TestPartyWithoutRoomForItsScores(t *testing.T) {
 	}
 }
 
-// TestPartyKilledWhileItWrites: what a killed party has left beside its scores is in nobody's way,
-// and goes at once.
+// Temporary files left by a killed party do not block the next run, which removes them.
 func TestPartyKilledWhileItWrites(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.write(t, "scores-bob/run/.scores.csv.tmp", "half")
@@ -352,8 +355,8 @@ func TestPartyKilledWhileItWrites(t *testing.T) {
 	}
 }
 
-// TestPartyWithChangedData: once it has spoken, a member with other data is told so and says
-// nothing; with the old ones it finds its scores.
+// A party that restarts a session with different data fails with ErrInput and writes nothing to the
+// log.
 func TestPartyWithChangedData(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.succeed(t, "run.yaml")
@@ -368,8 +371,8 @@ func TestPartyWithChangedData(t *testing.T) {
 	}
 }
 
-// TestPartyThatDisagrees: the session's file differs at one member. All end with the same status,
-// and each knows in which field and with whom.
+// If one member's session file differs, the session ends for everyone, with errors that identify
+// the field and the disagreeing member.
 func TestPartyThatDisagrees(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.edit(t, "run.yaml", "other.yaml", "mismatch: fail\ndeadline: 2099-01-01T00:00:00Z")
@@ -386,7 +389,8 @@ func TestPartyThatDisagrees(t *testing.T) {
 	}
 }
 
-// clockFrom gives a party a fast clock that begins at a time.
+// clockFrom returns a run modifier that installs a fake clock. The clock begins at start and
+// advances one second per tick, without waiting.
 func clockFrom(t *testing.T, start time.Time) func(*run) {
 	return func(r *run) {
 		ticks := make(chan time.Time, 1)
@@ -403,8 +407,8 @@ func clockFrom(t *testing.T, start time.Time) func(*run) {
 	}
 }
 
-// TestPartyAfterTheDeadline: charlie does not come. Those who wait end the session, with the same
-// status and reason; so does charlie, when he comes.
+// Alice and bob abort the session when charlie misses the deadline. Charlie reports the same reason
+// when he finally starts.
 func TestPartyAfterTheDeadline(t *testing.T) {
 	b := newBanks(t)
 	b.edit(t, "keys.yaml", "late.yaml", "deadline: 2026-01-01T00:00:00Z")
@@ -418,7 +422,7 @@ func TestPartyAfterTheDeadline(t *testing.T) {
 	}
 }
 
-// TestPartyInterrupted: who is interrupted is told where, and goes on when started again.
+// An interrupted party explains how to resume, and completes the session when restarted.
 func TestPartyInterrupted(t *testing.T) {
 	b := newBanks(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -430,7 +434,8 @@ func TestPartyInterrupted(t *testing.T) {
 	b.succeed(t, "keys.yaml")
 }
 
-// TestPartyWithoutAKey: a propagation does not generate its key.
+// A propagation with a key_session fails if that key generation is missing or unfinished, and must
+// not take part in it.
 func TestPartyWithoutAKey(t *testing.T) {
 	b := newBanks(t)
 	a := b.one(t.Context(), "alice", "run.yaml", nil)
@@ -451,8 +456,8 @@ func TestPartyWithoutAKey(t *testing.T) {
 	}
 }
 
-// TestPartyWithABackup: with the share in a file the key generation need not be on the log. A file
-// of another member, or of another session, is refused by name.
+// With a backup of its key share, a party does not need the key generation on the log. A backup
+// from the wrong member or session is rejected with an error that names the mismatch.
 func TestPartyWithABackup(t *testing.T) {
 	b := newBanks(t)
 	ended := b.succeed(t, "keys.yaml")
@@ -487,7 +492,7 @@ func TestPartyWithABackup(t *testing.T) {
 	}
 }
 
-// keep writes a share into the folder of a member.
+// saveShare writes an encrypted backup of share to the named member's keys folder.
 func (b *banks) keep(t *testing.T, name, session string, share config.KeyShare) {
 	t.Helper()
 	if err := os.MkdirAll(b.path("keys-"+name), 0o700); err != nil {
@@ -498,7 +503,7 @@ func (b *banks) keep(t *testing.T, name, session string, share config.KeyShare) 
 	}
 }
 
-// TestPartyRefusesFiles: files that do not belong together are found before anybody is spoken to.
+// Mismatched, missing or insecure files are rejected before the party writes to the log.
 func TestPartyRefusesFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(t *testing.T, b *banks)

@@ -19,8 +19,8 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// TestLimitedRuns: with max_runs, sessions that cover the same data do not begin once so many have
-// sent scores. One that has begun can be repeated, and other data count apart.
+// Once max_runs sessions have sent scores for the same covers value, new ones are refused. An
+// existing session can be rerun, and other covers values are counted separately.
 func TestLimitedRuns(t *testing.T) {
 	b := newBanksWithKey(t)
 	text, err := os.ReadFile(b.path("run.yaml"))
@@ -36,7 +36,7 @@ func TestLimitedRuns(t *testing.T) {
 	b.succeed(t, one)
 	b.edit(t, session("failed", "Q4"), "differs.yaml", "mismatch: fail")
 	files := b.together("failed.yaml")
-	files["charlie"] = "differs.yaml" // ends the session before scores are sent, so it does not count
+	files["charlie"] = "differs.yaml" // fails before sending scores, so it is not counted as a run
 	for name, a := range b.take(t, t.Context(), files, nil) {
 		if a.err == nil {
 			t.Errorf("%s has scores of a session that failed", name)
@@ -53,8 +53,8 @@ func TestLimitedRuns(t *testing.T) {
 	b.succeed(t, session("next", "2027-Q1"))
 }
 
-// TestRunsThatGoOn: a session that has neither sent scores nor ended counts as well. Otherwise
-// any number could be begun at once.
+// A session in progress counts towards max_runs even before it sends scores. Otherwise, any number
+// of sessions could be started concurrently.
 func TestRunsThatGoOn(t *testing.T) {
 	b := newBanksWithKey(t)
 	text, err := os.ReadFile(b.path("run.yaml"))
@@ -74,7 +74,8 @@ func TestRunsThatGoOn(t *testing.T) {
 	b.succeed(t, "begun.yaml")
 }
 
-// once writes the file of a session that allows one run on its data.
+// limitedSession writes a session file with max_runs set to 1, appends more, and returns the file
+// name.
 func (b *banks) once(t *testing.T, id, more string) string {
 	t.Helper()
 	b.write(t, id+".yaml", strings.Replace(testPropagate, "session: run", "session: "+id, 1)+
@@ -82,8 +83,9 @@ func (b *banks) once(t *testing.T, id, more string) string {
 	return id + ".yaml"
 }
 
-// interrupt runs a session until each party is about to write a record that a filter matches. It
-// removes the records of runs, which release 0.3.0 did not write, so that only the log tells.
+// interrupt runs session and stops each party just before it writes a record matching filter. It
+// then deletes the .sent files, which release 0.3.0 did not write, leaving the log as the only
+// evidence of the run.
 func (b *banks) interrupt(t *testing.T, session, filter string) {
 	t.Helper()
 	cut := errors.New("the link is cut")
@@ -102,7 +104,7 @@ func (b *banks) interrupt(t *testing.T, session, filter string) {
 	b.remove(t, "*.sent")
 }
 
-// remove removes the files and folders that match some patterns.
+// remove deletes the files and folders that match any of the glob patterns.
 func (b *banks) remove(t *testing.T, patterns ...string) {
 	t.Helper()
 	for _, pattern := range patterns {
@@ -115,7 +117,8 @@ func (b *banks) remove(t *testing.T, patterns ...string) {
 	}
 }
 
-// admits reports whether max_runs lets alice take part in a session. Change may be nil.
+// admits reports whether max_runs lets alice take part in session. If change is non-nil, it is
+// applied to her run first.
 func (b *banks) admits(t *testing.T, session string, change func(*run)) bool {
 	t.Helper()
 	r := b.prepared(t, session)
@@ -129,11 +132,12 @@ func (b *banks) admits(t *testing.T, session string, change func(*run)) bool {
 	return err == nil
 }
 
-// A member that stalls a session and then aborts it keeps the scores that were sent to it.
+// An aborted session counts towards max_runs if scores were sent, because a member that stalls and
+// then aborts keeps the scores it received.
 func TestRunsCountOnceScoresAreSent(t *testing.T) {
 	for cut, sent := range map[string]bool{
 		"1.*.*.*":      false,
-		"1.all.*.head": true, // the recipient can open parts that no head lists
+		"1.all.*.head": true, // the recipient can decrypt parts even if no head follows
 		"2.*.*.*":      true,
 	} {
 		b := newBanksWithKey(t)
@@ -154,7 +158,8 @@ func TestRunsCountOnceScoresAreSent(t *testing.T) {
 	}
 }
 
-// A session that has expired before its scores does not count, so it must not send them later.
+// A session that expires before sending scores does not count towards max_runs, so it must not
+// resume once another session has taken its place.
 func TestRunsThatExpire(t *testing.T) {
 	b := newBanksWithKey(t)
 	first, second := b.once(t, "first", "deadline: 2020-01-01T00:00:00Z\n"), b.once(t, "second", "")
@@ -171,7 +176,7 @@ func TestRunsThatExpire(t *testing.T) {
 	}
 }
 
-// logClock gives a party a log whose clock shows a year.
+// logClock returns a run modifier that fixes the log's clock at 1 June of year.
 func logClock(year int) func(*run) {
 	return func(r *run) {
 		r.logTime = func(context.Context) (time.Time, error) { return time.Date(year, 6, 1, 0, 0, 0, 0, time.UTC), nil }
@@ -190,7 +195,8 @@ func TestDryRunAsksTheLogsClock(t *testing.T) {
 	}
 }
 
-// Alice's heads list parts for bob, whom the new consortium file no longer has.
+// Scores sent under an earlier roster count towards max_runs, even though their recipient, bob, has
+// left the consortium.
 func TestRunsOfAnEarlierRoster(t *testing.T) {
 	for cut, sent := range map[string]bool{"1.*.*.*": false, "1.all.*.head": true, "4.*.*.*": true} {
 		b := newBanksWithKey(t)
@@ -206,7 +212,7 @@ func TestRunsOfAnEarlierRoster(t *testing.T) {
 	}
 }
 
-// replaceBob gives bob's place in the consortium to dave.
+// replaceBob replaces bob with a new consortium member, dave.
 func (b *banks) replaceBob(t *testing.T) {
 	t.Helper()
 	old, err := config.Load(b.path("consortium.yaml"), config.ParseConsortium)
@@ -231,8 +237,8 @@ func (b *banks) replaceBob(t *testing.T) {
 	b.names = consortium.Roster().Names()
 }
 
-// TestKindsOfAnotherBank: a bank is told when another one has left out transactions that it would
-// count itself.
+// A bank is told when transactions that it would include are excluded because a peer lists them
+// with a kind in leave_out.
 func TestKindsOfAnotherBank(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.edit(t, "run.yaml", "wages.yaml", "leave_out: [wages]\nmismatch: fail")
@@ -243,7 +249,7 @@ func TestKindsOfAnotherBank(t *testing.T) {
 	}
 }
 
-// TestDroppedIncome: a party keeps which income the paying bank has not confirmed.
+// Income that the paying bank has not confirmed is recorded in run.json.
 func TestDroppedIncome(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-b1,bob,acc-c1,charlie,21\n")
@@ -254,7 +260,8 @@ func TestDroppedIncome(t *testing.T) {
 	}
 }
 
-// A session whose manifest the log has lost may cover the same data, so max_runs admits no other.
+// If the log has lost a session's manifest, that session might cover the same data, so the max_runs
+// check must refuse a new one.
 func TestRunsOnADamagedLog(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.edit(t, "run.yaml", "run.yaml", "covers: Q4\nmax_runs: 1")
@@ -278,7 +285,8 @@ func TestRunsOnADamagedLog(t *testing.T) {
 	}
 }
 
-// A dry run compares the file with what a member has signed who has begun the session already.
+// A dry run compares the session file with the manifest signed by a member that has already
+// started.
 func TestDryRunAfterAPeerHasBegun(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.succeed(t, "run.yaml")
@@ -290,7 +298,8 @@ func TestDryRunAfterAPeerHasBegun(t *testing.T) {
 	}
 }
 
-// A member that has signed an abort in place of a manifest has ended the session.
+// A dry run fails if a member has already ended the session by publishing an abort instead of a
+// manifest.
 func TestDryRunAfterAnAbort(t *testing.T) {
 	b := newBanks(t)
 	bob, err := b.open(t.Context(), "bob", "keys.yaml", Hooks{})
@@ -309,7 +318,7 @@ func TestDryRunAfterAnAbort(t *testing.T) {
 	}
 }
 
-// A party says at once that its log seems rolled back, and a dry run fails on such a log.
+// If the log appears to be rolled back, a party warns immediately and a dry run fails.
 func TestRollbackIsReportedEarly(t *testing.T) {
 	b := newBanksWithKey(t)
 	if err := b.dryRun(t, "keys.yaml"); err != nil {
@@ -338,7 +347,7 @@ func (b *banks) dryRun(t *testing.T, session string) error {
 	return b.prepared(t, session).dryRun(t.Context(), b.store.Open(nil))
 }
 
-// prepared returns alice's party before it connects.
+// prepared returns alice's run for session, prepared but not yet connected to the log.
 func (b *banks) prepared(t *testing.T, session string) *run {
 	t.Helper()
 	r, err := b.open(t.Context(), "alice", session, Hooks{})

@@ -19,7 +19,7 @@ import (
 	"riskprop/party/riskprop/internal/sent"
 )
 
-// wantSent checks what alice's own files say about Q4.
+// wantSent checks the sessions and the max_runs limit that alice's local files record for Q4.
 func (b *banks) wantSent(t *testing.T, limit int, sessions ...string) {
 	t.Helper()
 	got, inherited, err := sent.Sessions(b.prepared(t, "run.yaml").Config, "Q4")
@@ -28,7 +28,7 @@ func (b *banks) wantSent(t *testing.T, limit int, sessions ...string) {
 	}
 }
 
-// count returns the number of records that a filter matches.
+// count returns the number of log records whose subject matches filter.
 func (b *banks) count(filter string) (n int) {
 	for _, r := range b.store.Records() {
 		if bus.Match(filter, r.Subject) {
@@ -42,7 +42,8 @@ func isOverLimit(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "and max_runs is")
 }
 
-// A session has passed the early check, and waits. Meanwhile the data run with other members.
+// A session pauses after the initial max_runs check, while a second one runs on the same data with
+// a different roster. The first must then refuse to send scores.
 func TestSentOnceUnderTwoRosters(t *testing.T) {
 	long.Gate(t)
 	b := newBanksWithKey(t)
@@ -68,7 +69,8 @@ func TestSentOnceUnderTwoRosters(t *testing.T) {
 	b.wantSent(t, 1, "second")
 }
 
-// Each source alone shows a run and its limit to a session that has none.
+// A session without max_runs inherits the limit of an earlier run. Any one of the .sent file, the
+// stored result or the log is enough to detect that run.
 func TestSentLimitIsInherited(t *testing.T) {
 	long.Gate(t)
 	for _, source := range []string{"record", "result", "log"} {
@@ -104,7 +106,7 @@ func TestSentClaimsAreExclusive(t *testing.T) {
 	r := b.prepared(t, "run.yaml")
 	var all sync.WaitGroup
 	var admitted atomic.Int32
-	for i := range 12 { // six runs of one name, each with a twin
+	for i := range 12 { // six distinct runs with the same session id, each claimed twice
 		own := r.limit().OwnRun()
 		own.Log, own.Transcript = fmt.Sprint(i%2), fmt.Sprint(i%3)
 		all.Go(func() {
@@ -122,7 +124,8 @@ func TestSentClaimsAreExclusive(t *testing.T) {
 	b.wantSent(t, 2, "run", "run")
 }
 
-// Alice stops at each step towards her scores, and starts again.
+// A party must call the guard, record the run and call beforeScores, in that order, before sending
+// scores. The test stops and restarts alice at each step.
 func TestGuardPrecedesRecordAndScores(t *testing.T) {
 	b := newBanksWithKey(t)
 	first := b.once(t, "first", "")
@@ -157,7 +160,7 @@ func TestGuardPrecedesRecordAndScores(t *testing.T) {
 		return nil
 	}
 	stopAt("", "guard true", "sending")
-	if err := stopAt(""); !errors.Is(err, stop) { // her parts are on the log
+	if err := stopAt(""); !errors.Is(err, stop) { // no callbacks, since her scores are already on the log
 		t.Error(err)
 	}
 	b.hook = nil
@@ -165,7 +168,8 @@ func TestGuardPrecedesRecordAndScores(t *testing.T) {
 	b.wantSent(t, 1, "first")
 }
 
-// Only the invitation knows the keys with which alice has begun the first session.
+// Scores that alice sent before replacing her identity count towards max_runs. Her former public
+// keys are available only from the invitation.
 func TestSentUnderFormerKeys(t *testing.T) {
 	long.Gate(t)
 	template := strings.NewReplacer("session: run", "session: run-MONTH", "Q4", "MONTH", "max_runs: 1\n", "")

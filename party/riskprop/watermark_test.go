@@ -13,7 +13,7 @@ import (
 	"riskprop/schema"
 )
 
-// rollBack replaces the log by one that holds the records of the first rounds only.
+// rollBack truncates the log to the given number of rounds, leaving the original store unchanged.
 func (b *banks) rollBack(t *testing.T, rounds int) {
 	t.Helper()
 	store := mem.NewStore()
@@ -32,9 +32,9 @@ func (b *banks) rollBack(t *testing.T, rounds int) {
 	b.store = store
 }
 
-// TestLogThatWasSetBack stops a key generation in its fifth round and sets the log back. No party
-// writes anything then, and each says what to do. With the whole log they go on. Without its file,
-// a party takes the log as it is.
+// TestRolledBackLog stops a key generation in its fifth round and rolls the log back. Each party
+// must refuse to write and suggest a remedy, then resume once the log is restored. A party without
+// its watermark file cannot detect the rollback.
 func TestLogThatWasSetBack(t *testing.T) {
 	b := newBanks(t)
 	stop := errors.New("stop")
@@ -85,7 +85,7 @@ func TestLogThatWasSetBack(t *testing.T) {
 	}
 }
 
-// lagging is a log that seems to be empty when it is first read to its end.
+// laggingLog is a log that appears empty on the first call to Tail.
 type lagging struct {
 	bus.Log
 	read bool
@@ -99,8 +99,7 @@ func (l *lagging) Tail(ctx context.Context, after uint64, filter string, record 
 	return l.Log.Tail(ctx, after, filter, record, caughtUp)
 }
 
-// TestLogThatSeemsSetBack: a party whose log first ends too early reads on, and finishes the
-// session.
+// If the log is merely lagging, a party keeps reading and finishes the session.
 func TestLogThatSeemsSetBack(t *testing.T) {
 	b := newBanksWithKey(t)
 	for _, name := range b.names {
@@ -118,8 +117,8 @@ func TestLogThatSeemsSetBack(t *testing.T) {
 	}
 }
 
-// TestOtherTranscript checks that a party refuses a log that leads to the same round on another
-// way, and a damaged file.
+// A party refuses to run if its watermark file is damaged, or holds a transcript hash that differs
+// from the log's for the same round.
 func TestOtherTranscript(t *testing.T) {
 	b := newBanks(t)
 	for text, want := range map[string]string{
@@ -137,8 +136,8 @@ func TestOtherTranscript(t *testing.T) {
 	}
 }
 
-// TestOtherLog: a member that goes on with another log writes nothing there in sessions that it has
-// begun on the first one. Back on that, it finds its results.
+// A member that switches logs must not continue its earlier sessions on the new log. After
+// switching back, it can recover their results.
 func TestOtherLog(t *testing.T) {
 	b := newBanks(t)
 	ended := b.succeed(t, "keys.yaml")
@@ -146,7 +145,8 @@ func TestOtherLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.write(t, "run.yaml", strings.Replace(string(text), "session: run", "session: keys", 1)) // which is another session than the key generation
+	// The propagation reuses the key generation's id, but is a separate session.
+	b.write(t, "run.yaml", strings.Replace(string(text), "session: run", "session: keys", 1))
 	b.succeed(t, "run.yaml")
 	share, err := ended["alice"].run.KeyShare(t.Context(), b.store.Open(nil), "keys")
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestProcess: the end of a run is reported after its last line, unless it was killed. No run
-// leaves its working directory.
+// TestProcess checks that a process's exit is reported after its last line of output, and not at
+// all after Kill. Its working directory must be removed afterwards.
 func TestProcess(t *testing.T) {
 	dir := t.TempDir()
 	var lines []string
@@ -37,7 +37,7 @@ func TestProcess(t *testing.T) {
 	}
 	script("exec sleep 1000")
 	p.Start()
-	p.Start() // does nothing
+	p.Start() // no effect, since the process is already running
 	if !p.Kill() || p.Kill() || len(ended) != 0 {
 		t.Error("not killed once, or reported")
 	}

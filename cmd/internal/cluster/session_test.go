@@ -18,12 +18,12 @@ import (
 
 func banks() []string { return []string{"alice", "bob", "charlie"} }
 
-// TestRun: a session has ended when all parties have ended well, or when one has failed and is not
-// started again. The parties are a script here.
+// TestRun checks that a session ends when all parties succeed, or when one fails and is not
+// retried. A shell script simulates the parties.
 func TestRun(t *testing.T) {
 	c := &Cluster{Config: Config{Binary: filepath.Join(t.TempDir(), "party"), Dir: t.TempDir(), Banks: banks()}}
 	c.alive, c.fail = context.WithCancelCause(t.Context())
-	// The configuration is the fourth argument. Without the file ready next to it, bob fails.
+	// $4 is the configuration file. Bob fails unless its folder contains a file named "ready".
 	const script = "#!/bin/sh\ncase $4 in */bob.yaml) test -e ${4%/*}/ready || exit 1;; esac\n"
 	if err := os.WriteFile(c.Binary, []byte(script), 0o700); err != nil {
 		t.Fatal(err)
@@ -55,8 +55,8 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// TestCluster: a key generation runs to its end. A party that fails ends its session with the
-// reason, and so does a server that ends by itself.
+// TestCluster runs a complete key generation, then checks that a party failure or an unexpected
+// server exit ends a session with an error that gives the cause.
 func TestCluster(t *testing.T) {
 	long.Test(t)
 	binary := filepath.Join(t.TempDir(), "riskprop")
@@ -110,7 +110,8 @@ func TestCluster(t *testing.T) {
 	}
 }
 
-// TestWatchCrashes: the watch is started again if it reaches no server, but a panic is a failure.
+// The cluster restarts "riskprop log watch" after an ordinary error, such as an unreachable server,
+// but fails if it panics (exit status 2).
 func TestWatchCrashes(t *testing.T) {
 	c := &Cluster{Config: Config{Binary: filepath.Join(t.TempDir(), "watch"), Dir: t.TempDir()}}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -33,7 +33,8 @@ func TestLockAdmitsOnlyDryRuns(t *testing.T) {
 	}
 }
 
-// A child process shares its parent's locks between fork and exec.
+// Unlocking must take effect even while a child process is between fork and exec, when it shares
+// its parent's locks.
 func TestLockEndsWhileChildrenStart(t *testing.T) {
 	var done atomic.Bool
 	go func() {

@@ -17,7 +17,8 @@ import (
 	"riskprop/party/riskprop/internal/notify"
 )
 
-// The digests are those of release 0.3.0, which are stored in monthly.json. They never change.
+// The expected digests come from release 0.3.0. They are stored in monthly.json, so they must never
+// change.
 func TestExportDigestIsFrozen(t *testing.T) {
 	invitation, err := config.Load("../../../../cmd/riskprop/testdata/releases/v0.3.0/invited/operator/invitation.txt",
 		config.ParseInvitation)
@@ -76,7 +77,8 @@ time: {layout: unix, period: month}
 	}
 }
 
-// A digest that release 0.3.0 has stored holds while it covers every table, and nothing changes.
+// A digest stored by release 0.3.0 remains valid as long as it covers every table and the export is
+// unchanged.
 func TestStoredExportDigest(t *testing.T) {
 	const release = "../../../../cmd/riskprop/testdata/releases/v0.3.0/invited/alice/"
 	bank, err := config.Load(release+"config.yaml", config.ParseParty)
@@ -112,7 +114,8 @@ func TestStoredExportDigest(t *testing.T) {
 	}
 }
 
-// A poll reads no file whose size and time are known, which an unnoticed edit shows.
+// Polling must not reread a file whose size and modification time are unchanged. An edit that
+// preserves both therefore goes unnoticed until Rehash.
 func TestExportIsHashedOnlyInDoubt(t *testing.T) {
 	const month, first = "2025-01", 1_000_000_000
 	dir := t.TempDir()
@@ -158,7 +161,7 @@ func TestAddedMappingFields(t *testing.T) {
 	}
 }
 
-// Two values of any field, at any depth, give two encodings.
+// Changing any field of a mapping, however deeply nested, must change its encoding.
 func TestEveryMappingFieldCounts(t *testing.T) {
 	for path, pair := range differingPairs(t, reflect.TypeFor[*config.Map]()) {
 		a, b := pair[0].Interface().(*config.Map), pair[1].Interface().(*config.Map)
@@ -168,7 +171,8 @@ func TestEveryMappingFieldCounts(t *testing.T) {
 	}
 }
 
-// differingPairs returns, for each leaf of a type, two values that differ only there.
+// differingPairs maps the path of each leaf field in a type to two values that differ only in that
+// field.
 func differingPairs(t *testing.T, of reflect.Type, outer ...reflect.Type) map[string][2]reflect.Value {
 	if of == reflect.TypeFor[config.Source]() && slices.Contains(outer, of) { // sources do not nest
 		return nil

@@ -36,7 +36,8 @@ func (b testBank) call(labels string) *Snapshot {
 
 const releasedCopy = `{"version":1,"peak":1,"events":[{"id":"z","word":"SAR","meaning":"reported","date":20261015}]}`
 
-// FuzzCopy: any copy is rebuilt, and then stands in for an export without withdrawing its report.
+// FuzzCopy checks that the saved copy of the outcomes is rebuilt whatever it contained. If the
+// labels file is then emptied, the copy must still list the reported account.
 func FuzzCopy(f *testing.F) {
 	for _, seed := range []string{"", "[]", `{"version":1}`, releasedCopy, releasedCopy[:50], releasedCopy + "x"} {
 		f.Add(seed)

@@ -15,11 +15,12 @@ import (
 	"riskprop/party/riskprop/internal/notify"
 )
 
-// TestVersionsOfTheLabels has one call read each version of a file. A line ? is damaged.
+// TestVersionsOfTheLabels reads successive versions of a labels file, each with a new Reader. In
+// the table, spaces separate lines and "?" is a malformed line.
 func TestVersionsOfTheLabels(t *testing.T) {
 	const four = "a,SAR b,SAR c,SAR d,SAR"
 	for name, c := range map[string]struct {
-		trained        int // last month, by release 0.3.0
+		trained        int // reports used for training last month, as recorded by release 0.3.0
 		versions       []string
 		reported, lost int
 	}{

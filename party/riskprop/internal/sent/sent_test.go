@@ -30,7 +30,7 @@ func TestSentRecordFormat(t *testing.T) {
 	}
 }
 
-// A run that only the log shows gets its record first, and passes its limit on.
+// An earlier run found only on the log is recorded before the new run, which inherits its max_runs.
 func TestEarlierRunsAreRecordedFirst(t *testing.T) {
 	c := &config.Party{Name: "alice", State: t.TempDir()}
 	for range 2 {

@@ -31,7 +31,8 @@ import (
 	_ "riskprop/party/partytest/hermetic"
 )
 
-// bank has the files of a workers' server, which can be started with several configurations.
+// bank is a fixture holding the files for a bank's worker server, which tests start with various
+// settings.
 type bank struct {
 	*testing.T
 	config.Workers
@@ -41,7 +42,8 @@ type bank struct {
 	warnings []string
 }
 
-// The server denies this user what a party must do, as it denies it to a worker.
+// A party whose NATS user has only a worker's permissions must get a permission error when it
+// submits a job.
 func TestPartyWithAWorkersCredentials(t *testing.T) {
 	b := newBank(t)
 	b.common = strings.Replace(b.common, "}]}", `, permissions: {publish: "_INBOX.>"}}]}`, 1)
@@ -95,13 +97,13 @@ func (b *bank) server(settings string) *natsserver.Server {
 	return s
 }
 
-// ofTheLog returns the settings of a server like the consortium's.
+// logServerSettings returns settings that enable JetStream, as on the consortium's log servers.
 func (b *bank) ofTheLog() string {
 	return fmt.Sprintf("server_name: riskprop-workers\njetstream: {store_dir: %q, sync_interval: always}", b.TempDir())
 }
 
-// worker starts a worker that passes its answers through change, and waits until it takes jobs. The
-// result stops it and returns its error.
+// worker starts a worker and waits until it accepts jobs. If change is non-nil, it is applied to
+// each answer. The returned function stops the worker and returns its error.
 func (b *bank) worker(name string, change func([]byte) []byte) (stop func() error) {
 	ready := make(chan struct{})
 	say := sync.OnceFunc(func() { close(ready) })
@@ -121,7 +123,7 @@ func (b *bank) worker(name string, change func([]byte) []byte) (stop func() erro
 	return stop
 }
 
-// member joins the queue group with a handler of its own.
+// fakeWorker subscribes handle to the workers' queue group.
 func (b *bank) member(handle func(*conn, *nats.Msg)) {
 	nc, err := dial(b.Workers, "member", client.Hooks{})
 	b.must(err)
@@ -142,14 +144,14 @@ func (b *bank) pool() *Pool {
 	return p
 }
 
-// warned returns the number of the party's warnings that contain a text.
+// countWarnings returns the number of the party's warnings that contain text.
 func (b *bank) warned(text string) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(slices.DeleteFunc(slices.Clone(b.warnings), func(w string) bool { return !strings.Contains(w, text) }))
 }
 
-// run runs so many jobs, checks their results, and returns the pool's counts.
+// run runs the given number of probe jobs on p, checks their results, and returns p's statistics.
 func (b *bank) run(p *Pool, jobs int) Stats {
 	b.Helper()
 	for _, v := range p.Run(jobs, func(_ int, buffer []byte) []byte { return append(buffer, job.Probe()...) }) {
@@ -160,7 +162,7 @@ func (b *bank) run(p *Pool, jobs int) Stats {
 	return p.Stats()
 }
 
-// until repeats a step until it reports success.
+// until polls step until it returns true, and fails the test after a minute.
 func (b *bank) until(step func() bool) {
 	b.Helper()
 	for deadline := time.Now().Add(time.Minute); !step(); time.Sleep(20 * time.Millisecond) {
@@ -218,8 +220,8 @@ func TestWrongWorker(t *testing.T) {
 	}
 }
 
-// TestUselessWorkers checks that none of them is named, and that after a few attempts the party
-// stops asking.
+// TestUselessWorkers checks that the party computes a job locally after a few attempts if workers
+// never deliver a result. Such workers must not be blamed for a wrong result.
 func TestUselessWorkers(t *testing.T) {
 	for name, handle := range map[string]func(*conn, *nats.Msg){
 		"stalled":  func(*conn, *nats.Msg) {},
@@ -245,14 +247,14 @@ func TestUselessWorkers(t *testing.T) {
 			if s := b.run(p, 1); s.Local != 1 || s.Repeated < 2 || s.Repeated > maxAttempts || s.Wrong != nil {
 				t.Errorf("%+v", s)
 			}
-			if name != "dying" { // that one confirms test jobs too
+			if name != "dying" { // the dying worker acknowledges probes, so the pool keeps trying it
 				b.until(func() bool { return p.Stats().Repeated == b.run(p, 1).Repeated })
 			}
 		})
 	}
 }
 
-// TestSlowWorker checks that a job may take longer than the party waits for a reply.
+// TestSlowWorker checks that a job may outlast the party's reply timeout.
 func TestSlowWorker(t *testing.T) {
 	b := newBank(t)
 	b.server(proper)
@@ -298,8 +300,8 @@ func TestMaxPayload(t *testing.T) {
 	}
 }
 
-// TestServerOfTheLog puts a server like the consortium's at the workers' address, with their name,
-// certificate and user, while party and worker are running.
+// TestLogServerIsRefused replaces the workers' server with a JetStream server that has the same
+// address, name, certificate and user. The running party and worker must both refuse it.
 func TestServerOfTheLog(t *testing.T) {
 	b := newBank(t)
 	server := b.server(proper)
@@ -321,7 +323,8 @@ func TestServerOfTheLog(t *testing.T) {
 	}
 }
 
-// certify gives the server a certificate of a new CA from some time, and returns the CA.
+// certify replaces the server's certificate with one issued at the given time by a new CA, and
+// returns the CA certificate.
 func (b *bank) certify(issued time.Time) (ca []byte) {
 	ca, pairs, err := certificate.Development([]string{"127.0.0.1"}, issued)
 	b.must(err)
@@ -339,7 +342,7 @@ func TestExpiredCertificate(t *testing.T) {
 	}
 }
 
-// The server comes back with a renewed certificate, and the worker still has the old CA.
+// A running worker must warn if the server restarts with a certificate from a new, untrusted CA.
 func TestRenewalUnderARunningWorker(t *testing.T) {
 	b := newBank(t)
 	server := b.server(proper)
