@@ -23,10 +23,11 @@ import (
 	"riskprop/schema"
 )
 
-// sparingTemplate lets every past month go on without a bank, after the shortest grace.
+// absenceTemplate lets any past month run without a missing bank after the minimum grace period.
 const sparingTemplate = leagueTemplate + "start_by: 0d after MONTH\ngrace: 4s\n"
 
-// sparingLeague has a running server, and four banks with a month's exports. One may be absent.
+// newAbsenceLeague returns a league with a running server and exports for four banks, one of which
+// may be absent.
 func sparingLeague(t *testing.T, name string) *league {
 	t.Helper()
 	l := foundLeague(t, append(founders(), "dora"), sparingTemplate)
@@ -39,16 +40,16 @@ func without(banks []string, absent string) []string {
 	return slices.DeleteFunc(slices.Clone(banks), func(bank string) bool { return bank == absent })
 }
 
-// timer starts the call that the shipped timer makes.
+// startAsTimer starts "riskprop monthly" without --month, as the shipped timer does.
 func (l *league) timer(bank string, flags ...string) *monthCall {
 	l.t.Helper()
 	return l.launch(bank, append([]string{"monthly", "--json"}, flags...)...)
 }
 
-// served waits for a timer's call, and returns its outcome for a month.
+// outcomeFor waits for the process to exit and returns its outcome for the named month.
 func (c *monthCall) served(name string) riskprop.MonthOutcome {
 	c.t.Helper()
-	_ = c.wait() // the status is that of the latest month
+	_ = c.wait() // the exit status may describe a different month
 	report := decoded[struct {
 		riskprop.MonthOutcome
 		Earlier []riskprop.MonthOutcome
@@ -62,7 +63,8 @@ func (c *monthCall) served(name string) riskprop.MonthOutcome {
 	return riskprop.MonthOutcome{}
 }
 
-// Each month another of six banks is late, absent or killed, and nobody does anything about it.
+// Each month, one of six banks is late, absent or killed. The others finish without manual
+// intervention.
 func TestStoryOfAYearWithMissingBanks(t *testing.T) {
 	long.Test(t)
 	long.NoRace(t)
@@ -81,7 +83,7 @@ func TestStoryOfAYearWithMissingBanks(t *testing.T) {
 	}
 }
 
-// goOnWithout runs a month in which one bank has a fault.
+// runWithout runs a month in which the bank named missing suffers the given fault.
 func (l *league) goOnWithout(name, missing, fault string) {
 	present := without(l.banks, missing)
 	l.export(name, 28, present...)
@@ -127,7 +129,8 @@ func (l *league) goOnWithout(name, missing, fault string) {
 	}
 }
 
-// Only a repeat lets a latecomer catch up, and its calls until then leave the log alone.
+// A late bank can catch up only if the month is repeated. Until then, its retries write nothing to
+// the log.
 func TestLatecomerNeedsARepeat(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -154,8 +157,8 @@ func TestLatecomerNeedsARepeat(t *testing.T) {
 	l.wantPlain(name, "run-"+name+"-2", l.banks...)
 }
 
-// A bank whose round lasts several graces stays in the attempt, even if its call had connected only to
-// say that the export was gone.
+// A bank whose round lasts several grace periods stays in the attempt, even if it originally
+// connected only to report a missing export.
 func TestLongRoundIsNoSilence(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -166,7 +169,7 @@ func TestLongRoundIsNoSilence(t *testing.T) {
 	clitest.Check(t, os.Rename(export, away))
 	slow := l.month("dora", name)
 	var calls []*monthCall
-	slow.Trace.Connected = func(*jet.Log) { // so that dora is ready within the grace
+	slow.Trace.Connected = func(*jet.Log) { // delay the others so that dora is ready within the grace period
 		clitest.Check(t, os.Rename(away, export))
 		calls = l.startAll(name, founders()...)
 		l.stand(name, month.Starting, founders()...)
@@ -186,7 +189,7 @@ func TestLongRoundIsNoSilence(t *testing.T) {
 	}
 }
 
-// awaitHeartbeats returns when a bank has published n heartbeats.
+// awaitHeartbeats waits until bank has published n heartbeats.
 func (l *league) awaitHeartbeats(bank string, n int) {
 	l.t.Helper()
 	ctx, cancel := context.WithTimeout(l.t.Context(), patience)
@@ -207,8 +210,8 @@ func (l *league) awaitHeartbeats(bank string, n int) {
 	}
 }
 
-// A bank falls silent in an attempt that already lacks another. The latecomer takes its place, and the
-// attempt that was given up does not count as a run.
+// If a bank stops responding in an attempt that already excludes a late bank, the late bank
+// replaces it. The abandoned attempt does not count as a run.
 func TestLatecomerReplacesASilentBank(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -219,7 +222,7 @@ func TestLatecomerReplacesASilentBank(t *testing.T) {
 	defer die()
 	dying := l.month("charlie", name)
 	dying.Trace.Observe = func(e node.Event) {
-		if e.Kind == node.Sent && strings.HasPrefix(e.Name, "moduli") { // its parts are still withheld
+		if e.Kind == node.Sent && strings.HasPrefix(e.Name, "moduli") { // before charlie publishes his parts
 			die()
 		}
 	}
@@ -237,7 +240,7 @@ func TestLatecomerReplacesASilentBank(t *testing.T) {
 	}
 }
 
-// A ready bank is not left out because the common stream has stopped taking its heads.
+// A ready bank is not excluded just because the common stream has stopped receiving its heads.
 func TestLaggingBankIsNotLeftOut(t *testing.T) {
 	long.Test(t)
 	long.NoRace(t)
@@ -256,7 +259,7 @@ func TestLaggingBankIsNotLeftOut(t *testing.T) {
 	}
 }
 
-// detach stops the common stream from taking a member's heads.
+// detach removes member's heads stream from the common stream's sources.
 func (l *league) detach(member string) (reattach func()) {
 	t := l.t
 	t.Helper()

@@ -13,21 +13,21 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// history is a league that follows the manual's procedures, with a session after each.
+// history is a league that undergoes administrative changes and runs a session after each.
 type history struct {
 	*league
-	stop    func() // the server
+	stop    func() // stops the server
 	members []string
 	log     string
 	runs    []pastRun
 }
 
-// pastRun is a session of a history.
+// pastRun describes a completed session.
 type pastRun struct {
 	id, month, log string
 	members        []string
-	identity       string // bob's file, once he has replaced it
-	data           string // bob's folder
+	identity       string // bob's identity file for this run, if since replaced
+	data           string // bob's data directory
 }
 
 // newHistory returns a history whose first month has run.
@@ -42,7 +42,7 @@ func newHistory(t *testing.T, members ...string) *history {
 
 func (h *history) nextMonth() string { return fmt.Sprintf("2025-%02d", len(h.runs)+1) }
 
-// change invites the present members to the present log, and runs a new month.
+// applyAndRun issues an invitation for the current members and log, then runs the next month.
 func (h *history) change() {
 	month := h.nextMonth()
 	fingerprint := h.invite(append(h.roster(h.members...), "--from", month, "--log", h.log,
@@ -103,14 +103,15 @@ func (h *history) newLog() {
 	h.change()
 }
 
-// on returns the flag for a copy of a party's configuration that names a log.
+// configFlag returns a --config flag for a copy of the named party's configuration that selects
+// log.
 func (h *history) on(log, name string) string {
 	file := name + "/" + log + ".yaml"
 	h.write(file, h.read(name+"/config.yaml")+"log: "+log+"\n")
 	return "--config=" + h.path(file)
 }
 
-// holds audits a run, which must hold with the members of its time.
+// wantAuditPasses checks that an audit of r passes and lists r.members.
 func (h *history) holds(r pastRun, flags ...string) *audit.Session {
 	h.t.Helper()
 	report := decoded[audit.Report](h.t, clitest.MustRun(h.t, append([]string{"audit", "--json"}, flags...)...))
@@ -121,7 +122,7 @@ func (h *history) holds(r pastRun, flags ...string) *audit.Session {
 	return report.Sessions[at]
 }
 
-// checkLog reads a run from its log, and returns the file that bob exports.
+// checkLog audits r from its log and returns the path of bob's exported evidence.
 func (h *history) checkLog(r pastRun) string {
 	auditor := h.on(r.log, "auditor")
 	status := decoded[struct {
@@ -137,7 +138,7 @@ func (h *history) checkLog(r pastRun) string {
 	return file
 }
 
-// checkBank replays bob's side of a run, from the files of all runs or else from the log.
+// checkBank replays bob's side of r from the evidence files, or from the log if none are given.
 func (h *history) checkBank(r pastRun, files ...string) {
 	var file, from []string
 	for _, path := range files {
@@ -168,7 +169,7 @@ func (h *history) checkBank(r pastRun, files ...string) {
 	}
 }
 
-// check reads every run in every way.
+// check audits every run from both the log and exported evidence.
 func (h *history) check() {
 	var files []string
 	byLog := make(map[string][]string)
@@ -190,7 +191,7 @@ func (h *history) check() {
 	}
 }
 
-// TestProceduresInPairs: after any two procedures of the manual, every session can still be audited.
+// Every session remains auditable after any two administrative changes.
 func TestProceduresInPairs(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -201,7 +202,7 @@ func TestProceduresInPairs(t *testing.T) {
 	for first := range procedures {
 		for second := range procedures {
 			pair := first + "-" + second
-			if pair == "join-join" || pair == "leave-leave" { // a league has three or four banks
+			if pair == "join-join" || pair == "leave-leave" { // the fixture needs three or four members
 				continue
 			}
 			t.Run(pair, func(t *testing.T) {
@@ -219,14 +220,15 @@ func TestProceduresInPairs(t *testing.T) {
 	}
 }
 
-// A new log has neither the old sessions nor a stream for a bank that has left. That is no outage.
+// A new log has neither old sessions nor a departed bank's streams. The audit must not report this
+// as an outage.
 func TestOldSessionOnANewLog(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	h := newHistory(t, append(founders(), "dora")...)
 	h.memberLeaves()
 	h.newLog()
-	h.answer("auditor", "audit", "--session", h.runs[0].id) // the invitation leads to the old log
+	h.answer("auditor", "audit", "--session", h.runs[0].id) // the invitation selects the old log
 	h.edit("auditor/config.yaml", "\ninvitation:", "\nlog: "+h.log+"\ninvitation:")
 	got := h.ask("auditor", "audit", "--session", h.runs[0].id)
 	if got.Status != cli.StatusFailed || strings.Contains(got.Stderr, "charlie") {
@@ -234,7 +236,7 @@ func TestOldSessionOnANewLog(t *testing.T) {
 	}
 }
 
-// A roster may have a member for which the log has no streams. Readers do not wait for those.
+// Log readers must not wait for a roster member whose streams do not exist.
 func TestMemberWithoutStreams(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -252,7 +254,8 @@ func TestMemberWithoutStreams(t *testing.T) {
 	}
 }
 
-// The evidence of several rosters is audited in one call, against an invitation that has them all.
+// One invocation can audit evidence from several rosters, given an invitation that contains them
+// all.
 func TestEvidenceOfSeveralRosters(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -281,7 +284,7 @@ func TestEvidenceOfSeveralRosters(t *testing.T) {
 			t.Errorf("the text or the page lacks %s", want)
 		}
 	}
-	// Without --session, the grant alone says which of the rosters is meant.
+	// Without --session, the grant determines the roster.
 	later, grant := h.runs[1], h.path("bob.grant")
 	passphrase := "--passphrase-file=" + h.path("passphrase")
 	h.answer("bob", "audit", "grant", "--session", later.id, "--file", grant, passphrase)

@@ -11,7 +11,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// wantReported checks that just a range of accounts has the score 1 in a column of alice's data.
+// wantReported checks that exactly alice's accounts first through last have score 1 in column.
 func (l *league) wantReported(month, column string, first, last int) {
 	l.t.Helper()
 	scores := l.column("alice/data/"+month+"/alice/accounts.csv", column)
@@ -28,7 +28,7 @@ func (l *league) wantHidden(month string, first, last int) {
 	l.wantReported(month, "risk_score", 0, -1)
 }
 
-// TestStoryOfInputs: a bank sends the scores of its present labels and settings, only once.
+// A bank sends its scores only once, and they reflect its current labels and settings.
 func TestStoryOfInputs(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -95,7 +95,7 @@ func TestStoryOfInputs(t *testing.T) {
 			t.Errorf("the former model's scores are left: %v", private)
 		}
 		l.edit("alice/config.yaml", "learn: true", "learn: false")
-		l.start("alice", name).ends(cli.StatusFailed, "failed") // only the export has the mapping's scores
+		l.start("alice", name).ends(cli.StatusFailed, "failed") // without learning, scoring needs the removed export
 		l.edit("alice/config.yaml", "learn: false", "learn: true")
 		l.edit("alice/config.yaml", visible, hidden)
 		l.finish("run-2025-02-2", l.startAll(name, founders()...)...)
@@ -140,7 +140,7 @@ func TestStoryOfInputs(t *testing.T) {
 	})
 }
 
-// TestStoryOfTerms: banks wait while their terms or their payments differ, and lose no month.
+// Banks wait while their terms or payments disagree, and complete the month once they agree.
 func TestStoryOfTerms(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -228,7 +228,7 @@ func TestStoryOfTerms(t *testing.T) {
 	})
 }
 
-// TestStoryOfRepairs: the operator changes the consortium while calls wait for a killed bank.
+// The operator changes the consortium while the other banks are waiting for a killed bank.
 func TestStoryOfRepairs(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -268,7 +268,7 @@ func TestStoryOfRepairs(t *testing.T) {
 		fingerprint := change(name, founders())
 		restart()
 		l.join(fingerprint, "charlie")
-		charlie := l.start("charlie", name).waits("alice") // its new key cannot end the old roster's session
+		charlie := l.start("charlie", name).waits("alice") // charlie's new key cannot abort the old session
 		l.join(fingerprint, "alice", "bob", "auditor")
 		l.finish("run-2025-02-try2", append(calls, charlie)...)
 		l.wantPlain(name, "run-2025-02-try2", founders()...)

@@ -14,7 +14,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// TestMonthlyCache: the cache spares later months the work, changes no result, and expires.
+// Cache entries are reused by later months, do not affect results, and eventually expire.
 func TestMonthlyCache(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -36,7 +36,7 @@ func TestMonthlyCache(t *testing.T) {
 	if len(kept) != 2 || !maps.Equal(kept, l.files(january)) {
 		t.Errorf("January has kept %d entries, or February has replaced one", len(kept))
 	}
-	// January's own call replaces its folder while February trains.
+	// Simulate another invocation replacing January's directory during February's training.
 	replace := sync.OnceFunc(func() {
 		clitest.Check(t, os.RemoveAll(l.path(january)))
 		clitest.Check(t, os.Rename(l.path(data("2025-01")), l.path("replaced")))

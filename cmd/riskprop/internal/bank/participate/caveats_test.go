@@ -8,13 +8,14 @@ import (
 	"riskprop/party/ledger"
 )
 
-// A shape in the export reaches the top of the month's report, until the export is corrected.
+// The report warns of an unsupported table shape, here a change feed, until the export is
+// corrected.
 func TestReportNamesAShape(t *testing.T) {
 	t.Parallel()
 	const month = "2025-01"
 	l := newLeague(t)
 	l.export(month, 28, "alice")
-	l.label(reportsOf(0, 5, month)) // learning rewrites the prepared data
+	l.label(reportsOf(0, 5, month))
 	banner := func() string {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()

@@ -11,7 +11,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestMonthlyEnforcesCeilings: bob is above his ceiling, then ignores it, and then gets a higher one.
+// Bob has more accounts than his ceiling allows. He is refused, then ignores the ceiling, and
+// finally has it raised.
 func TestMonthlyEnforcesCeilings(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -36,7 +37,7 @@ func TestMonthlyEnforcesCeilings(t *testing.T) {
 
 	honest := []*monthCall{l.start("alice", month).waits("bob"), l.start("charlie", month)}
 	liar := l.month("bob", month)
-	liar.Session.Ceilings["bob"] = 2000 // he still signs the agreed terms
+	liar.Session.Ceilings["bob"] = 2000 // local override; bob still signs the agreed terms
 	if _, err := liar.Run(t.Context()); party.VerdictOf(err) != party.VerdictAborted {
 		t.Fatal(err)
 	}

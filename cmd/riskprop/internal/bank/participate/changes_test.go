@@ -16,7 +16,8 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// runWith runs alice's month, and calls change once, when the first round that matches begins.
+// runWith runs alice's month and calls change once, at the start of the first round for which at
+// returns true.
 func (l *league) runWith(name string, at func(node.Event) bool, change func(stop func())) *riskprop.MonthOutcome {
 	l.t.Helper()
 	ctx, stop := context.WithTimeout(l.t.Context(), patience)
@@ -39,7 +40,7 @@ func inKeygen(e node.Event) bool { return e.Round == 2 }
 
 func atScores(e node.Event) bool { return e.Plan.Phase == propagate.Encryption }
 
-// asRelease3 removes the keys that release 0.3.0 does not write from the record of alice's month.
+// downgradeRecord removes the fields that release 0.3.0 does not write from alice's monthly.json.
 func (l *league) asRelease3(name string) {
 	l.t.Helper()
 	path := "alice/data/" + name + "/alice/monthly.json"
@@ -52,7 +53,8 @@ func (l *league) asRelease3(name string) {
 	l.write(path, string(text))
 }
 
-// TestHidingReportsHoldsTheOnlyAttempt: under version 1, no score leaves until the change is undone.
+// With invitation format 1, a month has only one attempt. If a bank hides its reports during it, no
+// scores are sent until the setting is restored.
 func TestHidingReportsHoldsTheOnlyAttempt(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -141,7 +143,7 @@ func TestFilesThatVanishDuringAnAttempt(t *testing.T) {
 	})
 }
 
-// TestFailedAttemptStaysAuditable: a bank can replay its side after it has corrected its export.
+// A bank can still replay its side of a failed attempt after correcting its export.
 func TestFailedAttemptStaysAuditable(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

@@ -15,20 +15,21 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// touch gives all files in a folder new times, as cp -r does.
+// touch updates the modification times of the non-hidden files in folder, as cp -r does.
 func (l *league) touch(folder string) { l.setTimes(folder, time.Now()) }
 
 func (l *league) setTimes(folder string, modified time.Time) {
 	l.t.Helper()
 	clitest.Check(l.t, filepath.WalkDir(l.path(folder), func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Type().IsRegular() && entry.Name()[0] != '.' { // temporary files come and go
+		if err == nil && entry.Type().IsRegular() && entry.Name()[0] != '.' { // temporary files may vanish
 			err = os.Chtimes(path, time.Time{}, modified)
 		}
 		return err
 	}))
 }
 
-// editUnseen changes a file, but neither its size nor its time.
+// editKeepingTime edits a file while preserving its modification time. Callers keep the size
+// unchanged too.
 func (l *league) editUnseen(name, old, new string) {
 	l.t.Helper()
 	info, err := os.Stat(l.path(name))
@@ -38,7 +39,7 @@ func (l *league) editUnseen(name, old, new string) {
 	clitest.Check(l.t, os.Rename(l.path("edited"), l.path(name)))
 }
 
-// awaitScores returns when two banks have announced that they send their scores.
+// awaitScores waits until two banks have announced that they are sending scores.
 func (l *league) awaitScores(name string) {
 	l.t.Helper()
 	l.await(name, func(_ *month.Fold, v month.View) bool { return len(v.Names(month.Sent)) >= 2 })
@@ -49,7 +50,7 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t)
 	l.serve()
-	l.export("2024-11", 28, "alice") // history that is never prepared
+	l.export("2024-11", 28, "alice") // an earlier export that is never prepared
 	l.export("2024-12", 28, "alice")
 	const january = "alice/exports/2025-01"
 	delivered := time.Now().Add(-time.Hour)
@@ -72,7 +73,7 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 		l.export("2025-02", 28, founders()...)
 		others := l.startAll("2025-02", "bob", "charlie")
 		o := l.runWith("2025-02", atScores, func(func()) {
-			l.awaitScores("2025-02") // or else alice would withdraw
+			l.awaitScores("2025-02") // otherwise alice would withdraw from the attempt
 			l.editUnseen(payments, "2025-02-01", "2025-02-02")
 		})
 		if o.State != "failed" {
@@ -118,14 +119,14 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 		l.start("alice", "2025-04", "--accept", code).ends(cli.StatusOK, "accepted")
 		l.export("2025-04", 7, "alice")
 		l.start("alice", "2025-04").waits("bob").kill()
-		l.remove("alice/alice-2025-04.export.json") // as release 0.4.0 has left the bank
+		l.remove("alice/alice-2025-04.export.json") // release 0.4.0 did not write this file
 		l.touch("alice")
 		l.start("alice", "2025-04").waits("bob").kill()
 	})
 }
 
-// TestRestoredBank: whatever the backup has, the first error names the input, and putting it back is
-// enough.
+// If an input has changed at a bank restored from backup, the first error names that input, and
+// reverting it is enough to recover.
 func TestRestoredBank(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -147,7 +148,7 @@ func TestRestoredBank(t *testing.T) {
 				{labels, reportsOf(9, 9, name), "exports", nil},
 				{payments, "2025-01-05,,," + accountOf("alice", 1) + "," + bicOf("alice") + ",900,cash\n", "mapping",
 					[]string{"alice-2025-01-1.sent"}},
-				{labels, reportsOf(9, 15, name), "exports", // so many that taking them out raises an alarm
+				{labels, reportsOf(9, 15, name), "exports", // enough reports that removing them raises an alarm
 					[]string{"alice-2025-01-1.sent", "alice-propagate-run-2025-01.watermark"}},
 			} {
 				for _, lost := range append(c.lost, "data", "scores") {
@@ -175,7 +176,7 @@ func TestRestoredBank(t *testing.T) {
 	}
 }
 
-// TestBankRestoredDuringASession: the others have sent their scores, and wait for it.
+// A bank is restored from backup while the others, having sent their scores, wait for it.
 func TestBankRestoredDuringASession(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

@@ -7,7 +7,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// A bank must correct its export before it joins a repeat, so a dry run reads the correction.
+// A dry run of a finished month reads the corrected export, since a bank must correct it before
+// joining a repeat.
 func TestDryRunOfACorrectedExport(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

@@ -12,7 +12,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// wantCapacity checks the number of open alerts in a file of cases, and that a rebuild keeps the file.
+// wantCapacity checks that a cases file has want open alerts and that rebuild leaves it unchanged.
 func (l *league) wantCapacity(file string, want int, rebuild func()) {
 	l.t.Helper()
 	text, open := l.read(file), 0
@@ -43,7 +43,7 @@ func TestCapacityAndEarned(t *testing.T) {
 		m := l.month("alice", first)
 		m.Config.Monthly.Alerts = capacity
 		m.Trace.Loaded = func(*ledger.Ledger) { stop() }
-		_, _ = m.Run(ctx) // it is stopped after the local report
+		_, _ = m.Run(ctx) // deliberately cancelled after writing the local report
 		l.wantCapacity(localFolder(first)+"/local-cases.csv", capacity, func() { l.onLocal(first, "report") })
 	}
 	l.serve()

@@ -10,7 +10,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestStoryOfExports: only a corrected export, or a person who has read them, clears alarms.
+// An alarm is cleared only by correcting the export or explicitly accepting the alarm.
 func TestStoryOfExports(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -59,7 +59,7 @@ func TestStoryOfExports(t *testing.T) {
 		read := code()
 		l.export("2025-02", 2, "alice")
 		l.start("alice", "2025-02", "--accept", read).ends(cli.StatusFailed, "failed")
-		code() // the timer's call
+		code() // simulate a scheduled invocation
 		l.start("alice", "2025-02", "--accept", read).ends(cli.StatusFailed, "failed")
 		l.start("alice", "2025-02", "--accept", code()).ends(cli.StatusOK, "accepted")
 		l.untilSession("2025-02")

@@ -29,7 +29,7 @@ type forgetResult struct {
 	}
 }
 
-// forget calls the command, whose logs must get these results.
+// forget runs "riskprop forget" and checks its exit status and per-log results.
 func (l *league) forget(party string, status int, results string, flags ...string) forgetResult {
 	l.t.Helper()
 	c := l.launch(party, append([]string{"forget", "--json"}, flags...)...)
@@ -47,7 +47,7 @@ func (l *league) forget(party string, status int, results string, flags ...strin
 	return r
 }
 
-// holders returns the files of all parties and servers that have a text.
+// filesContaining returns the party and server files that contain text.
 func (l *league) holders(text string) (names []string) {
 	for path, content := range l.files(".") {
 		if strings.Contains(content, text) {
@@ -59,8 +59,8 @@ func (l *league) holders(text string) (names []string) {
 	return names
 }
 
-// forgeConsents writes notes of a bank that release nothing on a log: one about another log, and one
-// with a false signature.
+// forgeConsents publishes two invalid consents from bank to retire the named log: one names another
+// log, and one has a bad signature.
 func (l *league) forgeConsents(bank, name string) {
 	c, err := client.Load(l.t.Context(), l.path(bank+"/config.yaml"), client.Hooks{})
 	clitest.Check(l.t, err)
@@ -95,7 +95,8 @@ func TestForget(t *testing.T) {
 	l.edit("alice/config.yaml", "learn: false", "learn: true")
 	l.label(gone + ",reported,2026-01\n" + gone + "2,reported,\n" + gone + "3,cleared,\n" + reportsOf(1, 5, "2026-01"))
 
-	// January stays on its log while the banks join, one after another, an invitation with new ones.
+	// January keeps its original log while the banks gradually accept an invitation with monthly
+	// logs.
 	waiting := l.start("alice", "2026-01").waits("bob")
 	l.forget("alice", cli.StatusFailed, "", before, "--yes")
 	fingerprint := l.invite(append(l.roster(founders()...), "--from", "2026-02", "--log", "RISK-MONTH")...)
@@ -136,7 +137,7 @@ func TestForget(t *testing.T) {
 	l.forget("operator", cli.StatusOK, "", retire...)
 	l.forget("dora", cli.StatusOK, "", before, "--yes")
 
-	// The remaining export brings nothing back.
+	// A leftover export does not revive a forgotten month.
 	l.start("alice", "2026-01").ends(cli.StatusOK, "forgotten")
 	l.export("2026-03", 28, "alice")
 	l.start("alice", "2026-03", "--dry-run").ends(cli.StatusOK, "ready")
@@ -168,7 +169,7 @@ func TestForget(t *testing.T) {
 func TestForgetNamesTrainingMonths(t *testing.T) {
 	t.Parallel()
 	now := dates.Month(time.Now())
-	old, recent := dates.AddMonths(now, -14), dates.AddMonths(now, -13) // last month is still open
+	old, recent := dates.AddMonths(now, -14), dates.AddMonths(now, -13) // last month is open and trains on recent
 	l := newLeague(t, "--from", old)
 	l.export(old, 1, "alice")
 	l.export(recent, 1, "alice")
@@ -184,7 +185,7 @@ func TestForgetNamesTrainingMonths(t *testing.T) {
 	}
 }
 
-// A person's copies have the very names that the repeat of a month needs.
+// A repeat must preserve a user's copies, even if they occupy directory names that it needs.
 func TestRepeatKeepsCopies(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

@@ -49,12 +49,12 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 	wantAdvice("alice", "has forgotten", "has not announced")
 	wantAdvice("operator", "has released", "has not announced")
 
-	// Alice has the month again, as after a restore.
+	// Undo alice's forgetting of the month, as restoring a backup would.
 	clitest.Check(t, os.Remove(l.config("alice").ForgottenFile()))
 	l.start("alice", name, "--dry-run").ends(cli.StatusOK, "ready")
 	wantAdvice("bob", "has only done a dry run")
 
-	// Once the repeat goes on without her, alice has only her saved heads, which is nobody's fault.
+	// Once the repeat excludes alice, she has only her saved heads. A strict audit must still pass.
 	clitest.MustRun(t, "init", "dora", "--dir", l.path("dora"))
 	l.join(l.invite(append(l.roster("bob", "charlie", "dora"), "--repeat", name)...), "alice")
 	if got := l.ask("alice", "audit", "sessions", "--strict", "--until", name); got.Status != cli.StatusOK {
@@ -62,11 +62,13 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 	}
 }
 
-// A kind of payment appears twice in one month, so that month has no terms.
+// In one month, the template expands to a duplicate payment kind, which makes that month's terms
+// invalid.
 func TestOpenBeforeSkipsAnInvalidMonth(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
-	// Always a June: invite checks the template for a November and a February, and could refuse it.
+	// Use June: "riskprop invite" validates the template for a November and a February, and could
+	// reject it.
 	name := monthsAgo(60)[:len("2006")] + "-06"
 	l := newLeague(t, "--from", name)
 	l.join(l.amend(name, "covers:", "leave_out: [k-MONTH, k-"+name+"]\ncovers:"), "alice")

@@ -22,7 +22,8 @@ func runtimeMetric(name string) uint64 {
 	return sample[0].Value.Uint64()
 }
 
-// The setting follows a collection at once: by the next one, the heap could have tripled.
+// GOGC must be adjusted promptly after a collection, because the heap could triple before the next
+// one.
 func TestGarbageFollowsTheHeap(t *testing.T) {
 	const setting, cycles = "/gc/gogc:percent", "/gc/cycles/total:gc-cycles"
 	t.Setenv("GOGC", "")
@@ -37,10 +38,11 @@ func TestGarbageFollowsTheHeap(t *testing.T) {
 		}
 		t.Fatalf("the setting stays at %d, want %d", runtimeMetric(setting), want)
 	}
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // so that other goroutines run late
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // delay other goroutines
 	defer limitGarbage()()
 	for range 8 {
-		// Unlike runtime.GC, a collection that garbage causes does not wait for the sweeper.
+		// Trigger a collection by allocating. Unlike runtime.GC, this does not wait for the
+		// sweeper.
 		for before := runtimeMetric(cycles); runtimeMetric(cycles) == before; {
 			runtime.KeepAlive(make([]byte, 1<<20))
 		}

@@ -12,7 +12,7 @@ import (
 	"riskprop/party/config"
 )
 
-// joinWith lets a party join with a file, and checks the status.
+// joinWith runs "riskprop join" with an invitation file and checks the exit status.
 func (l *league) joinWith(status int, name, file, fingerprint string, flags ...string) clitest.Outcome {
 	l.t.Helper()
 	got := l.ask(name, append([]string{"join", l.path(file), "--json", "--fingerprint", fingerprint}, flags...)...)
@@ -109,7 +109,7 @@ func TestJoin(t *testing.T) {
 		t.Errorf("the same again changes something: %+v", r)
 	}
 
-	// The table of customers comes first in the folder.
+	// Drafting a mapping must work although customers.csv sorts before payments.csv.
 	l.export("2025-02", 28, "dora")
 	cmd := l.command("dora", "join", l.path(sent), "--fingerprint", second)
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -124,7 +124,7 @@ func TestJoin(t *testing.T) {
 		t.Errorf("the draft is\n%s", draft)
 	}
 
-	// An earlier month has another layout.
+	// The draft must also cover an earlier month's different columns.
 	l.remove("dora/mapping.yaml")
 	l.export("2025-01", 28, "dora")
 	l.edit("dora/exports/2025-01/payments.csv", "Amount", "Sum")
@@ -136,7 +136,7 @@ func TestJoin(t *testing.T) {
 	}
 }
 
-// TestJoinKeepsLocalSettings: configurations of release 0.2.0 were written by hand.
+// Joining preserves local settings in hand-written configurations, as used with release 0.2.0.
 func TestJoinKeepsLocalSettings(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t)

@@ -11,7 +11,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// TestStoryOfLabels: no fault of a bank's labels holds up a month, but a loss of reports does.
+// A damaged labels file does not block a month, but a drop in the number of reports does.
 func TestStoryOfLabels(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -91,7 +91,7 @@ func TestStoryOfLabels(t *testing.T) {
 		l.label("a bad line does not hide the fall\n")
 		l.start("alice", "2025-02", "--json-logs").says("6 to 0").ends(cli.StatusOK, "done")
 		l.start("alice", "2025-03").ends(cli.StatusFailed, "alarm")
-		l.label(reportsOf(0, 5, "2025-03")) // the alarm says nothing against that month's export
+		l.label(reportsOf(0, 5, "2025-03")) // a labels alarm does not exclude March from training
 		l.export("2025-04", 28, "alice")
 		l.wantTrained(l.untilSession("2025-04"), map[string]int{"2025-03": 6})
 		l.label(six)

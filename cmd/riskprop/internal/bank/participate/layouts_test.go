@@ -10,7 +10,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestStoryOfLayouts: a column is renamed in March, after February's alarms were accepted.
+// An export column is renamed in March, after February's alarms were accepted.
 func TestStoryOfLayouts(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
@@ -24,7 +24,8 @@ func TestStoryOfLayouts(t *testing.T) {
 	renamed := strings.Replace(leagueMapping, "Amount", "Sum", 1)
 	const record, payments = "alice/data/2025-02/alice/monthly.json", "alice/data/2025-02/alice/transactions.csv"
 	prepared := l.read(payments)
-	// March has alarms unless it is compared with February. Without an identity, the call then ends.
+	// March raises alarms unless it is compared with February. Removing the identity makes the
+	// command exit after that check.
 	l.remove("alice/identity.yaml")
 	march := func(l *league, flags ...string) string {
 		l.t.Helper()
@@ -36,7 +37,7 @@ func TestStoryOfLayouts(t *testing.T) {
 	}
 
 	l.step("prepared months stay, and are tried once", func(t *testing.T, l *league) {
-		l.write(record, regexp.MustCompile(`"files".*`).ReplaceAllString(l.read(record), "")) // as in 0.3.0
+		l.write(record, regexp.MustCompile(`"files".*`).ReplaceAllString(l.read(record), "")) // mimic release 0.3.0
 		l.write("alice/mapping.yaml", renamed)
 		l.write("alice/exports/2025-03/old.yaml", leagueMapping)
 		before := l.files("alice/data")

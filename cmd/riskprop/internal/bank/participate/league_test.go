@@ -21,7 +21,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// leagueTemplate has no deadline, so that the months of the tests never expire.
+// leagueTemplate is the default session template. It has no deadline, so months never expire.
 const leagueTemplate = "version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\nperiods: 1\niterations: 1\n" +
 	"delta: 0.8\ncovers: MONTH\n"
 
@@ -33,21 +33,22 @@ time: {layout: YYYY-MM-DD, period: month}
 cash: {in: [cash]}
 `
 
-// patience is how long a test waits for a process or a server.
+// waitTimeout is how long a test waits for a process or a server.
 const patience = 2 * time.Minute
 
 // leagueAccounts is the number of accounts of each bank.
 const leagueAccounts = 16
 
-// league is a consortium that was set up with invite and join. Each party has a folder with its
-// name. Commands that start a child run as processes, since the child is the program itself.
+// league is a test consortium set up with "riskprop invite" and "riskprop join". Each party has a
+// directory named after it. Commands that re-execute the program run as separate processes.
 type league struct {
 	t     *testing.T
 	dir   string
-	banks []string // that pay each other, members or not
+	banks []string // banks in the generated payments, including non-members
 }
 
-// newLeague invites alice, bob and charlie, with more flags. The server is not running yet.
+// newLeague sets up alice, bob and charlie, passing flags to "riskprop invite". It does not start
+// the server.
 func newLeague(t *testing.T, flags ...string) *league {
 	t.Helper()
 	l := foundLeague(t, founders(), leagueTemplate, flags...)
@@ -55,7 +56,7 @@ func newLeague(t *testing.T, flags ...string) *league {
 	return l
 }
 
-// foundLeague is newLeague for any members and template.
+// newLeagueWith is like newLeague, but uses the given members and template.
 func foundLeague(t *testing.T, members []string, template string, flags ...string) *league {
 	t.Helper()
 	l := &league{t, t.TempDir(), members}
@@ -78,7 +79,7 @@ func foundLeague(t *testing.T, members []string, template string, flags ...strin
 
 func founders() []string { return []string{"alice", "bob", "charlie"} }
 
-// in returns the league for a subtest.
+// in returns a copy of l for subtest t.
 func (l *league) in(t *testing.T) *league { return &league{t, l.dir, l.banks} }
 
 func (l *league) path(name string) string { return filepath.Join(l.dir, name) }
@@ -88,7 +89,7 @@ func (l *league) read(name string) string {
 	return fileText(l.t, l.path(name))
 }
 
-// write replaces a file at once, since a running call may read it.
+// write replaces a file atomically, since a running process may read it.
 func (l *league) write(name, text string) {
 	l.t.Helper()
 	if err := os.MkdirAll(filepath.Dir(l.path(name)), 0o700); err != nil {
@@ -98,7 +99,7 @@ func (l *league) write(name, text string) {
 	clitest.Check(l.t, os.Rename(l.path("draft"), l.path(name)))
 }
 
-// edit replaces a text that a file must have.
+// edit replaces the first occurrence of old, which the file must contain, with new.
 func (l *league) edit(name, old, new string) {
 	l.t.Helper()
 	text := l.read(name)
@@ -108,7 +109,8 @@ func (l *league) edit(name, old, new string) {
 	l.write(name, strings.Replace(text, old, new, 1))
 }
 
-// files returns the time and the content of each file below some folders, which may be missing.
+// files returns the modification time and content of each file under folders, skipping missing
+// folders.
 func (l *league) files(folders ...string) map[string]string {
 	found := make(map[string]string)
 	for _, folder := range folders {
@@ -123,7 +125,7 @@ func (l *league) files(folders ...string) map[string]string {
 	return found
 }
 
-// publics returns the public files of these members, the operator and the auditor.
+// publicFiles returns the public key files of members, the operator and the auditor.
 func (l *league) publics(members ...string) (files []string) {
 	for _, name := range append([]string{"operator", "auditor"}, members...) {
 		files = append(files, l.path(name+"/"+name+".pub.yaml"))
@@ -131,7 +133,7 @@ func (l *league) publics(members ...string) (files []string) {
 	return files
 }
 
-// roster returns the arguments of invite for these members and their bank codes.
+// roster returns the "riskprop invite" arguments for members and their bank codes.
 func (l *league) roster(members ...string) []string {
 	codes := "version: 1\nzone: Europe/Amsterdam\nbanks:\n"
 	for _, name := range members {
@@ -141,14 +143,14 @@ func (l *league) roster(members ...string) []string {
 	return append(l.publics(members...), "--codes", l.path("codes.yaml"))
 }
 
-// invite returns the fingerprint.
+// invite issues an invitation and returns its fingerprint.
 func (l *league) invite(args ...string) string {
 	l.t.Helper()
 	text := clitest.MustRun(l.t, append([]string{"invite", "--json", "--config", l.path("operator/config.yaml")}, args...)...)
 	return decoded[struct{ Fingerprint string }](l.t, text).Fingerprint
 }
 
-// amend invites with a change in the template from a month on.
+// amend issues an invitation that replaces old with new in leagueTemplate, effective from month.
 func (l *league) amend(month, old, new string) string {
 	l.t.Helper()
 	l.write("changed.yaml", strings.Replace(leagueTemplate, old, new, 1))
@@ -163,7 +165,7 @@ func (l *league) join(fingerprint string, names ...string) {
 	}
 }
 
-// serve starts the server, and makes or completes the log.
+// serve starts the server and creates any missing log streams.
 func (l *league) serve() (stop func()) {
 	l.t.Helper()
 	stop = clitest.Serve(l.t, l.path("nats/nats-1.conf"))
@@ -183,15 +185,15 @@ func (l *league) records() (n int) {
 
 func bicOf(bank string) string { return strings.ToUpper(bank + "x")[:4] + "NL2A" }
 
-// accountMark is in every account id, and in nothing else.
+// accountMark prefixes every account ID and appears nowhere else.
 const accountMark = "ACCT-"
 
 func accountOf(bank string, i int) string {
 	return fmt.Sprintf("%s%s-%02d", accountMark, bank, i%leagueAccounts)
 }
 
-// export writes the banks' tables for the first days of a month. They fit together, and whole
-// months are alike enough to raise no alarm.
+// export writes the banks' CSV files for the first days of month. Payments match across banks, and
+// full months are similar enough to raise no alarm.
 func (l *league) export(month string, days int, banks ...string) {
 	l.t.Helper()
 	all := l.banks
@@ -231,34 +233,35 @@ func reportsOf(first, last int, date string) (lines string) {
 
 func (l *league) label(lines string) { l.write("alice/labels.csv", "id,label,date\n"+lines) }
 
-// monthCall is a process of monthly.
+// invocation is a riskprop subprocess, usually "riskprop monthly".
 type monthCall struct {
 	t      *testing.T
 	cmd    *exec.Cmd
 	stdout bytes.Buffer
-	lines  *bufio.Scanner // of standard error
-	said   string         // the lines that were read
+	lines  *bufio.Scanner // scans standard error
+	said   string         // standard error read so far
 }
 
-// command returns a process in a party's folder. It ends with the test at the latest.
+// command returns a riskprop command for the named party's directory. Test cleanup kills it if
+// necessary.
 func (l *league) command(name string, args ...string) *exec.Cmd {
 	ctx, cancel := context.WithTimeout(l.t.Context(), patience)
 	cmd := exec.CommandContext(ctx, "riskprop", args...)
 	cmd.Dir = l.path(name)
 	l.t.Cleanup(func() {
 		cancel()
-		_ = cmd.Wait() // unless the test has waited
+		_ = cmd.Wait() // the test may already have called Wait
 	})
 	return cmd
 }
 
-// start calls monthly at a bank.
+// start starts "riskprop monthly" for bank.
 func (l *league) start(bank, month string, flags ...string) *monthCall {
 	l.t.Helper()
 	return l.launch(bank, append([]string{"monthly", "--json", "--month", month}, flags...)...)
 }
 
-// launch starts any command at a bank.
+// launch starts a riskprop command in bank's directory.
 func (l *league) launch(bank string, args ...string) *monthCall {
 	l.t.Helper()
 	c := &monthCall{t: l.t, cmd: l.command(bank, args...)}
@@ -281,7 +284,7 @@ func (c *monthCall) next() bool {
 	return more
 }
 
-// waits returns when the call says that it waits for a bank.
+// waitsFor blocks until the process reports that it is waiting for bank.
 func (c *monthCall) waits(bank string) *monthCall {
 	c.t.Helper()
 	for c.next() {
@@ -293,7 +296,7 @@ func (c *monthCall) waits(bank string) *monthCall {
 	return nil
 }
 
-// says returns when the call has printed a text.
+// says blocks until the process prints text to standard error.
 func (c *monthCall) says(text string) *monthCall {
 	c.t.Helper()
 	for c.next() {
@@ -312,11 +315,11 @@ func (c *monthCall) wait() error {
 }
 
 func (c *monthCall) kill() {
-	_ = c.cmd.Process.Kill() // it may have ended
+	_ = c.cmd.Process.Kill() // the process may already have exited
 	_ = c.wait()
 }
 
-// ends waits for the call, which must end with this status and state.
+// ends waits for the process and checks its exit status and reported state.
 func (c *monthCall) ends(status int, state string) riskprop.MonthOutcome {
 	c.t.Helper()
 	if err := clitest.Exited(c.wait(), c.said, status); err != nil {
@@ -332,7 +335,7 @@ func (c *monthCall) ends(status int, state string) riskprop.MonthOutcome {
 	return o
 }
 
-// together runs a month at several banks, and returns the first one's outcome.
+// runTogether runs month concurrently at banks and returns the first bank's outcome.
 func (l *league) together(month string, banks ...string) riskprop.MonthOutcome {
 	l.t.Helper()
 	var calls []*monthCall
@@ -346,7 +349,7 @@ func (l *league) together(month string, banks ...string) riskprop.MonthOutcome {
 	return first
 }
 
-// month loads a bank's month through the library.
+// month loads bank's month with [riskprop.LoadMonth], for running in-process.
 func (l *league) month(bank, month string) *riskprop.Month {
 	l.t.Helper()
 	m, err := riskprop.LoadMonth(l.path(bank+"/config.yaml"), month)

@@ -11,7 +11,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Dora is to replace charlie. While his last month is open, bob loses his identity.
+// Dora is about to replace charlie. While charlie's final month is open, bob loses his identity
+// file.
 func TestLeaverFinishesWithABankThatHasNewKeys(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()

@@ -21,7 +21,8 @@ const wroteLocal = "Wrote a local report"
 
 func localFolder(month string) string { return "alice/scores/local/" + month }
 
-// wantLocal checks that alice has a marked, private local report, whose reason has some words.
+// wantLocal checks that alice's local report is marked as local, has mode 0600, and gives a reason
+// containing words.
 func (l *league) wantLocal(month string, words ...string) {
 	l.t.Helper()
 	dir := localFolder(month)
@@ -39,7 +40,7 @@ func (l *league) wantLocal(month string, words ...string) {
 	entries, _ := os.ReadDir(l.path(dir))
 	for _, entry := range entries {
 		name := entry.Name()
-		if name[0] == '.' { // a running call is at work
+		if name[0] == '.' { // a running process's temporary file
 			continue
 		}
 		if l.stat(dir+"/"+name).Mode().Perm() != 0o600 || (name != "run.json" && !strings.HasPrefix(name, "local-")) {
@@ -55,7 +56,7 @@ func (l *league) stat(name string) fs.FileInfo {
 	return info
 }
 
-// wantAlone compares alice's local scores with those of the command alone.
+// wantAlone compares alice's local scores with the output of "riskprop alone".
 func (l *league) wantAlone(month string, flags ...string) {
 	l.t.Helper()
 	l.remove("alone")
@@ -72,7 +73,7 @@ func (l *league) onLocal(month string, args ...string) string {
 		"--scores", l.path(localFolder(month)))...)
 }
 
-// wantOutcomes checks that a cases file has alerts with the outcome reported.
+// wantOutcomes checks that a cases file has alerts with the outcome "reported".
 func (l *league) wantOutcomes(file string) {
 	l.t.Helper()
 	if !strings.Contains(l.read(file), ",alice,reported,") {
@@ -194,12 +195,12 @@ func TestLocalReportOfAHangingSession(t *testing.T) {
 	l.wantLocal(name, "no result yet", "charlie")
 }
 
-// Alice misses a month. Neither she nor the others have trouble with its results, or with the next.
+// After alice misses a month, every bank can use its results for that month and the next.
 func TestResultsAroundAnAbsence(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const missed, next = "2025-01", "2025-02"
-	present := []string{"bob", "charlie", "dalice"} // one letter from the absent bank
+	present := []string{"bob", "charlie", "dalice"} // "dalice" deliberately resembles the absent "alice"
 	template := strings.Replace(sparingTemplate, "periods: 1\niterations: 1\ndelta: 0.8\n", "method: neighbourhood\n", 1)
 	l := foundLeague(t, append([]string{"alice"}, present...), template)
 	l.serve()
@@ -243,7 +244,7 @@ func TestResultsAroundAnAbsence(t *testing.T) {
 	})
 
 	l.step("the next month", func(t *testing.T, l *league) {
-		l.write("changed.yaml", strings.Replace(template, "grace: 4s", "grace: 10m", 1)) // nobody is late
+		l.write("changed.yaml", strings.Replace(template, "grace: 4s", "grace: 10m", 1)) // so that no bank is excluded
 		l.join(l.invite("--from", next, "--session", l.path("changed.yaml")), l.banks...)
 		l.export(next, 28, l.banks...)
 		l.label(reportsOf(0, 7, ""))
@@ -261,7 +262,8 @@ func TestResultsAroundAnAbsence(t *testing.T) {
 	})
 }
 
-// The reader of the data refuses an outside bank whose name is a member's but for punctuation.
+// The ledger reader rejects an outside bank whose name differs from a member's only in punctuation.
+// An absent member must not trigger that check.
 func TestAbsentNamesake(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -277,7 +279,8 @@ func TestAbsentNamesake(t *testing.T) {
 		"--passphrase-file", l.path("passphrase"))
 }
 
-// spoilLocal gives alice a new outcome, and data from which her local report cannot be rebuilt.
+// spoilLocal changes alice's labels and corrupts her data, so that rebuilding her local report
+// fails.
 func (l *league) spoilLocal(month string) (restore func()) {
 	name := "alice/data/" + month + "/alice/transactions.csv"
 	good := l.read(name)

@@ -24,8 +24,8 @@ import (
 	"riskprop/schema"
 )
 
-// TestMetrics: what happened can be read at the address, under names that do not grow with the
-// rounds; a busy address is an error before anything is said.
+// Session events are served as metrics whose labels omit iteration numbers. An address that is
+// already in use causes an immediate error.
 func TestMetrics(t *testing.T) {
 	port, err := linktest.FreePorts(1)
 	if err != nil {
@@ -99,7 +99,7 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// TestWriteEnd checks that a failure leaves the time of the last success.
+// TestWriteEnd checks that a failure preserves the timestamp of the last success.
 func TestWriteEnd(t *testing.T) {
 	folder, start := t.TempDir(), time.Unix(1e9, 0)
 	for i, verdict := range []party.Verdict{party.VerdictDone, party.VerdictAborted} {
@@ -133,7 +133,7 @@ func get(t *testing.T, url string) (int, string) {
 	return response.StatusCode, string(body)
 }
 
-// TestHealth: a party is well while it takes part and is connected.
+// A party is healthy while it is connected and running a session.
 func TestHealth(t *testing.T) {
 	m, up := newMetrics("run", schema.Propagate, "alice"), true
 	m.connected = func() bool { return up }
@@ -157,7 +157,7 @@ func TestHealth(t *testing.T) {
 	}
 }
 
-// TestWaitedSeconds: every wait counts in full, also a short one: from this party's word to the peer's.
+// Every wait, however short, is measured from sending this party's message to receiving the peer's.
 func TestWaitedSeconds(t *testing.T) {
 	m, now := newMetrics("run", schema.Propagate, "alice"), time.Unix(1e9, 0)
 	m.now = func() time.Time { return now }
@@ -166,7 +166,7 @@ func TestWaitedSeconds(t *testing.T) {
 		m.observe(e)
 	}
 	after(0, node.Event{Kind: node.Began, Name: "scores.0.1"})
-	after(3, node.Event{Kind: node.Received, Name: "scores.0.1", Party: "bob"}) // before alice: no wait
+	after(3, node.Event{Kind: node.Received, Name: "scores.0.1", Party: "bob"}) // arrives before alice sends
 	after(1, node.Event{Kind: node.Sent, Records: 1, Bytes: 1})
 	after(0, node.Event{Kind: node.Received, Name: "scores.0.1", Party: "alice", Parts: 1, Bytes: 1})
 	after(10, node.Event{Kind: node.Waiting, Name: "scores.0.1", Awaited: []string{"charlie"}, Duration: 10 * time.Second})
@@ -174,7 +174,7 @@ func TestWaitedSeconds(t *testing.T) {
 	after(0, node.Event{Kind: node.Began, Name: "scores.0.2"})
 	after(0, node.Event{Kind: node.Sent, Records: 1, Bytes: 1})
 	after(4, node.Event{Kind: node.Received, Name: "scores.0.2", Party: "charlie"})
-	after(0, node.Event{Kind: node.Began, Name: "open"}) // spoken in an earlier life
+	after(0, node.Event{Kind: node.Began, Name: "open"}) // alice sent her message before a restart
 	after(30, node.Event{Kind: node.Waiting, Name: "open", Awaited: []string{"bob"}, Duration: 10 * time.Second})
 	after(5, node.Event{Kind: node.Received, Name: "open", Party: "bob"})
 	families, err := m.registry.Gather()
@@ -201,7 +201,7 @@ func TestWaitedSeconds(t *testing.T) {
 	}
 }
 
-// Only the rounds of the session itself have a CPU time, not those replayed for the key.
+// CPU time is logged for the session's own rounds, but not for rounds replayed to recover the key.
 func TestCPUHook(t *testing.T) {
 	var out bytes.Buffer
 	var cpu cpuHook

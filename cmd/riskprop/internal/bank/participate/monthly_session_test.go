@@ -15,19 +15,19 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// ask runs a command of a party in this process.
+// runAs runs a command in-process as the named party.
 func (l *league) ask(name string, args ...string) clitest.Outcome {
 	l.t.Helper()
 	return clitest.Run(l.t, append(args, "--config", l.path(name+"/config.yaml"))...)
 }
 
-// answer returns the standard output of a party's command, which must succeed.
+// mustRunAs is like runAs, but requires success and returns standard output.
 func (l *league) answer(name string, args ...string) string {
 	l.t.Helper()
 	return clitest.MustRun(l.t, append(args, "--config", l.path(name+"/config.yaml"))...)
 }
 
-// auditedSession has the fields that the tests need of audit's sessions.
+// auditedSession holds selected fields from the output of "riskprop audit sessions".
 type auditedSession struct {
 	Session  string
 	Holds    bool
@@ -39,7 +39,7 @@ func (l *league) sessions() []auditedSession {
 	return decoded[[]auditedSession](l.t, l.answer("auditor", "audit", "sessions", "--json"))
 }
 
-// wantMetric checks that one of alice's files for node_exporter has a line.
+// wantMetric checks whether a line in alice's node_exporter files matches pattern.
 func (l *league) wantMetric(pattern string, want bool) {
 	l.t.Helper()
 	files := l.files("alice/metrics")
@@ -125,7 +125,7 @@ func TestMonthlyMonths(t *testing.T) {
 		charlie.ends(cli.StatusOK, "done")
 		bob.ends(cli.StatusOK, "done")
 		o := alice.ends(cli.StatusOK, "done")
-		l.wantTrained(&o, map[string]int{"2025-01": 5}) // whose alerts were being investigated
+		l.wantTrained(&o, map[string]int{"2025-01": 5}) // undated reports belong to the last completed month
 	})
 
 	step("new outcomes change reports, not data", func(t *testing.T, l *league) {
@@ -191,7 +191,7 @@ func TestMonthlyMonths(t *testing.T) {
 	})
 }
 
-// TestMonthlyWhileWaiting: other banks may take days, in which things change.
+// Inputs can change while a bank waits, possibly for days, for the others.
 func TestMonthlyWhileWaiting(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -204,7 +204,7 @@ func TestMonthlyWhileWaiting(t *testing.T) {
 		l, flag := l.in(t), fmt.Sprint("--metrics=127.0.0.1:", clitest.FreePorts(t, 1))
 		l.start("alice", "2025-01", flag).waits("bob")
 		l.start("alice", "2025-01", flag).ends(cli.StatusOK, "running")
-		l.start("alice", "2025-01", "--accept").ends(cli.StatusFailed, "failed") // it has recorded nothing
+		l.start("alice", "2025-01", "--accept").ends(cli.StatusFailed, "failed") // no acceptance is recorded
 	})
 
 	t.Run("the export changes", func(t *testing.T) {
@@ -219,7 +219,8 @@ func TestMonthlyWhileWaiting(t *testing.T) {
 		}
 	})
 
-	// Otherwise the call would hold the month until the deadline, for a session that nobody joins.
+	// The process must notice the rename, or it would wait until the deadline for a session that
+	// nobody joins.
 	t.Run("the session is renamed", func(t *testing.T) {
 		l := l.in(t)
 		alice := l.start("alice", "2025-02").waits("bob")
@@ -228,7 +229,7 @@ func TestMonthlyWhileWaiting(t *testing.T) {
 	})
 }
 
-// TestMonthlyKilled: kills at each stage of a month do not change its result.
+// Killing the process at each stage of a month does not change the result.
 func TestMonthlyKilled(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -245,7 +246,7 @@ func TestMonthlyKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// killAt kills a call as soon as a path exists.
+	// killAt starts alice's month and kills the process once a path matches pattern.
 	killAt := func(pattern string) {
 		t.Helper()
 		c := l.start("alice", "2025-02")
@@ -260,11 +261,11 @@ func TestMonthlyKilled(t *testing.T) {
 				t.Fatalf("there is no %s: %s", pattern, c.said)
 			}
 		}
-		_ = c.cmd.Process.Kill() // it may have ended
+		_ = c.cmd.Process.Kill() // the process may already have exited
 		<-ended
 	}
-	killAt("alice/data/*/*")           // it prepares
-	killAt("alice/data/2025-01/alice") // it prepares the second month, and learns
+	killAt("alice/data/*/*")           // while preparing data
+	killAt("alice/data/2025-01/alice") // while preparing February or training
 	killAt("alice/data/2025-02/alice")
 	l.start("alice", "2025-02").waits("bob").kill()
 
@@ -293,7 +294,7 @@ func TestMonthlyKilled(t *testing.T) {
 	l.wantPlain("2025-02", "run-2025-02", founders()...)
 }
 
-// pasteRequest runs the first command of a report in the bank's folder.
+// pasteRequest runs the first "riskprop request" command shown in page, in bank's directory.
 func (l *league) pasteRequest(bank, page string) {
 	l.t.Helper()
 	args := strings.Fields(regexp.MustCompile(`request --[^<]+`).FindString(page))

@@ -18,7 +18,8 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// untilSession runs alice's month through the library until its data are ready for the session.
+// untilSession runs alice's month in-process, and cancels it once the data are ready for the
+// session.
 func (l *league) untilSession(month string, options ...func(*riskprop.Month)) *riskprop.MonthOutcome {
 	l.t.Helper()
 	ctx, cancel := context.WithCancelCause(l.t.Context())
@@ -37,7 +38,7 @@ func (l *league) untilSession(month string, options ...func(*riskprop.Month)) *r
 	return o
 }
 
-// column returns a column of a table by the accounts' ids.
+// column returns the non-empty cells of a CSV column, keyed by account ID.
 func (l *league) column(file, name string) map[string]string {
 	l.t.Helper()
 	rows, err := csv.NewReader(strings.NewReader(l.read(file))).ReadAll()
@@ -62,7 +63,7 @@ func (l *league) wantTrained(o *riskprop.MonthOutcome, want map[string]int) {
 	}
 }
 
-// TestMonthlyBeforeTheServer has the calls that end without a connection.
+// These invocations exit before connecting to the server.
 func TestMonthlyBeforeTheServer(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t, "--from=2025-01")
@@ -105,7 +106,7 @@ func TestMonthlyBeforeTheServer(t *testing.T) {
 
 	t.Run("a bad export", func(t *testing.T) {
 		l := l.in(t)
-		// Bob's identity can only be had through a command that leaves a trace.
+		// Bob's passphrase command creates a file, revealing any attempt to unlock his identity.
 		l.write("passphrase", "four random words here\n")
 		clitest.MustRun(t, "init", "bob", "--dir", l.path("locked"), "--passphrase-file", l.path("passphrase"))
 		l.edit("bob/config.yaml", "identity: identity.yaml",
@@ -136,7 +137,7 @@ func TestMonthlyBeforeTheServer(t *testing.T) {
 	})
 }
 
-// TestMonthlyLearns: each report trains in the month that it concerns, as with learn --history.
+// Each report is used for training with its own month's data, as in "riskprop learn --history".
 func TestMonthlyLearns(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -193,7 +194,7 @@ func TestMonthlyLearns(t *testing.T) {
 		t.Errorf("visible: %v are sent, and %v kept", sent, private)
 	}
 
-	// An account that was closed after December trains in December.
+	// An account closed after December remains in December's training data.
 	l.edit("alice/exports/2024-12/customers.csv", "Account\n", "Account\n"+accountMark+"closed\n")
 	l.label(reportsOf(1, 4, "2024-12-20") + accountMark + "closed,reported,2024-12-20\n")
 	l.wantTrained(l.untilSession("2025-03"), map[string]int{"2024-12": 5})
@@ -204,7 +205,7 @@ func TestMonthlyLearns(t *testing.T) {
 	l.edit("alice/exports/2025-01/customers.csv", "Account\n", "Account\n"+accountMark+"late\n")
 	l.wantTrained(l.untilSession("2025-03"), map[string]int{"2025-01": 6})
 
-	// Before any run, reports without a date concern the month itself.
+	// Before the first run, undated reports belong to the month being prepared.
 	l.label(reportsOf(0, 4, "") + accountOf("alice", 5) + ",cleared,\n")
 	l.wantTrained(l.untilSession("2025-03"), map[string]int{"2025-03": 5})
 	l.label(strings.ReplaceAll(reportsOf(0, 5, ""), "reported", "SAR filed"))
@@ -216,7 +217,7 @@ func TestMonthlyLearns(t *testing.T) {
 	}
 }
 
-// TestMonthlyAlarm: nothing reaches the log until a person has accepted this very export.
+// After an alarm, nothing is written to the log until a user accepts that exact export.
 func TestMonthlyAlarm(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -257,7 +258,7 @@ func TestMonthlyAlarm(t *testing.T) {
 	}
 	l.start("bob", "2025-02").waits("charlie").kill()
 
-	// A bank that is late leaves no trace either.
+	// A bank that misses the deadline writes nothing to the log either.
 	records = l.records()
 	l.join(l.amend("2025-01", "covers:", "deadline: 20d after MONTH\ncovers:"), "bob")
 	l.start("bob", "2025-02").ends(cli.StatusEnded, "failed")
@@ -324,7 +325,7 @@ func TestMonthlyUsesExperience(t *testing.T) {
 	l.start("alice", "2025-03").says("experience: to use it").kill()
 }
 
-// Otherwise the month would go on without the comparison.
+// An unreadable earlier export must be an error, or the comparison with it would be skipped.
 func TestMonthlyUnreadableEarlierExport(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t)

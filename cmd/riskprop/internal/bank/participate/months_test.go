@@ -13,7 +13,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// fakeMonth is a month that becomes due, prepares and waits, for so many seconds each.
+// fakeMonth specifies, in seconds, when a month opens and how long it spends preparing and waiting.
 type fakeMonth struct {
 	name                 string
 	due, prepares, waits time.Duration
@@ -24,7 +24,7 @@ func TestServeMonths(t *testing.T) {
 	for name, c := range map[string]struct {
 		months []fakeMonth
 		cancel time.Duration
-		starts []string // month and second
+		starts []string // month name followed by start time in seconds
 		end    time.Duration
 	}{
 		"one month": {[]fakeMonth{{"a", 0, 1, 60}}, never, []string{"a0"}, 61},
@@ -75,7 +75,7 @@ func (f *fakeMonths) due() (names []string) {
 	return names
 }
 
-// run has a session only the first time, like a month that is then done.
+// run simulates a month. Only the first call for each month reports a session.
 func (f *fakeMonths) run(ctx context.Context, name string, prepared func()) monthResult {
 	f.starts = append(f.starts, fmt.Sprintf("%s%d", name, f.seconds()))
 	m := f.months[slices.IndexFunc(f.months, func(m fakeMonth) bool { return m.name == name })]

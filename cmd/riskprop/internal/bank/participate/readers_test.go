@@ -12,7 +12,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Every reader of sessions reads a month without bob, also at bob.
+// The commands that read sessions handle a month that excluded bob, even when bob runs them.
 func TestReadersOfAMonthWithoutABank(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

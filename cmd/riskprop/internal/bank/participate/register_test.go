@@ -14,7 +14,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestRegisterAcrossLogs has a log for each month. Dora replaces charlie from the current one on.
+// TestRegisterAcrossLogs uses one log per month. Dora replaces charlie starting in the current
+// month.
 func TestRegisterAcrossLogs(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -97,7 +98,8 @@ func TestRegisterAcrossLogs(t *testing.T) {
 	register(cli.StatusEnded, "bob", "", "done heads", "lost log")
 	run(cli.StatusOK, "bob", "audit sessions")
 
-	// A bank that has its results knows that no call of monthly brings the session back.
+	// If a bank has results for a session that the log has lost, status must advise a repeat rather
+	// than rerunning "riskprop monthly".
 	for _, command := range []string{"status", "status --month last"} {
 		if got := run(cli.StatusOK, "alice", command).Stdout; strings.Contains(got, "must run riskprop monthly") ||
 			strings.Contains(got, "has not started") || !strings.Contains(got, "--repeat "+month(1)) {

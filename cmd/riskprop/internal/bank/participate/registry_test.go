@@ -16,7 +16,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// TestSeriesOfBanks: the alerts and the dashboard for banks name series that exist.
+// The banks' alerting rules and dashboard refer only to metrics that exist.
 func TestSeriesOfBanks(t *testing.T) {
 	m := newMetrics("s", "keygen", "alice")
 	m.addLog(nil)
@@ -43,7 +43,7 @@ func TestSeriesOfBanks(t *testing.T) {
 	metricstest.Compare(t, "bank", m.registry, others...)
 }
 
-// The heartbeat of a running party stays fresh.
+// A running party keeps updating its heartbeat file.
 func TestHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		folder := t.TempDir()

@@ -16,7 +16,7 @@ import (
 
 const sentInvitation = "operator/invitation.txt"
 
-// replaceBob removes files of bob, gives him a new identity, and invites with it.
+// replaceBob removes the paths in lost, gives bob a new identity, and issues an invitation with it.
 func (l *league) replaceBob(from string, lost ...string) (fingerprint string) {
 	for _, file := range lost {
 		clitest.Check(l.t, os.RemoveAll(l.path(file)))
@@ -48,7 +48,7 @@ func TestJoinRefusesForeignKeys(t *testing.T) {
 		t.Error("files have changed")
 	}
 
-	// Release 0.3.0 accepted such an invitation.
+	// Install the invalid invitation directly, since release 0.3.0 would have accepted it.
 	good := l.read("bob/accepted-invitation.txt")
 	l.write("bob/accepted-invitation.txt", l.read(sentInvitation))
 	l.serve()
@@ -58,7 +58,7 @@ func TestJoinRefusesForeignKeys(t *testing.T) {
 		t.Errorf("doctor finds %+v", findings)
 	}
 
-	// The operator goes back to a member's copy.
+	// The operator recovers using a member's copy of the valid invitation.
 	l.write("bob/accepted-invitation.txt", good)
 	l.write("operator/accepted-invitation.txt", good)
 	l.join(l.amend("2025-11", "0.8", "0.5"), founders()...)
@@ -139,7 +139,7 @@ func TestCommandsStateTheSessionsThreshold(t *testing.T) {
 		t.Errorf("doctor with a session file: %s", text)
 	}
 
-	// check estimates a month with that month's members and threshold.
+	// "riskprop check" bases its estimates on the given month's members and threshold.
 	keyBytes := func(month string) string {
 		dir := "alice/data/" + month + "/alice/"
 		for _, file := range []string{config.AccountsFile, config.TransactionsFile} {

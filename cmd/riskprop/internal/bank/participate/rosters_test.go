@@ -17,7 +17,7 @@ import (
 	"riskprop/schema"
 )
 
-// connect returns a member's files and its connection to the log.
+// connect returns the named party's client and log connection.
 func (l *league) connect(name string) (*client.Client, *jet.Log) {
 	l.t.Helper()
 	c, err := client.Load(l.t.Context(), l.path(name+"/config.yaml"), client.Hooks{})
@@ -32,8 +32,8 @@ func (l *league) connect(name string) (*client.Client, *jet.Log) {
 	return c, log
 }
 
-// announce lets a member begin the session of a month with its latest roster, whatever the
-// invitation says.
+// announce makes a member announce month's session with its latest roster, even if the invitation
+// specifies another.
 func (l *league) announce(name, month string) {
 	l.t.Helper()
 	c, log := l.connect(name)
@@ -62,8 +62,8 @@ func (l *league) announce(name, month string) {
 	}
 }
 
-// TestFormerRosters: dora joins; then charlie leaves, and bob replaces his identity. Every session
-// stays readable with the configuration alone.
+// Dora joins, then charlie leaves and bob replaces his identity. Every session remains readable
+// using only the current configuration.
 func TestFormerRosters(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -144,7 +144,7 @@ func TestFormerRosters(t *testing.T) {
 		l := l.in(t)
 		readable(l, "2025-02")
 		listed(l)
-		// The other members' finished months need neither their old keys nor the log.
+		// Recognizing a finished month requires neither the member's old keys nor the log.
 		l.start("bob", "2025-02").ends(cli.StatusOK, "done")
 		for name, id := range map[string]string{"dora": "run-2025-01", "bob": "run-2025-02"} {
 			if got := l.ask(name, "audit", "--as", name, "--session", id); got.Status != cli.StatusFailed {
@@ -160,7 +160,8 @@ func TestFormerRosters(t *testing.T) {
 	})
 }
 
-// TestReadyNotesThatLie: only a member's own note about the same terms counts, and none begins a month.
+// A ready note is valid only if the member signed it and the terms match. Notes alone do not start
+// a session.
 func TestReadyNotesThatLie(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -180,7 +181,7 @@ func TestReadyNotesThatLie(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	var ready schema.Note // charlie's
+	var ready schema.Note // charlie's ready note
 	err := bus.ReadAll(t.Context(), log, 0, schema.FirstHeads, func(r bus.Record) error {
 		event, err := schema.Open(r.Subject, r.Data, bob.Consortium.Roster())
 		if err == nil && event.Head.Note != nil && event.Head.Note.Topic == schema.NoteReady {
@@ -192,7 +193,7 @@ func TestReadyNotesThatLie(t *testing.T) {
 		t.Fatalf("charlie has said %+v: %v", ready, err)
 	}
 
-	// Somebody has bob's access to the server, but not his keys.
+	// The forger has bob's server credentials but not his signing key.
 	forger, err := config.NewIdentity("bob", config.Member, strings.NewReader(strings.Repeat("other keys", 10)))
 	if err != nil {
 		t.Fatal(err)
@@ -224,7 +225,7 @@ func TestReadyNotesThatLie(t *testing.T) {
 	l.finish(id, alice, l.start("bob", month), charlie)
 }
 
-// A bank that is leaving still takes new invitations, and its absence raises no alarm.
+// A departing bank can still accept new invitations, and its departure raises no alarm.
 func TestLeavingBank(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t)

@@ -9,7 +9,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestStoryOfScale: alice has a model, bob too few reports, and charlie does not learn.
+// Scores are scaled to mean_score whether a bank has a model (alice), too few reports (bob) or
+// learning disabled (charlie).
 func TestStoryOfScale(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -51,7 +52,7 @@ func TestStoryOfScale(t *testing.T) {
 		t.Errorf("monthly:\n%s\nlearn:\n%s", got, want)
 	}
 
-	// Without the exports, a repeat starts again from the mapping's scores.
+	// Even without the exports, a repeat starts from the original scores assigned by the mapping.
 	before := l.read(accounts("charlie"))
 	l.edit("bob/config.yaml", "reports: visible", "reports: hidden")
 	l.edit("bob/config.yaml", "learn: true", "learn: false")

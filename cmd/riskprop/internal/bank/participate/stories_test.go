@@ -20,7 +20,7 @@ import (
 	"riskprop/party/session"
 )
 
-// serveStock is serve with a stock nats-server, which only the slow tests take the time to build.
+// serveStock is like serve, but builds and runs a stock nats-server if slow tests are enabled.
 func (l *league) serveStock() (stop func()) {
 	l.t.Helper()
 	if !long.Enabled() {
@@ -32,11 +32,11 @@ func (l *league) serveStock() (stop func()) {
 	server.Stderr = log
 	clitest.Check(l.t, server.Start())
 	go func() {
-		_ = server.Wait() // the log tells more
+		_ = server.Wait() // the server's output explains failures
 		close(ready)
 	}()
 	stop = sync.OnceFunc(func() {
-		_ = server.Process.Signal(os.Interrupt) // it may have ended
+		_ = server.Process.Signal(os.Interrupt) // the server may already have exited
 		<-ready
 	})
 	l.t.Cleanup(stop)
@@ -47,14 +47,14 @@ func (l *league) serveStock() (stop func()) {
 	return stop
 }
 
-// step runs a subtest on which the later ones build.
+// step runs a subtest and stops the parent test if it fails.
 func (l *league) step(name string, do func(*testing.T, *league)) {
 	if !l.t.Run(name, func(t *testing.T) { do(t, l.in(t)) }) {
 		l.t.FailNow()
 	}
 }
 
-// await follows a month on alice's terms until a condition holds.
+// await watches the named month, using alice's terms, until holds returns true.
 func (l *league) await(name string, holds func(*month.Fold, month.View) bool) month.View {
 	l.t.Helper()
 	ctx, cancel := context.WithTimeout(l.t.Context(), patience)
@@ -75,7 +75,7 @@ func (l *league) await(name string, holds func(*month.Fold, month.View) bool) mo
 	}
 }
 
-// stand returns when exactly these banks have a standing.
+// awaitStanding waits until exactly the listed banks have the given standing.
 func (l *league) stand(name string, standing month.Standing, banks ...string) month.View {
 	l.t.Helper()
 	return l.await(name, func(_ *month.Fold, v month.View) bool { return slices.Equal(v.Names(standing), banks) })
@@ -89,8 +89,8 @@ func (l *league) startAll(month string, banks ...string) (calls []*monthCall) {
 	return calls
 }
 
-// stall returns the calls of banks that wait in the key generation for one that was killed after
-// the first round. One bank is absent at any time, so the session cannot outrun the kill.
+// stall kills one bank after the first round and returns the others' processes, blocked in key
+// generation. One bank is always down, so the session cannot advance too far before the kill.
 func (l *league) stall(name, killed string, others ...string) []*monthCall {
 	l.t.Helper()
 	written := func(bank string, heads int) {
@@ -110,7 +110,7 @@ func (l *league) stall(name, killed string, others ...string) []*monthCall {
 	return calls
 }
 
-// finish waits for calls, which must get their results from a session.
+// finish waits for the processes in calls and checks that each completed the given session.
 func (l *league) finish(session string, calls ...*monthCall) {
 	l.t.Helper()
 	for _, c := range calls {
@@ -120,13 +120,14 @@ func (l *league) finish(session string, calls ...*monthCall) {
 	}
 }
 
-// wantPlain compares a session's scores with those of plain on the month's present data.
+// wantPlain compares a session's scores with the output of "riskprop plain" on the month's current
+// data.
 func (l *league) wantPlain(month, session string, banks ...string) {
 	l.t.Helper()
 	data, out := "all/"+session+"/", "plain/"+session+"/"
 	for _, bank := range banks {
 		clitest.Check(l.t, os.CopyFS(l.path(data+bank), os.DirFS(l.path(bank+"/data/"+month+"/"+bank))))
-		l.remove(data + bank + "/monthly.json") // its path of the labels leads nowhere from here
+		l.remove(data + bank + "/monthly.json") // its labels path is invalid in the copy
 	}
 	clitest.MustRun(l.t, "plain", "--data", l.path(data), "--out", l.path(out), "--iterations=1", "--key-bits=256")
 	for _, bank := range banks {
@@ -137,8 +138,8 @@ func (l *league) wantPlain(month, session string, banks ...string) {
 	}
 }
 
-// wantSessions checks the log's sessions whose names match a pattern. Their audits must hold,
-// and blame nobody.
+// wantSessions checks that the sessions matching pattern are exactly want, pass their audits and
+// blame nobody.
 func (l *league) wantSessions(pattern string, want ...string) {
 	l.t.Helper()
 	var got []string
@@ -157,7 +158,7 @@ func (l *league) wantSessions(pattern string, want ...string) {
 	}
 }
 
-// wantSent checks in which sessions alice has sent scores for a month, by her own records.
+// wantSent checks that alice's .sent files for month list exactly the sessions in want.
 func (l *league) wantSent(month string, want ...string) {
 	l.t.Helper()
 	var got []string
@@ -170,7 +171,7 @@ func (l *league) wantSent(month string, want ...string) {
 	}
 }
 
-// wantNoRecords checks that something adds no record to the log.
+// wantNoRecords checks that calling do adds no record to the log.
 func (l *league) wantNoRecords(do func()) {
 	l.t.Helper()
 	before := l.records()

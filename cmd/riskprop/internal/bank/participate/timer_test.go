@@ -20,7 +20,7 @@ func monthsAgo(n int) string {
 	return now.AddDate(0, -n, 1-now.Day()).Format("2006-01")
 }
 
-// TestStoryOfTheTimer: a call without --month finishes last month while an earlier one waits.
+// An invocation without --month completes last month while an earlier month is still waiting.
 func TestStoryOfTheTimer(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -88,7 +88,8 @@ func TestOpenBefore(t *testing.T) {
 	record := func(fields string) {
 		l.write("alice/data/"+name+"/alice/monthly.json", `{"version": 1, "export": "e"`+fields+"}")
 	}
-	passed := func(days int) { // the deadline of that month, so long ago
+	// passed sets the month's deadline to the given number of days ago.
+	passed := func(days int) {
 		end, _ := time.Parse("2006-01", monthsAgo(2))
 		deadline := fmt.Sprintf("deadline: %dd after MONTH\ncovers:", int(time.Since(end).Hours()/24)-days)
 		l.join(l.amend(monthsAgo(4), "covers:", deadline), "alice")

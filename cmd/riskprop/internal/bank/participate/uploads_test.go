@@ -8,7 +8,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// An unfinished upload holds up only its own month, and only before an attempt.
+// An unfinished upload blocks only its own month, and only before an attempt starts.
 func TestUnfinishedUploads(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -16,7 +16,7 @@ func TestUnfinishedUploads(t *testing.T) {
 	l := newLeague(t)
 	l.serve()
 	l.export(name, 28, founders()...)
-	l.export("2025-01", 3, "alice") // a comparison with it would raise alarms
+	l.export("2025-01", 3, "alice") // incomplete; would raise alarms if used for comparison
 	l.write("alice/exports/2025-01/.rest.csv.Gv4H3x", "Payer")
 	waits := func() {
 		t.Helper()
@@ -31,7 +31,7 @@ func TestUnfinishedUploads(t *testing.T) {
 		t.Errorf("%+v", o)
 	}
 	l.write("alice/exports/2025-02/pay_0001_part_00", "")
-	for range 2 { // without prepared data, and with them
+	for range 2 { // before and after the data are prepared
 		l.write(part, "Payer")
 		waits()
 		l.remove(part)
@@ -45,7 +45,8 @@ func TestUnfinishedUploads(t *testing.T) {
 	l.finish("run-"+name, others...)
 	l.start("alice", name).ends(cli.StatusOK, "done")
 
-	// A repeat waits for the correction, although the old data could stand in for a missing export.
+	// A repeat waits for the corrected upload, although it would reuse the old data if the export
+	// were missing.
 	l.remove("alice/exports/" + name)
 	l.write(part, "Payer")
 	l.join(l.invite("--repeat", name), "alice")
