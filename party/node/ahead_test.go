@@ -20,10 +20,10 @@ import (
 	"riskprop/schema"
 )
 
-const longMessage = 20 // parts
+const longMessage = 20 // length in parts; long enough to be read ahead
 
-// timedTransfer is a transfer from alice to bob, who has a part of his own to write. Both take time
-// to compute.
+// timedTransfer is a transfer from alice to bob in which bob also writes one part. Both sleep to
+// simulate computation.
 type timedTransfer struct {
 	transfer
 	perPart, bobTakes time.Duration
@@ -52,7 +52,8 @@ func (r *timedTransfer) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// readAhead returns how many parts bob has read when he has sent his head, and in the end.
+// readAhead runs round and returns the number of parts that bob had read when he sent his head
+// (early) and at the end (all).
 func readAhead(t *testing.T, round timedTransfer, wrap func(bus.Log) bus.Log) (early, all int, err error) {
 	t.Helper()
 	w := newWorld(t)
@@ -70,8 +71,8 @@ func readAhead(t *testing.T, round timedTransfer, wrap func(bus.Log) bus.Log) (e
 
 func unwrapped(log bus.Log) bus.Log { return log }
 
-// While bob computes, he downloads what alice has written, with or without her head, and no part
-// twice.
+// While bob computes, he downloads each part that alice has written exactly once, even if her head
+// is not on the log yet.
 func TestReadsAheadWhileItComputes(t *testing.T) {
 	for _, c := range []struct {
 		round       timedTransfer
@@ -103,7 +104,7 @@ func TestReadingAheadKeepsToTheMemoryLimit(t *testing.T) {
 	})
 }
 
-// garbling is a log that changes one part.
+// corruptingLog corrupts records whose subject ends in suffix when they are read.
 type garbling struct {
 	bus.Log
 	suffix string
@@ -117,7 +118,8 @@ func (l garbling) Get(ctx context.Context, subject string) ([]byte, error) {
 	return data, err
 }
 
-// inflating is a log whose parts for bob are as large as the servers allow.
+// oversizedLog replaces alice's parts for bob with records of the largest size that the servers
+// allow.
 type inflating struct{ bus.Log }
 
 func (l inflating) Get(ctx context.Context, subject string) ([]byte, error) {
@@ -128,7 +130,8 @@ func (l inflating) Get(ctx context.Context, subject string) ([]byte, error) {
 	return data, err
 }
 
-// The budget counts parts of the largest proper size, so a sender must not make them larger.
+// The read-ahead memory budget assumes parts of valid size, so an oversized part must stop the
+// read-ahead.
 func TestOversizedPartsAreNotReadAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		early, _, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, func(log bus.Log) bus.Log { return inflating{log} })
@@ -138,7 +141,8 @@ func TestOversizedPartsAreNotReadAhead(t *testing.T) {
 	})
 }
 
-// A part that was read ahead counts only if its sender signs it. Nobody is blamed otherwise.
+// A part that was read ahead must match its sender's signed head. On a mismatch it is reported as
+// missing, and nobody is blamed.
 func TestPartsReadAheadAreVerified(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		garbled := func(log bus.Log) bus.Log { return garbling{log, ".alice.3"} }
@@ -149,11 +153,11 @@ func TestPartsReadAheadAreVerified(t *testing.T) {
 	})
 }
 
-// The grace is for silent members: one that keeps writing parts is awaited, up to the deadline.
+// The grace period is extended, up to the deadline, for a member that keeps writing parts.
 func TestGraceAwaitsAMemberAtWork(t *testing.T) {
 	const grace = time.Minute
 	for name, c := range map[string]struct {
-		parts, written int // by charlie, who then stops
+		parts, written int // parts per message; parts that charlie writes before stalling
 		perPart        time.Duration
 		absent         []string
 		votesAfter     time.Duration
@@ -181,7 +185,9 @@ func TestGraceAwaitsAMemberAtWork(t *testing.T) {
 				config.Ticks, config.Grace, config.Deadline = time.Tick(time.Second), grace, midnight.Add(10*time.Minute)
 				configs = append(configs, config)
 			}
-			configs[2].Ticks = nil // his clock would wait for a mutex, which stops that of synctest
+			// Charlie's tick goroutine would block on a mutex, which keeps synctest's clock from
+			// advancing.
+			configs[2].Ticks = nil
 			voted := false
 			configs[0].Observe = func(e node.Event) {
 				if e.Kind != node.Voted || voted {
@@ -200,7 +206,8 @@ func TestGraceAwaitsAMemberAtWork(t *testing.T) {
 	}
 }
 
-// Long messages are sealed and opened in batches. A wrong part in one is found as without them.
+// Long messages are sealed and unsealed in batches. The error for a corrupt part in a batch must
+// still identify that part.
 func TestBatches(t *testing.T) {
 	w, round := newWorld(t), &transfer{bulk: bulk{parts: 41}, to: 1}
 	if _, errs := runAll(t.Context(), w.transferNodes(t, round)); errors.Join(errs...) != nil {
@@ -214,7 +221,7 @@ func TestBatches(t *testing.T) {
 	}
 }
 
-// votedOwn is votedBulk with a long message of charlie to himself.
+// votedSelfMessage is a votedBulk in which charlie also has a long message addressed to himself.
 type votedOwn struct{ votedBulk }
 
 func (r *votedOwn) Plan() party.Plan {
@@ -224,7 +231,8 @@ func (r *votedOwn) Plan() party.Plan {
 	return plan
 }
 
-// The servers let a member read only what is addressed to it or to all.
+// A node must not request parts addressed to another member, because the servers deny access to
+// them.
 func TestAsksForNoForeignPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -246,7 +254,7 @@ func TestAsksForNoForeignPart(t *testing.T) {
 	})
 }
 
-// readsAhead is a bus.Remote without delay.
+// instantRemote is a bus.Remote with no latency.
 type readsAhead struct{ bus.Log }
 
 func (readsAhead) Window() (reads, writes int) { return testWindow, testWindow }

@@ -21,7 +21,7 @@ import (
 	"riskprop/schema"
 )
 
-// benchKeygen generates a key with the parameters of the demo. All parties run in this process.
+// benchKeygen generates a key with the demo's parameters, running all parties in this process.
 func benchKeygen(b *testing.B, roster *schema.Roster, ids []*party.Identity,
 	session string, bits int) ([]*keygen.Done, []node.Stats) {
 	b.Helper()
@@ -51,9 +51,9 @@ func benchKeygen(b *testing.B, roster *schema.Roster, ids []*party.Identity,
 	return done, stats
 }
 
-// BenchmarkKeygen reports the quartiles of the time in seconds over its runs, and the means of
-// three numbers: candidates, moduli tested, and bytes written by a party. The number of candidates
-// varies much from run to run, so use -benchtime 5x or more.
+// BenchmarkKeygen reports the quartiles of the running time in seconds, and the mean numbers of
+// candidates, moduli tested and bytes written per party. The number of candidates varies widely
+// between runs, so use -benchtime 5x or more.
 func BenchmarkKeygen(b *testing.B) {
 	for _, bits := range []int{1024, 2048} {
 		b.Run(fmt.Sprint(bits), func(b *testing.B) {
@@ -83,9 +83,9 @@ func BenchmarkKeygen(b *testing.B) {
 	}
 }
 
-// BenchmarkPropagate runs two iterations with a key of 512 bits on networks of three sizes, with
-// three transactions for each account. It reports the cost of an account. Costs that do not grow
-// with the data are included, so the figure falls with the size.
+// BenchmarkPropagate reports the cost per account of two iterations with a 512-bit key, on networks
+// of three sizes with three transactions per account. Fixed costs are included, so the figure falls
+// as the network grows.
 func BenchmarkPropagate(b *testing.B) {
 	roster, ids, err := partytest.Identities("alice", "bob", "charlie")
 	if err != nil {

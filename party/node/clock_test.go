@@ -20,8 +20,8 @@ import (
 	"riskprop/schema"
 )
 
-// midnight is when the clock of [synctest] starts. It advances only while all goroutines of the test
-// wait.
+// midnight is the initial time of the [synctest] clock, which advances only when all of the test's
+// goroutines are blocked.
 var midnight = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // voter returns the configuration of member i in a session of partytest.Vote.
@@ -36,8 +36,8 @@ func (v *world) voter(t *testing.T, i int) node.Config {
 		Ticks: time.Tick(time.Second), Deadline: midnight.Add(time.Hour), Grace: time.Minute}
 }
 
-// TestWaiting checks that a waiting party reports for whom, in which round and for how long, every
-// nine seconds.
+// TestWaiting checks that a waiting party reports the missing members, the round and the time
+// waited, initially every nine seconds.
 func TestWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := newWorld(t).voter(t, 0)
@@ -71,7 +71,7 @@ func TestWaiting(t *testing.T) {
 	})
 }
 
-// withoutVotes is a log that passes on no votes.
+// withoutVotes is a log whose Tail drops all votes.
 type withoutVotes struct {
 	bus.Log
 	roster *schema.Roster
@@ -86,7 +86,8 @@ func (l withoutVotes) Tail(ctx context.Context, after uint64, filter string, rec
 	}, caughtUp)
 }
 
-// TestNobodyWaitsForItself checks parties that have voted, and hear of no vote, not even their own.
+// TestNobodyWaitsForItself checks that a party does not report itself as missing when the log has
+// not delivered its own vote.
 func TestNobodyWaitsForItself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -112,8 +113,8 @@ func TestNobodyWaitsForItself(t *testing.T) {
 	})
 }
 
-// TestDeadline leaves out charlie. After the deadline the others abort. All parties must return the
-// same error, also one without a clock and one that starts later.
+// TestDeadline runs a session without charlie, so the others abort at the deadline. All parties
+// must return the same error, including those that have no clock or start later.
 func TestDeadline(t *testing.T) {
 	for _, timed := range [][]int{{0}, {1}, {0, 1}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -136,8 +137,8 @@ func TestDeadline(t *testing.T) {
 	}
 }
 
-// TestDeadlineTwice checks that a party that has aborted writes nothing new after a restart, and
-// returns the same error.
+// TestRestartAfterDeadlineAbort checks that a party that has aborted writes nothing new after a
+// restart, and returns the same error.
 func TestDeadlineTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -157,7 +158,7 @@ func TestDeadlineTwice(t *testing.T) {
 	})
 }
 
-// TestFailedAbort checks that a party reports an abort that it cannot write.
+// TestFailedAbort checks that Run returns the write error if the party cannot write its abort.
 func TestFailedAbort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := newWorld(t).config(t, 0, nil)
@@ -172,7 +173,7 @@ func TestFailedAbort(t *testing.T) {
 
 var errWrite = errors.New("cannot write")
 
-// limited is a log that accepts a limited number of records.
+// limitedLog accepts a fixed number of appends and then fails with errWrite.
 type limited struct {
 	bus.Log
 	after int
@@ -185,8 +186,8 @@ func (m *limited) Append(ctx context.Context, subject string, data []byte) error
 	return m.Log.Append(ctx, subject, data)
 }
 
-// TestGrace stops charlie before a round with a quorum of two. The others must have their result
-// after the grace, or at the deadline. Charlie gets his when he comes back.
+// TestGrace omits charlie from a round that needs two of the three members. The others must finish
+// after the grace period or the deadline, and charlie must get his result when he starts later.
 func TestGrace(t *testing.T) {
 	for name, grace := range map[string]time.Duration{"grace": time.Minute, "deadline": 100 * time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
@@ -198,7 +199,7 @@ func TestGrace(t *testing.T) {
 			if _, errs := w.runAll(t, t.Context(), configs); errors.Join(errs...) != nil {
 				t.Fatalf("%s: %v", name, errs)
 			}
-			restarted := []node.Config{w.voter(t, 2), w.voter(t, 0)} // and alice after a restart, with nothing left to send
+			restarted := []node.Config{w.voter(t, 2), w.voter(t, 0)} // charlie starts late; alice restarts
 			stats, errs := w.runAll(t, t.Context(), restarted)
 			if errors.Join(errs...) != nil || stats[0].Records+stats[1].Records != 0 {
 				t.Fatalf("%s: %v, %+v", name, errs, stats)
@@ -213,8 +214,8 @@ func TestGrace(t *testing.T) {
 	}
 }
 
-// TestGraceOvertaken writes charlie's head just before alice votes to go on without him. She must
-// vote again, and his head must count.
+// TestHeadArrivesBeforeVote writes charlie's head just before alice votes to continue without him.
+// She must vote again, and the round must include his head.
 func TestGraceOvertaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -243,12 +244,12 @@ func TestGraceOvertaken(t *testing.T) {
 	})
 }
 
-// overtakenLog is alice's log. Charlie sends his head just before her first vote.
+// overtakenLog wraps alice's log and inserts charlie's head just before her first vote.
 type overtakenLog struct {
 	bus.Log
 	w     *world
 	t     *testing.T
-	votes int // number of times that she writes her first vote
+	votes int // number of appends to the slot of alice's first vote
 }
 
 func (l *overtakenLog) Append(ctx context.Context, subject string, data []byte) error {
@@ -259,9 +260,9 @@ func (l *overtakenLog) Append(ctx context.Context, subject string, data []byte) 
 	return l.Log.Append(ctx, subject, data)
 }
 
-// TestVanishedBeforeVoting lets bob and charlie stop in the last round, when they have sent their
-// heads and not voted yet. Alice must get her result without them, and again after a restart. They
-// get theirs when they come back.
+// TestCrashBeforeVoting stops bob and charlie in the last round, after they send their heads but
+// before they vote. Alice must get her result without them, and again after a restart. They must
+// get theirs when they restart.
 func TestVanishedBeforeVoting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -284,7 +285,7 @@ func TestVanishedBeforeVoting(t *testing.T) {
 	})
 }
 
-// deafLog does not accept one subject.
+// rejectingLog fails every append to subject with errWrite.
 type deafLog struct {
 	bus.Log
 	subject string
@@ -297,9 +298,9 @@ func (l *deafLog) Append(ctx context.Context, subject string, data []byte) error
 	return l.Log.Append(ctx, subject, data)
 }
 
-// TestClockAhead checks a party whose clock has passed the deadline when that of the log has not.
-// It must wait on, warn once, and ask the log again from time to time. It aborts when the log's
-// clock has passed the deadline too, or when the log does not tell its time any more.
+// TestClockAhead checks that a party keeps waiting if the deadline has passed by its own clock but
+// not by the log's. It must warn once, poll the log's clock, and abort when that clock reaches the
+// deadline or becomes unavailable.
 func TestClockAhead(t *testing.T) {
 	for name, then := range map[string]error{"agrees": nil, "does not tell": errWrite} {
 		synctest.Test(t, func(t *testing.T) {
@@ -325,7 +326,7 @@ func TestClockAhead(t *testing.T) {
 			if !errors.As(err, &aborted) || aborted.By != "alice" || asked != 10 {
 				t.Errorf("%s: %v; asked %d times", name, err, asked)
 			}
-			if ticks < 5 { // it waits for 60 + 9·30 seconds
+			if ticks < 5 { // alice waits 60 s for the deadline, then nine polling intervals of 30 s
 				t.Errorf("%s: alice has reported %d waits", name, ticks)
 			}
 			if n := strings.Count(log.String(), "this machine's clock is ahead of the log's"); n != 1 {
@@ -355,9 +356,9 @@ func TestStartAhead(t *testing.T) {
 	})
 }
 
-// TestDeadlineOfExcluded checks a party that was excluded, takes part again, and whose deadline
-// passes while it waits for the others. It must end with an error. After a restart it gets its
-// result if there is one by then.
+// TestDeadlineOfExcluded starts a party that the others have voted to exclude. It must fail if its
+// deadline passes while it waits for them, but still get its result after a restart once they
+// finish.
 func TestDeadlineOfExcluded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -387,7 +388,7 @@ func TestDeadlineOfExcluded(t *testing.T) {
 
 // TestDue checks that a wait is reported soon, then less and less often, and at least every hour.
 func TestDue(t *testing.T) {
-	var at []int // minutes
+	var at []int // time of each report, in minutes since the wait began
 	reported := midnight
 	for now := midnight; now.Before(midnight.Add(24 * time.Hour)); now = now.Add(time.Second) {
 		if node.Due(midnight, reported, now) {

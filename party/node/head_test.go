@@ -12,7 +12,7 @@ import (
 	"riskprop/schema"
 )
 
-// thinLog is a log without one record.
+// missingRecordLog is a log whose Get reports one subject as missing.
 type thinLog struct {
 	bus.Log
 	without string
@@ -25,7 +25,8 @@ func (l *thinLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	return l.Log.Get(ctx, subject)
 }
 
-// TestReadHead reads a head with a page, which lists the parts of both, and says what is missing.
+// TestReadHead checks that ReadHead merges the part lists of a head and its page, and returns
+// distinct errors for a missing head, a missing page and an unsigned record.
 func TestReadHead(t *testing.T) {
 	w, records := undisturbed(t, "s")
 	head, page := slotOf(1, "alice", schema.HeadPart), slotOf(1, "alice", schema.HeadPart)

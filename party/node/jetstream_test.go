@@ -43,9 +43,8 @@ func (s *server) open(t *testing.T, name string) (bus.Log, func()) {
 	return log, nc.Close
 }
 
-// TestJetStream generates a key over embedded JetStream. Bob is stopped in every third round, with
-// his connection, and restarted. In the end the server is restarted, and all parties must find the
-// key on the log.
+// TestJetStream generates a key over embedded JetStream, disconnecting and restarting bob in every
+// third round. It then restarts the server, and all parties must recover the same key from the log.
 func TestJetStream(t *testing.T) {
 	w := newWorld(t)
 	s := &server{dir: t.TempDir()}
@@ -92,7 +91,8 @@ func TestJetStream(t *testing.T) {
 	}
 }
 
-// takePart runs a member to the end of the session. Bob is interrupted.
+// takePart runs member i until the session ends. If the member is bob, it restarts him in every
+// third round.
 func (w *world) takePart(t *testing.T, s *server, i int, name string, restarts *int) error {
 	for stopAt := 2; ; stopAt += 3 {
 		ctx, stop := context.WithCancel(t.Context())
@@ -110,6 +110,6 @@ func (w *world) takePart(t *testing.T, s *server, i int, name string, restarts *
 		if !errors.Is(err, context.Canceled) {
 			return err
 		}
-		*restarts++ // only by bob's goroutine
+		*restarts++ // no race: only bob's goroutine gets here
 	}
 }

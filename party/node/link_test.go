@@ -18,14 +18,14 @@ import (
 	"riskprop/schema"
 )
 
-// transfer is a protocol of one round, in which alice sends parts to one recipient.
+// transfer is a one-round protocol in which alice sends a single message, split into parts.
 type transfer struct {
 	bulk
 	to     int
 	fresh  bool
 	fill   byte
-	silent bool // in the machines of the others
-	vague  bool // the plan does not tell the size, so nothing is read ahead
+	silent bool // send nothing; set for bob and charlie
+	vague  bool // plan a minimum size of 0, which disables read-ahead
 }
 
 func (r *transfer) Plan() party.Plan {
@@ -41,8 +41,8 @@ func (r *transfer) Plan() party.Plan {
 	return plan
 }
 
-// Add takes each part as it arrives, as the rounds of scores do. Otherwise the machine would join
-// and hash the whole message after the last part, which is no time on the link.
+// Add consumes each part on arrival, as the scores rounds do. Otherwise the machine would
+// concatenate and hash the whole message at the end, which would be measured as transfer time.
 func (r *transfer) Add(party.Message, int, []byte) error { return nil }
 
 func (r *transfer) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
@@ -53,9 +53,9 @@ func (r *transfer) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// BenchmarkLink runs a party over TLS and a link with a round trip of 40 ms. It reports the share
-// of the link that its parts fill, the gain over one part at a time, and that of reading ahead,
-// which is 2 if the download is hidden behind the upload.
+// BenchmarkLink runs a party over a TLS link with a 40 ms round trip. It reports the link
+// utilization, the speedup over transferring one part at a time, and the speedup from read-ahead,
+// which is 2 if download and upload overlap fully.
 func BenchmarkLink(b *testing.B) {
 	for _, c := range []struct{ mbit, parts int }{{1, 4}, {10, 24}, {100, 200}, {1000, 600}} {
 		b.Run(fmt.Sprint(c.mbit, "Mbit"), func(b *testing.B) {

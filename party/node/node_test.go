@@ -23,7 +23,7 @@ import (
 	"riskprop/schema"
 )
 
-// world is a consortium that generates small keys on a log in memory.
+// world is a test consortium that generates small keys on an in-memory log.
 type world struct {
 	roster   *schema.Roster
 	ids      []*party.Identity
@@ -41,7 +41,7 @@ func newWorld(t testing.TB) *world {
 		Roster: roster.Digest(), KeyBits: 256, Threshold: 1, Kappa: 80, Batch: 64, TrialTo: 4096}, mem.NewStore()}
 }
 
-// config returns the configuration of member i, or that of an auditor for -1.
+// config returns the node configuration for member i, or for an auditor if i is -1.
 func (w *world) config(t *testing.T, i int, hook mem.Hook) node.Config {
 	t.Helper()
 	first, err := keygen.Start(w.manifest, w.roster)
@@ -57,7 +57,7 @@ func (w *world) config(t *testing.T, i int, hook mem.Hook) node.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.PerPage = 2 // many heads have a page
+	m.PerPage = 2 // small, so that many heads overflow into a page
 	return node.Config{Log: w.store.Open(hook), Roster: w.roster, Machine: m, Logger: zerolog.Nop()}
 }
 
@@ -72,7 +72,8 @@ func runAll(ctx context.Context, configs []node.Config) ([]node.Stats, []error) 
 	return stats, errs
 }
 
-// runAll also restarts the nodes on the world's log afterwards, and audits it.
+// runAll runs the nodes until all have returned, then uses replaytest to audit the log and check
+// restarts against it.
 func (w *world) runAll(t *testing.T, ctx context.Context, configs []node.Config) ([]node.Stats, []error) {
 	check := replaytest.WatchNodes(t, w.store, configs)
 	stats, errs := runAll(ctx, configs)
@@ -80,7 +81,8 @@ func (w *world) runAll(t *testing.T, ctx context.Context, configs []node.Config)
 	return stats, errs
 }
 
-// TestRun generates a key, with an auditor, and counts what is written.
+// TestRun generates a key with three members and an auditor, and checks the reported rounds and
+// byte counts.
 func TestRun(t *testing.T) {
 	w := newWorld(t)
 	var configs []node.Config
@@ -133,7 +135,7 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// errCrash is the error of a log whose process crashes.
+// errCrash is returned by a log hook to simulate a process crash.
 var errCrash = errors.New("crash")
 
 // TestRestart crashes bob before and after his operations on the log, and restarts him. The log
@@ -178,7 +180,7 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// contents returns a digest of a log that does not depend on the order of its records.
+// logDigest returns a digest of the records in store that is independent of their order.
 func contents(store *mem.Store) [32]byte {
 	bySubject := make(map[string][]byte)
 	for _, record := range store.Records() {
@@ -194,7 +196,7 @@ func contents(store *mem.Store) [32]byte {
 	return sum
 }
 
-// TestTwins runs every party twice at once.
+// TestDuplicateInstances runs two instances of every party concurrently.
 func TestTwins(t *testing.T) {
 	w := newWorld(t)
 	var configs []node.Config
@@ -235,7 +237,7 @@ func TestNoise(t *testing.T) {
 // TestAbort checks that the abort of one party reaches the others, and names the culprit.
 func TestAbort(t *testing.T) {
 	w := newWorld(t)
-	key := ed25519.NewKeyFromSeed(make([]byte, 32)) // charlie's key in the roster, for a head without a manifest
+	key := ed25519.NewKeyFromSeed(make([]byte, 32)) // replaces charlie's key, to sign an invalid head
 	impostor := schema.Member{Name: "charlie", Sign: [32]byte(key.Public().(ed25519.PublicKey)),
 		Seal: w.roster.Member(2).Seal}
 	roster, err := schema.NewRoster([]schema.Member{w.roster.Member(0), w.roster.Member(1), impostor})
@@ -245,7 +247,8 @@ func TestAbort(t *testing.T) {
 	w.roster, w.manifest.Roster = roster, roster.Digest()
 	configs := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil)}
 	slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "charlie", Part: schema.HeadPart}
-	head := schema.Head{Transcript: schema.InitialTranscript(schema.Keygen, "s", roster)} // it lists no part with a manifest
+	// This head is invalid because it lists no manifest part.
+	head := schema.Head{Transcript: schema.InitialTranscript(schema.Keygen, "s", roster)}
 	if err := w.store.Open(nil).Append(t.Context(), slot.Subject(), schema.SignHead(slot, head, key)); err != nil {
 		t.Fatal(err)
 	}
@@ -263,8 +266,8 @@ func TestAbort(t *testing.T) {
 	}
 }
 
-// TestTakenSlot checks that a party with other bytes in its slot gets a clear error, and does not
-// abort.
+// TestTakenSlot checks that a party whose slot already holds a different record returns a clear
+// error without publishing an abort.
 func TestTakenSlot(t *testing.T) {
 	w := newWorld(t)
 	slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "alice"}
@@ -275,7 +278,7 @@ func TestTakenSlot(t *testing.T) {
 	if !errors.Is(err, bus.ErrTaken) || !errors.Is(err, party.ErrInput) || !strings.Contains(err.Error(), slot.Subject()) {
 		t.Errorf("%v", err)
 	}
-	if got := len(w.store.Records()); got != 2 { // the other one is alice's message to herself
+	if got := len(w.store.Records()); got != 2 { // the conflicting record and alice's message to herself
 		t.Errorf("%d records", got)
 	}
 }
@@ -291,15 +294,15 @@ func TestCancel(t *testing.T) {
 	}
 }
 
-// TestMissingPart checks that the session ends without a culprit if the log does not hold a part as
-// its sender has signed it. The error names the part and the sender.
+// TestMissingPart checks that the session ends without blaming anyone if the log loses or alters a
+// signed part. The error must name the part and its sender.
 func TestMissingPart(t *testing.T) {
 	for _, how := range []string{"lost", "changed"} {
 		w := newWorld(t)
 		configs := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)}
 		configs[0].Log = &damagedLog{Log: configs[0].Log, how: how, answers: 1000}
 		configs[0].PartTimeout = time.Millisecond
-		_, errs := runAll(t.Context(), configs) // no replay: alice sees another log
+		_, errs := runAll(t.Context(), configs) // no replay: alice's view of the log differs from the store
 		if !errors.Is(errs[0], party.ErrMissing) || !strings.Contains(errs[0].Error(), "risk.s.keygen.0.all.bob.0 of bob") {
 			t.Errorf("%s: %v", how, errs[0])
 		}
@@ -323,7 +326,7 @@ func TestLaggingReplica(t *testing.T) {
 	}
 }
 
-// damagedLog loses or changes bob's first part, in a limited number of answers.
+// damagedLog drops or corrupts bob's first broadcast part for a limited number of reads.
 type damagedLog struct {
 	bus.Log
 	how     string
@@ -362,8 +365,8 @@ func TestMalformedSignedPart(t *testing.T) {
 	expectCulprit(t, errs, "charlie")
 }
 
-// expectCulprit checks that every node blames the culprit, or has the abort of a node that does,
-// and that at least one finds it itself.
+// expectCulprit checks that every error blames culprit, either directly or through another node's
+// abort, and that at least one does so directly.
 func expectCulprit(t *testing.T, errs []error, culprit string) {
 	t.Helper()
 	found := 0
@@ -383,8 +386,8 @@ func expectCulprit(t *testing.T, errs []error, culprit string) {
 	}
 }
 
-// TestStrangerInSlot writes garbage to the slot of bob's head. His error must not say that his
-// input has changed, and the other members must get a warning.
+// TestGarbageInHeadSlot writes garbage to the slot of bob's head. His error must not say that his
+// input has changed, and alice must log a warning.
 func TestStrangerInSlot(t *testing.T) {
 	w := newWorld(t)
 	slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "bob", Part: schema.HeadPart}
@@ -415,7 +418,7 @@ func TestStrangerInSlot(t *testing.T) {
 	}
 }
 
-// lines is a writer that sends every line of a log to a channel.
+// lineWriter is an io.Writer that sends each line of logger output to a channel.
 type lines chan string
 
 func (l lines) Write(p []byte) (int, error) {
@@ -423,7 +426,7 @@ func (l lines) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestOtherRoster checks the error for a member with another roster.
+// TestRosterMismatch checks the errors returned when one member uses a different roster.
 func TestOtherRoster(t *testing.T) {
 	w := newWorld(t)
 	slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "charlie", Part: schema.HeadPart}
@@ -440,8 +443,8 @@ func TestOtherRoster(t *testing.T) {
 	}
 }
 
-// TestOtherProtocol lets charlie run a program of another version. The others must say so, and
-// nobody may be blamed.
+// TestProtocolMismatch writes a head for charlie with a newer protocol version. Alice must report
+// the mismatch without blaming anyone.
 func TestOtherProtocol(t *testing.T) {
 	w := newWorld(t)
 	slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "charlie", Part: schema.HeadPart}

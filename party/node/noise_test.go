@@ -50,8 +50,8 @@ var (
 	hugeHead    = slices.Concat([]byte{0x93, 1, 0xc6, 0, 0x80, 0, 0}, hugeZeros, []byte{0xc4, 64}, make([]byte, 64))
 )
 
-// forgeries returns everything that an outsider can make of a record, and of the log of another
-// session with the same members.
+// forgeries returns malformed, forged and replayed records that an outsider could derive from real
+// and from other, the log of another session with the same members.
 func forgeries(t testing.TB, real bus.Record, other map[string][]byte) []bus.Record {
 	t.Helper()
 	slot, err := schema.ParseSubject(real.Subject)
@@ -66,8 +66,10 @@ func forgeries(t testing.TB, real bus.Record, other map[string][]byte) []bus.Rec
 	at := func(s schema.Slot, data []byte) bus.Record {
 		return bus.Record{Seq: real.Seq, Subject: s.Subject(), Data: data}
 	}
+	// noisyLog delivers the first half of these before the real record, while its slot is still
+	// free.
 	return []bus.Record{
-		at(replayed, other[replayed.Subject()]), // the first half comes before the real record, when its slot is free
+		at(replayed, other[replayed.Subject()]),
 		at(replayed, real.Data),
 		at(slot, []byte("garbage")),
 		at(slot, []byte{}),
@@ -93,14 +95,15 @@ func forgeries(t testing.TB, real bus.Record, other map[string][]byte) []bus.Rec
 	}
 }
 
-// unsigned returns a head with an invalid signature.
+// corruptSignature returns a copy of the encoded head raw with an invalid signature.
 func unsigned(raw []byte) []byte {
 	changed := slices.Clone(raw)
 	changed[len(changed)-1] ^= 1
 	return changed
 }
 
-// undisturbed runs a session and returns the records on its log.
+// undisturbed runs a key generation without faults and returns its world and its records by
+// subject.
 func undisturbed(t *testing.T, session string) (*world, map[string][]byte) {
 	t.Helper()
 	w := newWorld(t)
@@ -137,22 +140,23 @@ func TestNoiseChangesNothing(t *testing.T) {
 		t.Error("the log is different")
 	}
 	for i, s := range stats {
-		// The session may end between the noise records around the last head.
+		// Compare with the number actually delivered, since a node may finish before it sees the
+		// noise after the last head.
 		if s.Noise != logs[i].shown || s.Noise < 500 {
 			t.Errorf("node %d counts %d records of noise, %d were shown", i, s.Noise, logs[i].shown)
 		}
 	}
 }
 
-// TestNoiseIsCheap checks that refusing a record needs little memory, however large it is, and
-// whatever sizes it declares.
+// TestNoiseIsCheap checks that rejecting a record allocates little memory, regardless of its actual
+// or declared size.
 func TestNoiseIsCheap(t *testing.T) {
 	w, records := undisturbed(t, "s")
 	subject := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "bob",
 		Part: schema.HeadPart}.Subject()
 	for i, record := range forgeries(t, bus.Record{Subject: subject, Data: records[subject]}, nil) {
 		least := ^uint64(0)
-		for range 3 { // other goroutines may allocate memory as well
+		for range 3 { // take the minimum, since other goroutines may also allocate
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
 			if _, err := schema.Open(record.Subject, record.Data, w.roster); err != nil && !errors.Is(err, schema.ErrUntrusted) {
@@ -167,8 +171,8 @@ func TestNoiseIsCheap(t *testing.T) {
 	}
 }
 
-// TestStoredNoise writes noise to the log before the session, to slots that the session does not
-// use.
+// TestStoredNoise checks that invalid records stored in unused slots before a session starts are
+// counted and ignored.
 func TestStoredNoise(t *testing.T) {
 	_, other := undisturbed(t, "other")
 	quiet, _ := undisturbed(t, "s")
@@ -213,14 +217,14 @@ func TestStoredNoise(t *testing.T) {
 	}
 }
 
-// TestCheatsThroughNodes runs three cheats in complete nodes. All others must stop, and their
-// errors must say who has broken the protocol, where and how.
+// TestCheatsThroughNodes runs full nodes while bob sends out-of-range values in one of three
+// rounds. The others must stop with errors that say who violated the protocol, where and how.
 func TestCheatsThroughNodes(t *testing.T) {
 	for _, c := range []struct {
 		round   string
 		to      int
 		culprit string
-		want    string // part of every error
+		want    string // expected substring of each honest node's error
 	}{
 		{"sieve", 0, "bob", "risk.s.keygen.1.alice.bob.head: integer 0 is out of range"},
 		{"theta", party.Everybody, "bob", "all.bob.head: integer 0 is out of range"},
@@ -256,8 +260,8 @@ func TestCheatsThroughNodes(t *testing.T) {
 	}
 }
 
-// TestNoiseIsAWarningOnce checks that noise in the slots of a member's heads leads to no more than
-// one warning a round.
+// TestNoiseWarnsOnce checks that garbage in a member's head slots causes at most one warning per
+// round.
 func TestNoiseIsAWarningOnce(t *testing.T) {
 	w := newWorld(t)
 	const flood = 50

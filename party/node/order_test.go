@@ -20,7 +20,8 @@ func slotOf(round int, from string, part schema.Part) schema.Slot {
 	return schema.Slot{Session: "s", Proto: schema.Keygen, Round: round, To: schema.All, From: from, Part: part}
 }
 
-// vote writes a member's vote: the head, and the part only if with is set.
+// writeFirstRound writes the named member's head for round 0 of partytest.Vote. If withPart is
+// true, it first writes the part that the head lists.
 func (v *world) vote(t *testing.T, from string, with bool) {
 	t.Helper()
 	log := v.store.Open(nil)
@@ -38,7 +39,7 @@ func (v *world) vote(t *testing.T, from string, with bool) {
 	}
 }
 
-// getHook calls get before a part is read.
+// getHook is a log that calls get before each read. An error from get fails the read.
 type getHook struct {
 	bus.Log
 	get func(subject string) error
@@ -51,8 +52,8 @@ func (g *getHook) Get(ctx context.Context, subject string) ([]byte, error) {
 	return g.Log.Get(ctx, subject)
 }
 
-// TestFailedRead lets a read fail once while alice waits for charlie. Meanwhile his head arrives.
-// Alice must return the error of the read.
+// TestFailedRead fails one of alice's reads just as the last missing head arrives. She must still
+// return the read error.
 func TestFailedRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -74,8 +75,8 @@ func TestFailedRead(t *testing.T) {
 	})
 }
 
-// TestPartIsNeverWritten lets bob sign a part that he never writes. After their grace the others
-// must go on without him. They do not blame him, since the log may have lost the part.
+// TestPartIsNeverWritten has bob sign a part that he never writes. The others must continue without
+// him after the grace period. They must not blame him, since the log may have lost the part.
 func TestPartIsNeverWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -116,8 +117,8 @@ func TestPartComesLate(t *testing.T) {
 	}
 }
 
-// TestDeadlineWithATakenSlot writes noise to the slot of alice's abort. After the deadline she must
-// return an error, and not wait on.
+// TestDeadlineWithATakenSlot writes garbage to the slot that alice needs for her abort. At the
+// deadline she must return an error rather than keep waiting.
 func TestDeadlineWithATakenSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -126,7 +127,7 @@ func TestDeadlineWithATakenSlot(t *testing.T) {
 		if err := w.store.Open(nil).Append(t.Context(), subject, []byte("noise")); err != nil {
 			t.Fatal(err)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Hour) // the deadline is after one
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Hour) // well past the one-hour deadline
 		defer cancel()
 		if _, err := node.Run(ctx, config); !errors.Is(err, bus.ErrTaken) ||
 			!strings.Contains(err.Error(), "somebody else has written there") {
@@ -135,8 +136,8 @@ func TestDeadlineWithATakenSlot(t *testing.T) {
 	})
 }
 
-// laggingLog delivers bob's and charlie's heads only after alice has written her abort, and the
-// abort last. So a reader can be told that it has caught up when it has not.
+// laggingLog delays bob's and charlie's heads until alice has written her abort, and delivers the
+// abort last. In between, it falsely tells the reader that it has caught up.
 type laggingLog struct {
 	bus.Log
 	aborted chan struct{}
@@ -187,8 +188,8 @@ func (l *laggingLog) Tail(ctx context.Context, _ uint64, _ string, record func(b
 	return ctx.Err()
 }
 
-// TestOwnAbortInTheWay lets alice abort after the deadline, while the heads that complete the round
-// are on their way. She must end with her own abort, as the others do.
+// TestAbortWithHeadsInTransit has alice abort at the deadline while the heads that complete the
+// round are in transit. She must return her own abort, which also ends the session for the others.
 func TestOwnAbortInTheWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -202,7 +203,7 @@ func TestOwnAbortInTheWay(t *testing.T) {
 					stop()
 				}
 			}
-			_, _ = node.Run(c, other) // it ends with its head
+			_, _ = node.Run(c, other) // cancelled once the member's head is on the log
 			stop()
 		}
 		config.Log = &laggingLog{Log: config.Log, aborted: make(chan struct{}), w: w, t: t}
@@ -216,7 +217,7 @@ func TestOwnAbortInTheWay(t *testing.T) {
 	})
 }
 
-// failing is a round whose Next fails.
+// failingRound is a round whose Next method returns err.
 type failing struct {
 	partytest.Vote
 	err error
@@ -230,12 +231,12 @@ func (r *failing) Plan() party.Plan {
 
 func (r *failing) Next(party.Inbox) (party.Round, error) { return nil, r.err }
 
-// TestAbortReasons checks what the others are told about an error: the public reason of a refusal,
-// but not its details, and nothing about a wrong input of this party.
+// TestAbortReasons checks how much an abort reveals to other members. A refusal publishes its
+// public reason but not its details, and an error in the party's own input publishes nothing.
 func TestAbortReasons(t *testing.T) {
 	for name, c := range map[string]struct {
 		err  error
-		want string // part of the abort's reason; empty if there must be no abort
+		want string // expected substring of the abort reason; empty if no abort is expected
 	}{
 		"refusal":   {&party.Refusal{Reason: "the public reason", Err: errors.New("account 4711")}, "the public reason"},
 		"own input": {party.ErrInput, ""},

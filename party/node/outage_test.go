@@ -18,9 +18,9 @@ import (
 	"riskprop/schema"
 )
 
-// TestLate starts parties after the deadline. One that has written nothing must not write an abort,
-// which would spend the session's name. One that has sent its head before, and one that finds an
-// abort, must return the abort.
+// TestStartAfterDeadline checks that a party that first starts after the deadline writes no abort,
+// which would make the session ID unusable. A party that has already sent its head, or that finds
+// an abort on the log, must return an abort error.
 func TestLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -56,11 +56,11 @@ func TestLate(t *testing.T) {
 	})
 }
 
-// outage is a log whose reader can lose the connection, and find everything as it was.
+// outageLog simulates a reader that loses its connection and finds no new records on reconnecting.
 type outage struct {
 	bus.Log
 	down atomic.Bool
-	back chan struct{} // a value makes the reader catch up again
+	back chan struct{} // each send makes Tail call caughtUp again
 }
 
 func (l *outage) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error,
@@ -78,8 +78,8 @@ func (l *outage) Tail(ctx context.Context, after uint64, filter string, record f
 	return l.Log.Tail(ctx, after, filter, record, caughtUp)
 }
 
-// TestOutage checks that a party waits for nobody while the log does not answer, and after that
-// only when it has read the log again.
+// TestOutage checks that a disconnected party neither reports missing members nor acts on the
+// deadline until it has reconnected and caught up with the log.
 func TestOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := newWorld(t).voter(t, 0)
@@ -113,7 +113,8 @@ func TestOutage(t *testing.T) {
 	})
 }
 
-// A party names nobody at the deadline while heads may be queued on their way to it.
+// A party must not abort at the deadline and report members as missing while their heads may still
+// be in transit.
 func TestStaleReaderBlamesNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := newWorld(t).voter(t, 0)
@@ -126,8 +127,8 @@ func TestStaleReaderBlamesNobody(t *testing.T) {
 	})
 }
 
-// TestChangedInputAlone restarts a party with other input while the others are missing. It must
-// return the error at once, without waiting for them. With the same input it waits.
+// TestChangedInputAlone restarts a party while the other members are absent. It must fail
+// immediately if its input has changed, and keep waiting otherwise.
 func TestChangedInputAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -13,7 +13,8 @@ type windowed struct{ bus.Log }
 
 func (windowed) Window() (reads, writes int) { return 2, 2 }
 
-// A restarted party has read nothing ahead, and must come to the same wrong part first.
+// Caching must not reorder parts: a restarted party has an empty cache, and must encounter the same
+// invalid part first.
 func TestFoundPartsKeepTheirOrder(t *testing.T) {
 	for found := range 1 << 6 {
 		n := &node{Config: Config{Log: windowed{mem.NewStore().Open(nil)}}, ctx: t.Context()}

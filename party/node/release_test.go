@@ -9,7 +9,7 @@ import (
 	"riskprop/party"
 )
 
-// releasing is a transfer with data that only Send needs.
+// releasingRound is a transfer that holds a buffer from the previous round until it is released.
 type releasing struct {
 	transfer
 	previous *[1 << 20]byte
@@ -27,7 +27,8 @@ func (r *releasing) Release() party.Round {
 	return &releasing{transfer: r.transfer, collect: r.collect}
 }
 
-// The memory of the round before is free when the collector of a large round takes as much again.
+// The previous round's memory must be freed before a large round creates its Collector, which may
+// allocate the same amount again.
 func TestReleasedMemoryIsCollectedFirst(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	w, round := newWorld(t), &releasing{transfer: transfer{bulk: bulk{parts: longMessage}}, previous: new([1 << 20]byte)}

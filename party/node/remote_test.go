@@ -25,15 +25,15 @@ import (
 
 const testWindow = 4
 
-// remoteLog is a bus.Remote on which a part takes about a second of synctest's time. Parts overtake
-// each other.
+// remoteLog is a bus.Remote that takes about a second of synctest time to transfer a part. Later
+// parts are slightly faster, so transfers complete out of order.
 type remoteLog struct {
 	bus.Log
-	failing       string // the append of a subject with this suffix fails
+	failing       string // if non-empty, appends to subjects with this suffix fail
 	reads, writes traffic
 }
 
-// traffic counts the parts in one direction.
+// traffic counts the parts read from, or written to, a remoteLog.
 type traffic struct {
 	mu                    sync.Mutex
 	inFlight, peak, moved int
@@ -81,7 +81,8 @@ func (l *remoteLog) Get(ctx context.Context, subject string) (data []byte, err e
 	return data, err
 }
 
-// runRemote runs a transfer with alice on a remote log, and the others if it is to complete.
+// runRemote runs round with alice on a remoteLog, checks that the error matches want, and returns
+// her log. Bob and charlie run only if want is nil.
 func (w *world) runRemote(t *testing.T, round transfer, failing string, want error) *remoteLog {
 	t.Helper()
 	configs := w.transferNodes(t, &round)
@@ -95,8 +96,8 @@ func (w *world) runRemote(t *testing.T, round transfer, failing string, want err
 	return log
 }
 
-// The window is filled but not exceeded, except by the part that is ready to go next. Fresh
-// randomness is written one part at a time.
+// The number of parts in flight peaks at the window size plus one, for the next part that is ready.
+// Parts with fresh random data are written one at a time.
 func TestWindow(t *testing.T) {
 	for fresh, peak := range map[bool]int{false: testWindow + 1, true: 1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -108,7 +109,8 @@ func TestWindow(t *testing.T) {
 	}
 }
 
-// After a failure that leaves a hole in a message, a restart moves no part twice.
+// If a failed write leaves a gap in a message, a restart fills it without uploading or downloading
+// any part twice.
 func TestRestartFillsAHole(t *testing.T) {
 	holes := []int{0, 3, 7}
 	if !long.Sampled() {
@@ -126,7 +128,8 @@ func TestRestartFillsAHole(t *testing.T) {
 	}
 }
 
-// A restart with other input writes nothing, so the session can go on with the right input.
+// A party restarted with changed input writes nothing, so the session can still resume with the
+// original input.
 func TestChangedInputSpoilsNoSlot(t *testing.T) {
 	for _, to := range []int{1, party.Everybody} {
 		synctest.Test(t, func(t *testing.T) {
@@ -142,7 +145,7 @@ func TestChangedInputSpoilsNoSlot(t *testing.T) {
 	}
 }
 
-// While bob waits for charlie, he downloads all that alice has sent, however long that takes.
+// While bob waits for charlie, he keeps prefetching on each tick until he has all of alice's parts.
 func TestPrefetchContinuesOnTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const parts = 40
@@ -161,7 +164,7 @@ func TestPrefetchContinuesOnTicks(t *testing.T) {
 	})
 }
 
-// votedBulk is bulk in a round that is decided by votes.
+// votedBulk is a bulk round that is completed by majority vote.
 type votedBulk struct{ bulk }
 
 func (r *votedBulk) Plan() party.Plan {
@@ -170,12 +173,12 @@ func (r *votedBulk) Plan() party.Plan {
 	return plan
 }
 
-// slowReads is a log on which a part takes longer than a call of prefetch. It garbles the parts of
-// one member.
+// slowReads is a log on which each read exceeds the node's prefetch time limit. It corrupts the
+// parts of the member named by garbled.
 type slowReads struct {
 	bus.Log
 	garbled string
-	err     error // for those: bus.ErrNone if they are oversized
+	err     error // returned with corrupted parts; bus.ErrNone simulates oversized ones
 }
 
 func (l slowReads) Get(ctx context.Context, subject string) ([]byte, error) {
@@ -186,8 +189,8 @@ func (l slowReads) Get(ctx context.Context, subject string) ([]byte, error) {
 	return l.Log.Get(ctx, subject)
 }
 
-// votesWithout runs a majority round on wrapped logs, with a grace that is shorter than any
-// download, and returns whom alice's vote leaves out.
+// votedAbsent runs a majority round on logs wrapped by wrap, with a grace period shorter than any
+// download. It returns the members that alice's first vote lists as absent.
 func votesWithout(t *testing.T, parts int, wrap func(bus.Log) bus.Log) []string {
 	t.Helper()
 	w := newWorld(t)
@@ -205,7 +208,7 @@ func votesWithout(t *testing.T, parts int, wrap func(bus.Log) bus.Log) []string 
 		time.Sleep(time.Minute)
 		select {
 		case ticks <- time.Now():
-		default: // alice has left with her result
+		default: // alice has already finished
 		}
 	}
 	time.Sleep(time.Minute)
@@ -219,8 +222,8 @@ func votesWithout(t *testing.T, parts int, wrap func(bus.Log) bus.Log) []string 
 	return nil
 }
 
-// A party on a slow link votes against nobody for what it has not downloaded yet. Wrong parts of
-// one member do not keep it from reading those of the others.
+// A party on a slow link must not vote a member absent because its own download is unfinished. One
+// member's corrupt parts must not keep it from reading the other members' parts.
 func TestSlowReaderVotesFairly(t *testing.T) {
 	for _, lie := range []slowReads{{}, {garbled: "bob"}, {garbled: "bob", err: bus.ErrNone}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -232,7 +235,8 @@ func TestSlowReaderVotesFairly(t *testing.T) {
 	}
 }
 
-// laggingReads is a log that misses charlie's parts from a given one on, a given number of times.
+// laggingReads simulates a lagging replica. It reports charlie's parts numbered first or higher as
+// missing, until the misses counter runs out.
 type laggingReads struct {
 	bus.Log
 	first, misses int
@@ -246,7 +250,8 @@ func (l *laggingReads) Get(ctx context.Context, subject string) ([]byte, error) 
 	return l.Log.Get(ctx, subject)
 }
 
-// A lagging replica that interrupts a long download does not cost the sender its place.
+// A sender must not be voted absent because a lagging replica interrupts the download of its
+// message.
 func TestLaggingReplicaCostsNoVote(t *testing.T) {
 	const parts = 6
 	for first := range parts {
@@ -264,15 +269,17 @@ func TestLaggingReplicaCostsNoVote(t *testing.T) {
 	}
 }
 
-// A party that restarts after the deadline still allows for a lagging replica, but not for ever.
+// A party that restarts after the deadline still waits for a lagging replica, but only up to
+// PartTimeout.
 func TestLaggingReplicaAfterTheDeadline(t *testing.T) {
 	w := newWorld(t)
 	member := func(i int) node.Config { return w.bulkNode(t, i, &votedBulk{bulk{parts: 1, compute: func(int) {}}}) }
 	if _, errs := runAll(t.Context(), []node.Config{member(0), member(1), member(2)}); errors.Join(errs...) != nil {
 		t.Fatal(errs)
 	}
-	// unusedMisses is not 0 if the party has given up on the part. It has no result then, since the
-	// votes have counted the part.
+	// unusedMisses restarts alice and returns the number of simulated read failures left over. If
+	// any remain, she gave up on charlie's part and has no result, since the majority voted to
+	// include it.
 	unusedMisses := func(misses int, timeout time.Duration, want error) int {
 		config := member(0)
 		log := &laggingReads{Log: config.Log, misses: misses}
@@ -291,7 +298,8 @@ func TestLaggingReplicaAfterTheDeadline(t *testing.T) {
 	}
 }
 
-// A signed part that the log does not return is named once, before the session ends for it.
+// A signed part that is missing from the log causes a single warning with its subject, before
+// PartTimeout ends the session.
 func TestAbsentPartIsNamed(t *testing.T) {
 	for to, name := range map[int]string{1: "bob", party.Everybody: schema.All} {
 		synctest.Test(t, func(t *testing.T) {

@@ -24,13 +24,13 @@ import (
 	"riskprop/schema"
 )
 
-// propagation is a complete session of two periods with two iterations each.
+// propagation is a fixture that holds a completed session of two periods with two iterations each.
 type propagation struct {
 	*world
 	setups       []propagate.Config
-	first, final int // the numbers of the first round of scores, and of the round after the last
+	first, final int // the scores rounds are numbered first to final-1
 	records      []bus.Record
-	scores       []ledger.Score // of bob
+	scores       []ledger.Score // bob's final scores
 }
 
 func newPropagation(t *testing.T, version uint8) *propagation {
@@ -70,11 +70,11 @@ func (p *propagation) member(t *testing.T, i int, hook mem.Hook) node.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.PerPage = 2 // every head of a round of scores has a page
+	m.PerPage = 2 // small, so that every head in a scores round overflows into a page
 	return node.Config{Log: p.store.Open(hook), Roster: p.roster, Machine: m, Logger: zerolog.Nop()}
 }
 
-// finish runs bob and the others to the end, and returns his scores.
+// finish runs all three members to completion and returns bob's scores.
 func (p *propagation) finish(t *testing.T, bob node.Config) []ledger.Score {
 	t.Helper()
 	if _, errs := runAll(t.Context(), []node.Config{p.member(t, 0, nil), bob, p.member(t, 2, nil)}); errors.Join(errs...) != nil {
@@ -83,7 +83,7 @@ func (p *propagation) finish(t *testing.T, bob node.Config) []ledger.Score {
 	return bob.Machine.Round().(*propagate.Done).Scores
 }
 
-// rollBack replaces the log by its first n records.
+// rollBack resets the log to the first n records of the completed session.
 func (p *propagation) rollBack(t *testing.T, n int) {
 	t.Helper()
 	p.store = mem.NewStore()
@@ -102,7 +102,8 @@ func (p *propagation) position(slot schema.Slot) int {
 	return slices.IndexFunc(p.records, func(r bus.Record) bool { return r.Subject == slot.Subject() })
 }
 
-// countFetches returns a hook that notes the round of scores of every part from alice that is read.
+// recordFetches returns a hook that appends the round number to rounds whenever one of alice's
+// parts from a scores round is read.
 func (p *propagation) countFetches(rounds *[]int) mem.Hook {
 	return func(step mem.Step) error {
 		slot, _ := schema.ParseSubject(step.Subject)
@@ -114,7 +115,7 @@ func (p *propagation) countFetches(rounds *[]int) mem.Hook {
 	}
 }
 
-// scoresFrom returns the numbers of the rounds of scores from one on.
+// scoreRoundsFrom returns the numbers of the scores rounds at or after round.
 func (p *propagation) scoresFrom(round int) (rounds []int) {
 	for round = max(round, p.first); round < p.final; round++ {
 		rounds = append(rounds, round)
@@ -122,15 +123,15 @@ func (p *propagation) scoresFrom(round int) (rounds []int) {
 	return rounds
 }
 
-// A party that is restarted before or after any of its heads reads no round of scores before that
-// of its last head, and the session has the same records and the same result.
+// A party restarted just before or after writing any head must skip the scores rounds that precede
+// its latest head. The session must still produce the same records and result.
 func TestRestartSkipsEarlierScores(t *testing.T) {
 	for _, version := range []uint8{schema.ManifestVersion, schema.ManifestVersion2} {
 		p := newPropagation(t, version)
 		for round := range p.final + 2 {
 			for written := range 2 {
 				if long.Sampled() && round > 0 && round <= p.final && written != (round+int(version))%2 {
-					continue // the versions take turns
+					continue // when sampling, alternate the cases between the two versions
 				}
 				t.Run(fmt.Sprintf("version %d round %d heads %d", version, round, written), func(t *testing.T) {
 					p.rollBack(t, p.position(bobsHead(round))+written)
@@ -143,7 +144,7 @@ func TestRestartSkipsEarlierScores(t *testing.T) {
 					}
 					for _, r := range p.records[:p.position(bobsHead(p.final+1))+1] {
 						if slot, _ := schema.ParseSubject(r.Subject); slot.Round > p.final+1 {
-							continue // a vote
+							continue // skip votes
 						}
 						if data, _ := p.store.Open(nil).Get(t.Context(), r.Subject); !slices.Equal(data, r.Data) {
 							t.Errorf("%s differs", r.Subject)
@@ -178,8 +179,9 @@ func (l aheadLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	return l.Log.Get(ctx, subject)
 }
 
-// A party that has skipped a round lacks what its next messages follow from. So it writes nothing
-// while the log does not deliver its head, which a twin has just written, and goes on when it does.
+// A party that has skipped a round does not have the data to compute its next messages. If another
+// instance of it has just written the next head, it must write nothing until Tail delivers that
+// head, and then continue.
 func TestSkippingPartyAwaitsItsHead(t *testing.T) {
 	p := newPropagation(t, schema.ManifestVersion2)
 	synctest.Test(t, func(t *testing.T) {

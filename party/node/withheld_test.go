@@ -22,10 +22,11 @@ import (
 	"riskprop/schema"
 )
 
-// errHeldBack is the error of a log that does not take a record.
+// errHeldBack is the error injected by holdBack.
 var errHeldBack = errors.New("held back")
 
-// holdBack makes a log refuse the values of a member in moduli.
+// holdBack returns a hook that prevents the named member from publishing its values in the "moduli"
+// round.
 func holdBack(name string) mem.Hook {
 	return func(s mem.Step) error {
 		if s.Subject == "risk.s.keygen.3.all."+name+".0" {
@@ -35,9 +36,9 @@ func holdBack(name string) mem.Hook {
 	}
 }
 
-// TestWithheldPartsAreAwaited checks that a member that signs its values in moduli and does not
-// publish them is awaited until the deadline, and named. An auditor names it as well. Another
-// member without a deadline learns the end of the session from the abort.
+// TestWithheldPartsAreAwaited has charlie sign his values in the "moduli" round but not publish
+// them. Alice must wait until her deadline and then name him in her error. Bob has no deadline, and
+// must stop on her abort.
 func TestWithheldPartsAreAwaited(t *testing.T) {
 	w := newWorld(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -85,8 +86,8 @@ func TestWithheldPartsAreAwaited(t *testing.T) {
 	}
 }
 
-// TestAuditorNamesWhoWithholds reads a session whose last member has not published its values, and
-// then lets that member go on.
+// TestAuditorNamesWhoWithholds checks that an auditor identifies the member that has not published
+// its values, and that the session completes once that member resumes.
 func TestAuditorNamesWhoWithholds(t *testing.T) {
 	w := newWorld(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -122,8 +123,8 @@ func TestAuditorNamesWhoWithholds(t *testing.T) {
 	}
 }
 
-// TestCopiesWithOtherRandomness starts two copies of every party at once, each with fresh
-// randomness of its own. All must come to the same key.
+// TestInstancesWithDifferentRandomness runs two instances of every party concurrently, each with
+// its own random seed. All must generate the same key.
 func TestCopiesWithOtherRandomness(t *testing.T) {
 	runs := 5
 	if long.Sampled() {
@@ -161,9 +162,9 @@ func TestCopiesWithOtherRandomness(t *testing.T) {
 	}
 }
 
-// TestAbortBeforeWithheldPart has charlie sign wrong values in moduli, abort while the others wait
-// for them, and name alice. Later he publishes the values. All must come to one verdict: bob at the
-// time, and bob and an auditor who read the log before and after that.
+// TestAbortBeforeWithheldPart has charlie sign invalid values in the "moduli" round, write an abort
+// that blames alice, and only then publish the values. Bob and an auditor must reach the same
+// verdict whether they read the log before or after the values appear.
 func TestAbortBeforeWithheldPart(t *testing.T) {
 	w := newWorld(t)
 	configs := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil)}
@@ -178,7 +179,7 @@ func TestAbortBeforeWithheldPart(t *testing.T) {
 	}
 	first = partytest.Cheat(first, func(round string, chunk party.Chunk) party.Chunk {
 		if round == "moduli" && chunk.To == party.Everybody {
-			chunk.Data = bytes.Repeat([]byte{0xff}, len(chunk.Data)) // not below F
+			chunk.Data = bytes.Repeat([]byte{0xff}, len(chunk.Data)) // out of range: not below the field modulus
 		}
 		return chunk
 	})
@@ -222,7 +223,8 @@ func TestAbortBeforeWithheldPart(t *testing.T) {
 	read("auditor, afterwards", -1)
 }
 
-// While withheld parts are awaited, an abort of another protocol is not an abort of this session.
+// A party that is waiting for withheld parts must ignore an abort with a different protocol
+// version.
 func TestOtherProtocolBeforeWithheldPart(t *testing.T) {
 	w := newWorld(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -249,7 +251,7 @@ func TestOtherProtocolBeforeWithheldPart(t *testing.T) {
 	}
 }
 
-// withoutAborts is a log whose common stream does not pass on aborts.
+// withoutAborts is a log whose Tail drops aborts. Get still returns them.
 type withoutAborts struct{ bus.Log }
 
 func (l withoutAborts) Tail(ctx context.Context, after uint64, filter string,
@@ -262,7 +264,7 @@ func (l withoutAborts) Tail(ctx context.Context, after uint64, filter string,
 	}, caughtUp)
 }
 
-// A reader that has found an abort by its subject does not wait for ever to get it in order.
+// A node that has found an abort with Get must not wait indefinitely for Tail to deliver it.
 func TestAbortThatIsNotDelivered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -286,7 +288,8 @@ func TestAbortThatIsNotDelivered(t *testing.T) {
 	})
 }
 
-// A restart after the deadline does not give up on withheld parts that the party has once read.
+// A party that restarts after the deadline must retry a temporarily missing withheld part that it
+// had read before the restart.
 func TestWithheldPartLagsAfterTheDeadline(t *testing.T) {
 	w := newWorld(t)
 	_, errs := runAll(t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)})

@@ -20,7 +20,7 @@ import (
 	"riskprop/schema"
 )
 
-// bulk is a protocol of one round, in which every member broadcasts parts of one element.
+// bulk is a one-round protocol in which every member broadcasts a given number of full-size parts.
 type bulk struct {
 	parts   int
 	compute func(part int) // called before each part
@@ -53,7 +53,7 @@ func (r *bulk) Next(party.Inbox) (party.Round, error) {
 	return &bulk{done: true}, nil
 }
 
-// bulkNode returns the configuration of member i in a session of bulk.
+// bulkNode returns the configuration of member i in a session that starts with round.
 func (w *world) bulkNode(t testing.TB, i int, round party.Round) node.Config {
 	t.Helper()
 	m, err := party.NewMachine(party.Session{Proto: schema.Keygen, ID: "s", Roster: w.roster}, w.ids[i], [32]byte{}, round)
@@ -76,9 +76,9 @@ func (l *slowLog) Append(ctx context.Context, subject string, data []byte) error
 	return l.Log.Append(ctx, subject, data)
 }
 
-// TestComputesWhileItWrites checks that the next part is computed while a part is written. Parts
-// are written one at a time, and the head comes last. The log accepts a part only when the next one
-// is being computed, so the test fails otherwise.
+// TestComputesWhileItWrites checks that computing a part overlaps with writing the previous one,
+// that parts are written one at a time, and that the head comes last. To detect the overlap, the
+// log blocks each write until computation of the next part has begun.
 func TestComputesWhileItWrites(t *testing.T) {
 	const parts = 5
 	w := newWorld(t)
@@ -120,8 +120,8 @@ func TestComputesWhileItWrites(t *testing.T) {
 	}
 }
 
-// TestFailedPart checks that nothing is written after a part that cannot be written, and that the
-// error names it.
+// TestFailedPart checks that a failed write stops all further writes, and that the error names the
+// failed part.
 func TestFailedPart(t *testing.T) {
 	w := newWorld(t)
 	computed := 0
@@ -141,8 +141,8 @@ func TestFailedPart(t *testing.T) {
 	}
 }
 
-// BenchmarkWriting reports how much of the time for writing is hidden behind computing: 1 is all, 0
-// is none. A part takes 2 ms to write, and about as long to compute.
+// BenchmarkWriting reports the fraction of write time that overlaps with computation, from 0 to 1.
+// A part takes 2 ms to write, and about as long to compute.
 func BenchmarkWriting(b *testing.B) {
 	const parts, delay = 50, 2 * time.Millisecond
 	run := func(delay time.Duration) time.Duration {
@@ -161,7 +161,7 @@ func BenchmarkWriting(b *testing.B) {
 				cancel()
 			}
 		}
-		_, _ = node.Run(ctx, config) // it ends with the error of ctx
+		_, _ = node.Run(ctx, config) // cancelled once the message has been sent
 		return took
 	}
 	var hidden float64

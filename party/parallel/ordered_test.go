@@ -9,8 +9,8 @@ import (
 	"riskprop/party/parallel"
 )
 
-// TestOrdered lets later calls finish first, and stops the loop at every position. The bubble fails
-// if a goroutine is left behind.
+// TestOrdered makes later calls finish first, and breaks out of the loop at each position in turn.
+// synctest fails the test if a goroutine leaks.
 func TestOrdered(t *testing.T) {
 	const n, ahead = 7, 3
 	for stop := range n + 1 {

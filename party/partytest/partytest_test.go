@@ -14,17 +14,17 @@ import (
 	"riskprop/schema"
 )
 
-// dice is a small protocol for the tests of the rules. In each of two rounds every member throws a
-// die for all and one for each member. With a sabotage the protocol is not deterministic, which the
-// rules must find.
+// randomRound is a two-round protocol for testing partytest's determinism checks (rules). In each
+// round, every member broadcasts a random value and sends one to each member. Setting sabotage
+// makes the protocol nondeterministic, which the rules must detect.
 type dice struct {
 	sabotage string
-	entropy  *byte    // randomness from outside the log: another byte at every use
-	sends    *int     // state that is lost in a restart: how often this process has called Send
-	received [][]byte // what this party has received, by round
+	entropy  *byte    // simulates unreproducible randomness; incremented on each use
+	sends    *int     // number of calls to Send; simulates state that is lost on restart
+	received [][]byte // concatenated messages received in each round
 }
 
-// The kinds of sabotage.
+// Values for the sabotage field, each a different source of nondeterminism.
 const (
 	freshRandomness = "draws fresh randomness"
 	sendsMemory     = "sends what it remembers"
@@ -94,7 +94,7 @@ func session(t *testing.T, sabotage string) partytest.Session {
 	}
 }
 
-// rules returns all rules. Those about one member are for bob.
+// rules returns the determinism checks by name. Checks that disturb a single member target bob.
 func rules() map[string]func(*partytest.Reference) error {
 	seeds := func(count uint64, rule func(uint64) error) error {
 		for seed := range count {
@@ -115,7 +115,7 @@ func rules() map[string]func(*partytest.Reference) error {
 	}
 }
 
-// more returns an error if a rule has tried fewer than 20 runs.
+// requireRuns returns err if it is non-nil, or an error if runs is less than 20.
 func more(runs int, err error) error {
 	if err == nil && runs < 20 {
 		return fmt.Errorf("only %d runs", runs)
@@ -123,8 +123,8 @@ func more(runs int, err error) error {
 	return err
 }
 
-// TestRules checks that an honest protocol passes every rule, and that the rules find sabotage.
-// Only rules that restart a party can find that it depends on what the process remembers.
+// TestRules checks that a deterministic protocol passes every rule and that the rules detect
+// nondeterminism. Only rules that restart a party can detect a dependence on in-memory state.
 func TestRules(t *testing.T) {
 	for name, rule := range rules() {
 		for _, sabotage := range []string{"", freshRandomness, sendsMemory, keepsMemory} {
@@ -146,7 +146,8 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// TestMoments checks that the rules try both moments of every operation of a member.
+// TestInterruptionPoints checks that the rules interrupt a member both before and after each
+// operation.
 func TestMoments(t *testing.T) {
 	ref, err := session(t, "").Run()
 	if err != nil {
@@ -161,7 +162,7 @@ func TestMoments(t *testing.T) {
 	}
 }
 
-// TestShuffle checks that the order follows from the seed.
+// TestShuffle checks that the seed determines the order of the records on the log.
 func TestShuffle(t *testing.T) {
 	order := func(seed uint64) string {
 		s := session(t, "")
@@ -192,8 +193,7 @@ func TestShuffle(t *testing.T) {
 	}
 }
 
-// TestStandsStill checks that the error of a session that cannot go on names the members that are
-// missing.
+// TestStalledSession checks that the error for a stalled session names the missing members.
 func TestStandsStill(t *testing.T) {
 	s := session(t, "")
 	log := partytest.NewLog(s.Roster)
@@ -211,7 +211,8 @@ func TestStandsStill(t *testing.T) {
 	}
 }
 
-// TestLog checks that a record can be written once.
+// TestLog checks that subjects are write-once, that identical writes are idempotent, and that Equal
+// ignores record order.
 func TestLog(t *testing.T) {
 	s := session(t, "")
 	log, other := partytest.NewLog(s.Roster), partytest.NewLog(s.Roster)
@@ -249,7 +250,7 @@ func TestLog(t *testing.T) {
 	}
 }
 
-// TestCheat checks that all parties accept and receive an altered message.
+// TestCheat checks that a message altered by Cheat is accepted by all parties.
 func TestCheat(t *testing.T) {
 	s := session(t, "")
 	var machines []*party.Machine
@@ -321,7 +322,8 @@ func TestNoise(t *testing.T) {
 	}
 }
 
-// TestCases checks the errors for a malformed file of cases, and the order of the seeds.
+// TestCases checks that malformed regression seed files are rejected, and that Try runs regression
+// seeds first.
 func TestCases(t *testing.T) {
 	const header = "rule,seed,reason\n"
 	good := []byte(header + "a,1,early, in round 2\nb,18446744073709551615,x\na,7,y\n")

@@ -12,8 +12,9 @@ import (
 	"riskprop/party/plain"
 )
 
-// randomBanks returns three ledgers of 40 accounts. Every seventh account is reported, and scores
-// gives the cells risk_score and private_score from a drawn score and the whole one.
+// randomBanks returns three ledgers of 40 accounts each. scores formats an account's risk_score and
+// private_score columns from a random score (drawn) and its full score (whole). The two are equal,
+// except that every seventh account is marked as reported by a full score of 1.
 func randomBanks(t *testing.T, neighbourhood bool, scores func(drawn, whole float64) string) []*ledger.Ledger {
 	banks, random := []string{"alice", "bob", "charlie"}, rand.New(rand.NewPCG(1, 0))
 	var accounts, rows [3]string

@@ -10,7 +10,7 @@ import (
 	"riskprop/party/plain"
 )
 
-const size = 12 // accounts; account a is at bank a mod 3
+const size = 12 // number of accounts; account a belongs to bank a mod 3
 
 // formula computes g = U(q + Uq) as docs/model.md states it, with a dense matrix.
 func formula(amounts [size][size]float64, q [size]float64) [size]float64 {
@@ -45,7 +45,7 @@ func TestNeighbourhoodFollowsItsFormula(t *testing.T) {
 	banks := []string{"alice", "bob", "charlie"}
 	for seed := range uint64(50) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		var amounts, seen [size][size]float64 // seen by alice
+		var amounts, seen [size][size]float64 // all payments, and the subset visible to alice
 		var q, known [size]float64
 		var accounts, rows [3]string
 		for a := range size {

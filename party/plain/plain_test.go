@@ -13,10 +13,10 @@ import (
 	"riskprop/party/ledger"
 )
 
-// pool builds the files of several banks.
+// pool builds the account and transaction CSV files of several test banks.
 type pool struct {
 	banks                  []string
-	accounts, transactions map[string]string // rows, by bank
+	accounts, transactions map[string]string // CSV rows, keyed by bank name
 }
 
 func newPool(banks ...string) *pool {
@@ -81,7 +81,7 @@ func compare(t interface{ Errorf(string, ...any) }, what string, got, want map[s
 	}
 }
 
-// TestTheReferencesExample checks the published example of the reference implementation of [vE24].
+// TestPublishedExample checks the published example of the reference implementation of [vE24].
 func TestTheReferencesExample(t *testing.T) {
 	p := newPool("alice", "bob", "charlie")
 	home := make(map[string]string)
@@ -140,7 +140,7 @@ func TestPropagate(t *testing.T) {
 			p.account("c", "z", 0)
 			p.pay("b/y", "c/z", "7", 1)
 			p.pay("a/x", "b/y", "7", 0)
-			p.pay("a/x", "c/z", "7", 2) // after the last period
+			p.pay("a/x", "c/z", "7", 2) // ignored: only periods 0 and 1 are run
 		}, []float64{.5}, 2, map[string]float64{"a/x": .25, "b/y": .25, "c/z": .25}},
 		{"a source without a score is left out of the total as well", func(p *pool) {
 			p.account("a", "x", 0)
@@ -201,7 +201,8 @@ func TestResultsAreInTheOrderOfLedgersAndIDs(t *testing.T) {
 	}
 }
 
-// world is a random network that does not depend on names, nor on which bank has an account.
+// world is a random payment network. Accounts are identified by index, so tests can rename them or
+// move them between banks.
 type world struct {
 	scores []float64
 	home   []string // bank of each account

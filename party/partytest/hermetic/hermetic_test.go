@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// environments is the output of a child process that has the argument print.
+// environments is the output of the test binary when run with the argument "print": its own
+// environment and the one it would pass to the go command.
 type environments struct{ Own, Go []string }
 
 func TestMain(m *testing.M) {
