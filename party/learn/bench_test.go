@@ -16,8 +16,8 @@ var (
 	benchKeep = flag.String("keep", "", "folder into which BenchmarkLearn writes its files, for the command")
 )
 
-// BenchmarkLearn reads and trains a bank with an account for every five rows, and as many at other
-// banks. One hub is in two fifths of the rows.
+// BenchmarkLearn measures feature extraction and training. There is one local and one foreign
+// account per five transactions, and a single hub account appears in 40 % of the transactions.
 func BenchmarkLearn(b *testing.B) {
 	random, size := rand.New(rand.NewPCG(1, 1)), *benchRows/5
 	accounts, transactions, labels := []byte("id,risk_score\n"), []byte(columns+",day\n"), []byte("id,label\n")

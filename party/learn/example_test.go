@@ -11,15 +11,15 @@ import (
 	"riskprop/party/ledger"
 )
 
-// A bank trains on the launderers that it has reported, stores the model, and gets its accounts
-// file with new scores.
+// This example trains a model on the accounts a bank has reported, stores it, and updates the
+// scores in the accounts file.
 func Example() {
 	network, err := exampledata.World{}.Generate(exampledata.Size{Banks: 3, Accounts: 3000, Seed: 1})
 	check(err)
 	banks, err := network.Export(exampledata.Layout{Periods: 1, Days: true, Reported: 0.9})
 	check(err)
 	bank := banks[0]
-	files := ledger.Files{ // config.ReadBank reads them from a folder
+	files := ledger.Files{ // config.ReadBank loads these files from a folder
 		Accounts:     ledger.File{Name: "accounts.csv", Data: bank.Accounts},
 		Transactions: ledger.File{Name: "transactions.csv", Data: bank.Transactions},
 	}
@@ -34,11 +34,11 @@ func Example() {
 	model, err := history.Train(context.Background(), 1)
 	check(err)
 
-	var secret bytes.Buffer // a model discloses who is reported
+	var secret bytes.Buffer // a model reveals which accounts were reported
 	check(model.Encode(&secret))
 	stored, err := learn.ParseModel(ledger.File{Name: "model.json", Data: secret.Bytes()})
 	check(err)
-	result, err := stored.Score(features, chosen.Reported) // or the features of a later month, and nil
+	result, err := stored.Score(features, chosen.Reported) // for a later month, pass its features and nil
 	check(err)
 	rescored, err := features.Ledger.Rescore(files.Accounts, result.Scores)
 	check(err)

@@ -17,8 +17,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// taught has the files of the banks b and c, which have reported all their mules. The noise is as
-// large as that of the command.
+// peerExperience returns the experience files of banks b and c, which have reported all their
+// mules. The noise level matches the learn command's.
 var taught = sync.OnceValue(func() (files []*Experience) {
 	random := rand.New(rand.NewPCG(1, 1))
 	addNoise := func(sum, sensitivity int64) (int64, error) {
@@ -30,7 +30,7 @@ var taught = sync.OnceValue(func() (files []*Experience) {
 	return files
 })
 
-// secretSum returns what a release passes to its mechanism, and the sensitivity that it claims.
+// secretSum returns the exact sums and the sensitivity that Release passes to its noise mechanism.
 func secretSum(t *testing.T, months ...Month) (sums []float64, claimed float64) {
 	t.Helper()
 	h, enough := history(months...), errors.New("the sum is complete")
@@ -53,8 +53,8 @@ func secretSum(t *testing.T, months ...Month) (sums []float64, claimed float64) 
 
 const extremes = "hub,0\nvast,0\ntiny,0\nidle,0\n"
 
-// extreme returns a month that also has a hub, an account with vast amounts, one with a tiny one,
-// and one without any payment.
+// extremeFeatures returns features that include four extreme accounts: a hub, one with huge
+// amounts, one with a tiny amount, and one without payments.
 func extreme(seed uint64) *Features {
 	accounts, transactions, _ := bank(seed, 100, 10)
 	for i := range 300 {
@@ -64,15 +64,15 @@ func extreme(seed uint64) *Features {
 	return read(accounts+extremes, transactions+"1,b,tiny,a,0.01,59\n")
 }
 
-// With and without the report of one account, the sums differ by the sensitivity at most. Nor is
-// the bound loose, which would waste noise.
+// Reporting one more account must change the sums by at most the sensitivity. The bound must also
+// be tight, to avoid adding unnecessary noise.
 func TestSensitivity(t *testing.T) {
 	one, two := extreme(1), extreme(2)
 	accounts, _, _ := bank(1, 100, 0)
 	idle := read(accounts+extremes, columns+"\n")
 	for name, c := range map[string]struct {
 		months []*Features
-		listed []int // the months that list the report
+		listed []int // indices of the months that list the extra report
 	}{
 		"one month":                {[]*Features{one}, []int{0}},
 		"no payments":              {[]*Features{idle}, []int{0}},
@@ -103,8 +103,8 @@ func TestSensitivity(t *testing.T) {
 	}
 }
 
-// If the mechanism says nothing about the sum, the file says nothing about the labels: neither
-// about their number, nor about the months that have any.
+// If the noise mechanism ignores its input, the experience file must reveal nothing about the
+// labels, including their number and which months have any.
 func TestReleaseKnowsOnlyTheNoisySum(t *testing.T) {
 	one, two := extreme(1), extreme(2)
 	file := func(seed uint64, months ...Month) []byte {
@@ -129,7 +129,7 @@ func TestReleaseKnowsOnlyTheNoisySum(t *testing.T) {
 	}
 }
 
-// Whatever the noise is, other banks accept the file.
+// Even with extreme noise, Release must produce a file that other banks accept.
 func TestReleaseWithVastNoise(t *testing.T) {
 	for _, noise := range []int64{-1000 * sensitivity, 1000 * sensitivity} {
 		x := must(past().Release(func(sum, _ int64) (int64, error) { return sum + noise, nil }))
@@ -179,14 +179,14 @@ func TestDigest(t *testing.T) {
 	}
 }
 
-// precision returns the average precision with which a model finds the mules of the later month.
+// precision returns m's average precision at finding the mules in laterMonth.
 func precision(m *Model) float64 {
 	return judge(must(m.Score(later(), nil)).Scores, first(mules, size)).AveragePrecision
 }
 
 func TestConsultHelps(t *testing.T) {
 	long.NoRace(t)
-	few := history(reporting(past().months[0].Features, mules-3, mules+2)) // two of five are no mules
+	few := history(reporting(past().months[0].Features, mules-3, mules+2)) // three mules and two false reports
 	alone := must(few.Train(t.Context(), 1))
 	advised := must(few.Consult(alone, taught()))
 	if len(advised.Experience) != 2 || !advised.Checked || !(precision(advised) > precision(alone)+0.05) {
@@ -205,7 +205,7 @@ func TestConsultHelps(t *testing.T) {
 	}
 }
 
-// changed returns a copy of the file of b with a change.
+// modifiedExperience returns a copy of bank b's experience file with change applied.
 func changed(change func(x *Experience)) *Experience {
 	x := *taught()[0]
 	x.Weights, x.Features = slices.Clone(x.Weights), slices.Clone(x.Features)
@@ -259,7 +259,8 @@ func TestConsultRefuses(t *testing.T) {
 	}
 }
 
-// A shift of all log-odds changes no rank, but must not make all scores 0 or 1.
+// An experience file that shifts all log-odds equally preserves the ranking. It must not push all
+// scores to 0 or 1.
 func TestShiftedFileIsLevelled(t *testing.T) {
 	for _, bias := range []float64{-9, 9} {
 		shifted := changed(func(x *Experience) { x.Weights[len(x.Weights)-1] = bias })
@@ -274,7 +275,7 @@ func TestShiftedFileIsLevelled(t *testing.T) {
 	}
 }
 
-// A bank gains no weight beyond a limit by claiming more reports.
+// Claiming more than maxWeight reports gives a bank no extra influence.
 func TestClaimedReportsAreCapped(t *testing.T) {
 	scores := func(reports int) *Result {
 		liar := changed(func(x *Experience) { x.Reports = reports })

@@ -15,7 +15,8 @@ import (
 
 const columns = "id_source,bank_source,id_destination,bank_destination,amount"
 
-// must returns the value of a call that cannot fail. Shared fixtures have no test to fail.
+// must returns value, or panics if err is non-nil. It suits shared fixtures, which have no
+// testing.T.
 func must[T any](value T, err error) T {
 	if err != nil {
 		panic(err)
@@ -23,7 +24,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// read returns the features of the bank a.
+// read computes bank a's features from CSV text.
 func read(accounts, transactions string) *Features {
 	return must(Read(context.Background(), ledger.Files{
 		Accounts:     ledger.File{Name: "accounts.csv", Data: []byte(accounts)},
@@ -64,7 +65,8 @@ m,a,5,b,210,40,1
 		"in_time_mean": (22.5 + 10) / 2 / 40, "out_time_mean": 19.5 / 40, "lag": (19.5 - 16.25) / 40,
 		"out_counterparties": rate(4), "out_sum": rate(8112), "out_burst": ln(1), "out_reach_mean": ln(1),
 		"own_funds": rate(7040), "mutual": rate(1), "imbalance": (1650.0 - 8112) / (1650 + 8112 + 1),
-		// 950 and the cash leave within 2 days, 52 within 7, and 210 too late.
+		// The payments of 950 and 6900 follow a similar receipt within 2 days, and 52 within 7. The
+		// 210 is too late to match.
 		"quick_rows": rate(2), "quick_sum": rate(7850), "quick_share": 7850.0 / 8113,
 		"passed_rows": rate(3), "passed_share": 7902.0 / 8113, "passed_edges": rate(1),
 	})
@@ -95,7 +97,8 @@ func TestTime(t *testing.T) {
 	}
 }
 
-// daily returns the payments of an account that does the same each day, with new counterparties.
+// daily returns a transactions file in which account m repeats the same payments every day with new
+// counterparties.
 func daily(days int) string {
 	text := columns + ",day\n"
 	for day := range days {
@@ -118,7 +121,7 @@ func TestTotalsArePer30Days(t *testing.T) {
 	}
 }
 
-// A mistyped date counts as the first or the last, and does not stretch the month.
+// An outlying day, such as a typo, is clamped to the month's range instead of extending it.
 func TestStrayDay(t *testing.T) {
 	with := func(day string) []float32 {
 		return read("id,risk_score\nm,0\nn,0\n", daily(30)+"n,a,x,b,5,"+day+"\n").values
@@ -177,7 +180,8 @@ func TestMassCounterparty(t *testing.T) {
 	wantFeatures(t, read(accounts, transactions), "0", map[string]float64{"out_mass_sum": ln(20), "out_sum": ln(9)})
 }
 
-// The search by steps finds all that a search of all pairs finds within 9 %, and none beyond 13 %.
+// Compared with brute force, the bucketed search must match all amounts that differ by under 9 %,
+// and none that differ by over 13 %.
 func TestPassedAgainstAllPairs(t *testing.T) {
 	random, m := rand.New(rand.NewPCG(1, 1)), new(matcher)
 	for range 200 {

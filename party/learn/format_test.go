@@ -19,7 +19,7 @@ func encoded(file interface{ Encode(io.Writer) error }) []byte {
 	return must(text.Bytes(), err)
 }
 
-// edited returns a file in which the first occurrence of a text is replaced.
+// edited returns a copy of file with the first occurrence of from replaced by to.
 func edited(t *testing.T, file []byte, from, to string) []byte {
 	t.Helper()
 	if !bytes.Contains(file, []byte(from)) {
@@ -119,7 +119,7 @@ func tinyExperience() *Experience {
 	return x
 }
 
-// tinyModel returns a model for tinyMonth, in which only the first member has a tree.
+// tinyModel returns a model for tinyMonth. Only its first ensemble member has a tree.
 func tinyModel() *Model {
 	m := history(Month{Features: tinyMonth()}).newModel()
 	m.Reported, m.Experience, m.repeats = MinReported, []*Experience{tinyExperience()}, make([]repeat, repeats)
@@ -133,7 +133,7 @@ func tinyModel() *Model {
 func TestParseModelRefuses(t *testing.T) {
 	good := encoded(tinyModel())
 	must(ParseModel(ledger.File{Data: good}))
-	// These have the right checksum.
+	// forged encodes a modified model with a valid checksum.
 	forged := func(change func(m *Model, first *member)) []byte {
 		m := tinyModel()
 		change(m, &m.repeats[0].Members[0])
@@ -169,13 +169,14 @@ func TestParseModelRefuses(t *testing.T) {
 	}
 }
 
-// FuzzParseModel: whatever is accepted scores a month, or says that it does not fit.
+// FuzzParseModel checks that an accepted model either scores every account or returns an error, and
+// still parses after re-encoding.
 func FuzzParseModel(f *testing.F) {
 	f.Add(encoded(tinyModel()))
 	month := tinyMonth()
 	f.Fuzz(func(t *testing.T, file []byte) {
 		var stored modelFile
-		if json.Unmarshal(file, &stored) == nil { // else the checksum would refuse every change
+		if json.Unmarshal(file, &stored) == nil { // recompute the checksum so that mutations get past it
 			file = must(json.Marshal(stored.withChecksum()))
 		}
 		m, err := ParseModel(ledger.File{Data: file})
@@ -191,8 +192,8 @@ func FuzzParseModel(f *testing.F) {
 	})
 }
 
-// FuzzParseExperience: no file of another bank gives a score outside 0 to below 1, or spoils a
-// stored model.
+// FuzzParseExperience checks that no experience file can produce a score outside [0, 1) or make a
+// stored model unusable.
 func FuzzParseExperience(f *testing.F) {
 	f.Add(encoded(tinyExperience()))
 	month := tinyMonth()

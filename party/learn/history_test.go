@@ -10,7 +10,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// dated returns the features of some accounts, of which x pays on each day between two dates.
+// dated returns features for account x and the accounts in ids. Account x makes one payment per day
+// in the date range [from, to].
 func dated(from, to string, ids ...string) *Features {
 	transactions := columns + ",day,date\n"
 	date, last := must(time.Parse(time.DateOnly, from)), must(time.Parse(time.DateOnly, to))
@@ -21,13 +22,14 @@ func dated(from, to string, ids ...string) *Features {
 	return read("id,risk_score\nx,0\n"+strings.Join(append(ids, ""), ",0\n"), transactions)
 }
 
-// labelled returns a month with rows of id, label and date, which spaces separate.
+// labelled returns a Month with features f and the labels in rows, a space-separated list of
+// "id,label,date" records.
 func labelled(f *Features, rows string) Month {
 	file := ledger.File{Name: "labels.csv", Data: []byte("id,label,date\n" + strings.ReplaceAll(rows, " ", "\n"))}
 	return Month{f, must(f.Ledger.ReadLabels(file)), must(f.Ledger.ReadLabelDates(file))}
 }
 
-// listClass lists the examples of a class, each as its id and the number of its month.
+// listClass formats each example in class as its account id and month index, as in "c0 n1".
 func listClass(h *History, class int) string {
 	var list []string
 	for _, p := range h.classes[class].positions {
@@ -41,7 +43,7 @@ func TestNewHistory(t *testing.T) {
 	// The account c is closed after October, and n is new in November.
 	october, november := dated("2026-10-01", "2026-10-31", "c", "m"), dated("2026-11-01", "2026-11-30", "m", "n")
 	for name, c := range map[string]struct {
-		october, november string // labels
+		october, november string // each month's label rows
 		reported, others  string
 		unplaced          int
 	}{
@@ -79,7 +81,8 @@ func TestNewHistory(t *testing.T) {
 	}
 }
 
-// A date belongs to the month that it names, also if the payments of another are nearer.
+// A report is assigned to the export that covers its date, even if another export's payments are
+// closer in time.
 func TestReportAtTheEdgeOfAMonth(t *testing.T) {
 	for _, c := range []struct{ from, to, nextFrom, nextTo, date, want string }{
 		{"2026-10-01", "2026-10-31", "2026-11-01", "2026-11-30", "2026-10-31", "x0"},
@@ -87,19 +90,19 @@ func TestReportAtTheEdgeOfAMonth(t *testing.T) {
 		{"2027-01-01", "2027-01-31", "2027-02-01", "2027-02-28", "2027-01-31", "x0"},
 		{"2026-07-01", "2026-09-30", "2026-10-01", "2026-10-31", "2026-09-30", "x0"},
 		{"2026-10-01", "2026-10-31", "2026-11-01", "2026-12-31", "2026-11-02", "x1"},
-		// Weekends, and data that end early.
+		// Exports that start late or end early, as at weekends.
 		{"2026-05-01", "2026-05-29", "2026-06-01", "2026-06-30", "2026-05-31", "x0"},
 		{"2026-07-01", "2026-07-31", "2026-08-03", "2026-08-31", "2026-08-01", "x1"},
 		{"2026-03-02", "2026-05-29", "2026-06-01", "2026-06-30", "2026-05-31", "x0"},
 		{"2026-12-01", "2026-12-18", "2027-01-01", "2027-01-29", "2026-12-31", "x0"},
-		// Margins.
+		// Exports that extend into an adjacent month.
 		{"2026-05-01", "2026-05-29", "2026-05-26", "2026-07-05", "2026-05-28", "x0"},
 		{"2027-01-27", "2027-03-05", "2027-03-03", "2027-03-31", "2027-03-01", "x1"},
-		// The month is not there.
+		// No export covers the report's month.
 		{"2026-04-01", "2026-04-30", "2026-06-01", "2026-06-30", "2026-05-31", ""},
 		{"2026-04-01", "2026-04-30", "2026-06-01", "2026-06-30", "2026-05-01", ""},
 		{"2026-04-01", "2026-04-30", "2026-05-26", "2026-06-30", "2026-05-29", ""},
-		// Other periods than calendar months.
+		// Exports not aligned with calendar months.
 		{"2026-04-26", "2026-05-25", "2026-05-26", "2026-06-25", "2026-05-28", "x1"},
 		{"2026-03-27", "2026-04-26", "2026-04-27", "2026-05-26", "2026-04-28", "x1"},
 		{"2026-05-06", "2026-06-05", "2026-06-06", "2026-07-05", "2026-06-03", "x0"},
@@ -127,7 +130,8 @@ func TestNewHistoryRefuses(t *testing.T) {
 		return labelled(read("id,risk_score\nx,0\n", columns+","+column+"\nx,a,1,b,5,1\nx,a,1,b,5,2\n"), labels)
 	}
 	withDates := labelled(dated("2026-11-01", "2026-11-30"), "x,reported,2026-11-03")
-	history(month("day", "x,reported,"), month("day", "x,cleared,2026-11-03")) // no date trains
+	// Payments need no dates if the only dated label is not a report.
+	history(month("day", "x,reported,"), month("day", "x,cleared,2026-11-03"))
 	for name, months := range map[string][]Month{
 		"a date, and payments without":  {month("day", "x,reported,2026-11-03")},
 		"one month without dates":       {month("day", ""), withDates},
@@ -143,7 +147,8 @@ func TestNewHistoryRefuses(t *testing.T) {
 	}
 }
 
-// The noise of an experience file covers one example of an account.
+// An account reported twice must contribute to an experience file only once, because the noise is
+// calibrated for one example per account.
 func TestSecondReportIsNotReleased(t *testing.T) {
 	ids := strings.Fields("a b c d e f g h i j")
 	october, november := dated("2026-10-01", "2026-10-31", ids...), dated("2026-11-01", "2026-11-30", ids...)

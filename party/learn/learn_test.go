@@ -19,8 +19,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// bank returns files in which the first accounts are mules: each passes one payment on within a
-// day.
+// bank generates CSV files for size accounts. Accounts with an index below mules forward one
+// incoming payment the next day.
 func bank(seed uint64, size, mules int) (accounts, transactions string, ids []string) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	amount := func() float64 { return math.Exp(3 + 6*random.Float64()) }
@@ -53,10 +53,10 @@ func train(t testing.TB, f *Features, reported []string, seed uint64) *Result {
 	return r
 }
 
-// The usual bank has these numbers of accounts, and of mules.
+// Number of accounts and of mules in the standard test bank.
 const size, mules = 300, 45
 
-// usual returns the features of a month of the usual bank.
+// standardFeatures returns one month of features for the standard test bank.
 func usual(seed uint64, name string) *Features {
 	accounts, transactions, _ := bank(seed, size, mules)
 	f := read(accounts, transactions)
@@ -64,7 +64,7 @@ func usual(seed uint64, name string) *Features {
 	return f
 }
 
-// reporting returns a month in which the accounts with some numbers are reported.
+// reporting returns a month in which f.Ledger.Accounts[from:to] are reported.
 func reporting(f *Features, from, to int) Month {
 	labels := make(map[string]string)
 	for _, a := range f.Ledger.Accounts[from:to] {
@@ -75,14 +75,15 @@ func reporting(f *Features, from, to int) Month {
 
 func history(months ...Month) *History { return must(NewHistory(months)) }
 
-// Tests share these, and change none: the usual bank with 15 reports, its model, and a later month.
+// Shared read-only fixtures: the standard test bank's history with 15 reports, its model, and a
+// later month.
 var (
 	past      = sync.OnceValue(func() *History { return history(reporting(usual(1, "a"), 0, 15)) })
 	pastModel = sync.OnceValue(func() *Model { return must(past().Train(context.Background(), 1)) })
 	later     = sync.OnceValue(func() *Features { return usual(2, "a") })
 )
 
-// first marks the first n of some accounts.
+// markFirst returns total booleans, of which the first n are true.
 func first(n, of int) []bool { return append(slices.Repeat([]bool{true}, n), make([]bool, of-n)...) }
 
 func TestFindsTheUnreported(t *testing.T) {
@@ -102,7 +103,8 @@ func TestFindsTheUnreported(t *testing.T) {
 	}
 }
 
-// A model that had seen the accounts that it scores, in either month, would find random labels too.
+// Random labels must be unpredictable. Predicting them would mean that accounts are scored by a
+// model trained on those same accounts, in either month.
 func TestRandomLabelsAreNotFound(t *testing.T) {
 	long.NoRace(t)
 	const reports = 80
@@ -113,7 +115,8 @@ func TestRandomLabelsAreNotFound(t *testing.T) {
 	if q := m.Quality; q.AUC > 0.6 || q.AveragePrecision > 1.4*q.BaseRate {
 		t.Errorf("%+v", q)
 	}
-	// Nor do the scores that are sent tell them, by being higher, lower or of another form.
+	// The sent scores must not reveal the reported accounts either, by their size or their
+	// rounding.
 	r := must(m.Score(read(accounts, transactions), ids[:reports]))
 	if q := judge(r.Sent, first(reports, len(ids))); !(math.Abs(q.AUC-0.5) <= 0.1) {
 		t.Errorf("sent: %+v", q)
@@ -126,13 +129,14 @@ func TestRandomLabelsAreNotFound(t *testing.T) {
 	}
 }
 
-// Without anything to tell accounts apart, the odds are those of the bank, not those of the sample.
+// When accounts are indistinguishable, their scores must reflect the report rate of the whole bank,
+// not of the training sample.
 func TestSamplingIsCorrected(t *testing.T) {
 	accounts, _, ids := bank(1, 2*baseUnreported, 0)
 	f := read(accounts, columns+"\n")
-	f.Names = f.Names[:1] // all are 0, and one trains faster
+	f.Names = f.Names[:1] // all features are 0; keeping just one speeds up training
 	r := train(t, f, ids[:20], 1)
-	// The folds differ a little in size, and so do the scores of their accounts.
+	// Compare the mean, because unequal fold sizes make the scores vary slightly.
 	got, want := floats.Sum(r.Sent)/float64(len(ids)), score(math.Log(20/float64(len(ids)-20)))
 	if !(math.Abs(got/want-1) <= 0.01) || len(r.Importance) > 0 {
 		t.Errorf("the score is %v, want %v; importance %v", got, want, r.Importance)
@@ -193,7 +197,8 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// At the optimum the gradient of the penalised loss is 0, also if the classes can be separated.
+// The penalized loss must have zero gradient at the fitted weights, even if the classes are
+// separable.
 func TestRegressionConverges(t *testing.T) {
 	prior, reported := math.Log(0.01), make([]float64, 3)
 	var rows [][]float64
@@ -214,7 +219,7 @@ func TestRegressionConverges(t *testing.T) {
 	}
 }
 
-// judge measures a ranking.
+// judge measures how well values ranks the reported accounts above the others.
 func judge(values []float64, reported []bool) Quality {
 	classes := make(map[bool][]float64)
 	for i, x := range values {

@@ -15,7 +15,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// wantScaled checks that scores have a mean, stay below 1, and keep the order of the unscaled ones.
+// wantScaled checks that scaled has the given mean, stays below 1, and preserves the order of
+// unscaled.
 func wantScaled(t *testing.T, unscaled, scaled []float64, mean float64) {
 	t.Helper()
 	if got := stat.Mean(scaled, nil); !(math.Abs(got-mean) < 1e-6) || slices.Max(scaled) >= 1 {
@@ -118,7 +119,7 @@ func TestOnlyCurrentReportsGiveOne(t *testing.T) {
 	}
 }
 
-// The days of grace around an export let a report train, but do not make it current.
+// A report dated the day before the scored month must not mark the account as currently reported.
 func TestReportOfTheDayBefore(t *testing.T) {
 	h := history(labelled(dated("2026-11-01", "2026-11-25", "m"), "m,reported,2026-10-31"))
 	if s := must(Pipeline{Fallback: true, MeanScore: 0.01}.Run(t.Context(), h)); len(s.Reported) > 0 {
@@ -134,7 +135,8 @@ func TestMarksOfMostAccountsAreNotSent(t *testing.T) {
 	}
 }
 
-// A bank's own column may mark its reports with 1. No such mark is sent, and an old one ends.
+// A bank's own scores may mark reported accounts with 1. With HideReports, the fallback must not
+// send these marks, and keeps them locally only for current reports.
 func TestFallbackRemovesMarks(t *testing.T) {
 	f := read("id,risk_score,private_score\nnew,1,\nold,1,\np,0.2,1\nx,0.2,\ny,0.2,\n",
 		columns+",date\nx,a,1,b,5,2026-11-03\n")

@@ -11,7 +11,8 @@ import (
 	"gonum.org/v1/gonum/stat"
 )
 
-// Mules pass a payment on within a day, and the reasons of a later month say so.
+// The generated mules forward a payment within a day, so most should have "quick" as their top
+// reason.
 func TestReasonsNameThePlantedBehaviour(t *testing.T) {
 	t.Parallel()
 	f := later()
@@ -26,7 +27,7 @@ func TestReasonsNameThePlantedBehaviour(t *testing.T) {
 		documented = append(documented, "in_"+name, "out_"+name)
 	}
 	mean := stat.Mean(scores, nil)
-	stated := make(map[int][]string) // by account
+	stated := make(map[int][]string) // reasons by account index
 	last, lastOdds := -1, 0.0
 	for _, row := range rows[1:] {
 		account, known := f.Ledger.Index(row[0])

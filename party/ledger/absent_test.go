@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestAbsentBank: an absent member counts exactly as an outside bank, whatever its name resembles.
+// An absent member is treated exactly like an outside bank, even if its name resembles a typo or
+// placeholder.
 func TestAbsentBank(t *testing.T) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
 	read := func(rules Rules, name string) *Ledger {

@@ -18,7 +18,7 @@ func compareEdges(a, b Edge) int {
 	return cmp.Or(a.Period-b.Period, a.Destination.Compare(b.Destination), a.Source.Compare(b.Source))
 }
 
-// described returns all that reading gives.
+// formatResult formats a ledger or read error for comparison.
 func described(l *Ledger, err error) string {
 	if problems, several := err.(*Problems); several {
 		return fmt.Sprint(problems.Count, problems.First)
@@ -32,8 +32,8 @@ func described(l *Ledger, err error) string {
 
 const batchAccounts = "id,risk_score,own_funds\na0,0.1,5\na1,0.2,\na2,0,\nä3,1,\nNL91ABNA0417164300,0.5,\n"
 
-// compareBatches reads transactions with and without forks, under both protocols, and returns how
-// often they were accepted.
+// compareBatches checks that batched and line-by-line reading agree under protocols 4 and 5. It
+// returns how many of the two protocols accept transactions.
 func compareBatches(t *testing.T, transactions []byte, size int) (accepted int) {
 	t.Helper()
 	file := File{"T.csv", transactions}
@@ -54,8 +54,8 @@ func compareBatches(t *testing.T, transactions []byte, size int) (accepted int) 
 	return accepted
 }
 
-// oddTransactions returns a table in which a few cells and lines are unusual. It must not change:
-// TestReleasedDigests pins the results.
+// oddTransactions returns a random transactions file with a few unusual cells and lines. Its output
+// must not change, because TestReleasedDigests depends on it.
 func oddTransactions(random *rand.Rand) []byte {
 	choose := func(list ...string) string { return list[random.IntN(len(list))] }
 	odd := func(usual string, others ...string) string {
@@ -111,7 +111,8 @@ func FuzzBatches(f *testing.F) {
 	f.Fuzz(func(t *testing.T, transactions []byte, size uint8) { compareBatches(t, transactions, int(size)) })
 }
 
-// largeFiles returns files of many pieces and batches, in which each pair has ten rows.
+// largeFiles returns files for testing reads that span many batches. Each pair of accounts has ten
+// transactions.
 func largeFiles(rows int) Files {
 	text := bytes.NewBufferString(goodHeader)
 	for i := range rows {
@@ -120,7 +121,7 @@ func largeFiles(rows int) Files {
 	return Files{Accounts: File{"A.csv", []byte(batchAccounts)}, Transactions: File{"T.csv", text.Bytes()}}
 }
 
-// countedText counts the rows that no fork has read.
+// countingSource counts the rows read sequentially rather than in concurrent batches.
 type countedText struct {
 	rowSource
 	rows int
@@ -157,8 +158,8 @@ func TestForksReadMostRows(t *testing.T) {
 	}
 }
 
-// TestFormsAgree: a compact ledger has the entries and the digest of the default form, however it
-// has come about.
+// A compact ledger must have the same edges and digest as the default form, whether it was read,
+// converted or derived.
 func TestFormsAgree(t *testing.T) {
 	random := rand.New(rand.NewPCG(27, 3))
 	for read := 0; read < max(5, long.Count(20)); {
@@ -188,7 +189,7 @@ func TestFormsAgree(t *testing.T) {
 				t.Fatalf("%s: not sorted: %v, %v", name, want.Edges, want.Margin)
 			}
 			for _, c := range []*Ledger{compact, l.Compact()} {
-				c.Digest() // which it keeps
+				c.Digest() // populate the digest cache before deriving
 				got := derive(c)
 				expanded := got.inForm(false)
 				if got.Edges != nil || got.Digest() != want.Digest() || got.Counts != want.Counts ||
@@ -200,14 +201,15 @@ func TestFormsAgree(t *testing.T) {
 	}
 }
 
-// A fork cannot read 7.000 before the decimal mark is settled, which may happen within its batch.
+// A number such as 7.000 is ambiguous until the decimal mark is known. Batching must not change the
+// result when the mark is determined mid-batch.
 func TestMarkSettledWithinABatch(t *testing.T) {
 	for name, rows := range map[string][3]string{
 		"withdrawal": {"a0,alice,,,1.000,withdrawal,1\n", "b,bob,a0,alice,2.50,,1\n", "a0,alice,,,7.000,withdrawal,1\n"},
 		"day":        {"b,bob,a0,alice,2,,1.500\n", "b,bob,a0,alice,2,,2.5\n", "b,bob,a0,alice,2,,3.500\n"},
 	} {
 		text := "id_source,bank_source,id_destination,bank_destination,amount,kind,day\n" + rows[0] +
-			strings.Repeat("b,bob,a0,alice,5,,1\n", 10_050) + rows[1] + rows[2] // beyond the search for the mark
+			strings.Repeat("b,bob,a0,alice,5,,1\n", 10_050) + rows[1] + rows[2] // beyond the decimal mark look-ahead
 		files := Files{Accounts: File{"A.csv", []byte(batchAccounts)}, Transactions: File{"T.csv", []byte(text)}}
 		rules := Rules{Reconcile: true}.Itemized()
 		if described(files.Read(rules, "alice", banks)) != described(files.read(rules, "alice", banks, 0)) {
@@ -248,7 +250,8 @@ func TestItemizingTakesOnePass(t *testing.T) {
 	}
 }
 
-// Text after a stray quote is not collected in the hope of a second one.
+// The strict reader must fail at a stray quote without buffering the remaining file in search of a
+// closing one.
 func TestStrictStopsAtAStrayQuote(t *testing.T) {
 	const header, row = "id_source,bank_source,id_destination,bank_destination,amount,note\n", "b,bob,a0,alice,5,"
 	for note, accepted := range map[string]bool{

@@ -9,7 +9,8 @@ import (
 	"riskprop/crypto/fixed"
 )
 
-// oddAccounts returns a table that serves as accounts and as scores, with a few unusual cells.
+// oddAccounts returns a random table with a few unusual cells, usable as an accounts or scores
+// file.
 func oddAccounts(random *rand.Rand) File {
 	odd := func(usual string, others ...string) string {
 		if random.IntN(40) == 0 {

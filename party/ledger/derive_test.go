@@ -11,7 +11,7 @@ import (
 func TestMinAmount(t *testing.T) {
 	read := func(least uint64, periods string) *ledger.Ledger {
 		rows := "id_source,bank_source,id_destination,bank_destination,amount,period\n" +
-			"x,bob,a,alice,6,0\nx,bob,a,alice,4," + periods + "\n" + // the minimum in all
+			"x,bob,a,alice,6,0\nx,bob,a,alice,4," + periods + "\n" + // together exactly the minimum amount
 			"a,alice,x,bob,9.9999,0\na,alice,b,alice,1,0\n,,a,alice,1,0\no,outside,a,alice,1,0\n"
 		rules := ledger.Rules{OwnFunds: true, Outside: true, Reconcile: true, MinAmount: fixed.Units(least)}
 		l, err := ledger.Read(rules, "alice", []string{"alice", "bob"},

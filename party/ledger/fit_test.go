@@ -8,7 +8,7 @@ import (
 func TestCheckMonth(t *testing.T) {
 	const october, november, december = "2026-10-31", "2026-11-03T10:00", "2026-12-01"
 	for name, c := range map[string]struct {
-		rows           map[string]int // by date
+		rows           map[string]int // row count by date
 		refused, warns bool
 	}{
 		"the month":             {rows: map[string]int{november: 300}},
@@ -48,7 +48,8 @@ func TestCheckMonth(t *testing.T) {
 	}
 }
 
-// Own funds and money from outside are never left out, so they do not make up for edges that are.
+// MinAmount never excludes own funds or outside income, so these must not suppress the warning that
+// most edges are excluded.
 func TestMinAmountThatLeavesOutMost(t *testing.T) {
 	files := paymentFiles("id,risk_score,own_funds\nz,0,900\ny,0,900\n",
 		paymentHeader+"\nx,b,z,a,1\nz,a,x,b,2\nz,a,y,a,3\nw,b,z,a,4\nfar,c,z,a,900\nfar,c,y,a,900\n")

@@ -63,7 +63,8 @@ func TestDoubtfulFilesInBothProtocols(t *testing.T) {
 		{"a2;alcie;a1;alice;5;", ">a1:5", ">a1:5"},
 	} {
 		old, err := readAs(false, goodAccounts, header+c.rows)
-		if got := describe(old, err); got != c.old || (err == nil && (len(old.Warnings) != 1 || old.Warnings[0][:8] != "T.csv:2:")) {
+		warnsOnLine2 := err == nil && len(old.Warnings) == 1 && old.Warnings[0][:8] == "T.csv:2:"
+		if got := describe(old, err); got != c.old || (err == nil && !warnsOnLine2) {
 			t.Errorf("protocol 4, %q: %s, %+v", c.rows, got, old)
 		}
 		if got := describe(readAs(true, goodAccounts, header+c.rows)); got != c.new {

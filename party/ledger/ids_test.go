@@ -19,7 +19,8 @@ func TestIsRounded(t *testing.T) {
 	}
 }
 
-// Releases have read these ids, so they stay as they are. The warnings may go to a log.
+// Ids formatted as floating-point numbers are accepted unchanged, for compatibility with released
+// versions. The warnings may be logged, so they must omit the id.
 func TestIDsWrittenAsNumbers(t *testing.T) {
 	for id, cause := range map[string]string{
 		"4100123.0": "floating-point", "4100123.00": "floating-point", "4100123,0": "floating-point",
@@ -51,7 +52,8 @@ func TestIDsWrittenAsNumbers(t *testing.T) {
 		if l, err := files.Read(Rules{}, "alice", banks); err != nil || l.SessionWarnings("") != nil {
 			t.Errorf("%s, protocol 4: %+v, %v", id, l, err)
 		}
-		// It would be wrong to add such an account to the accounts file.
+		// The error must identify the number format, since adding this id to the accounts file
+		// would be the wrong fix.
 		_, err = readAs(true, goodAccounts, goodHeader+"b1,bob,"+cell+",alice,5,0\n")
 		if err == nil || !strings.Contains(err.Error(), cause) {
 			t.Errorf("%s without a score: %v", id, err)

@@ -60,7 +60,8 @@ func TestHistoryOfAnAccount(t *testing.T) {
 	}
 }
 
-// A word gives the status reported if and only if it trains and is left out of an evaluation.
+// A label must be interpreted consistently: it gives the status Reported exactly when it is used
+// for training and excluded from evaluation.
 func TestOneMeaningOfAWord(t *testing.T) {
 	for meaning, words := range map[string][]string{
 		Reported: {"Closed - SAR Filed", "SAR", "sar_filed", "SARFiled", "gemeldet", "Gemeld"},
@@ -112,7 +113,7 @@ func TestStrangers(t *testing.T) {
 	for lines, want := range map[string]int{
 		"a,reported closed,reported,2026-10":                                    0,
 		"a,reported typo,reported,2026-11":                                      1,
-		"1,SAR,2026-10 2,SAR,2026-10 3,SAR,2026-10 4,SAR,2026-10 5,SAR,2026-10": 1, // numbers of customers
+		"1,SAR,2026-10 2,SAR,2026-10 3,SAR,2026-10 4,SAR,2026-10 5,SAR,2026-10": 1, // customer numbers, not account ids
 	} {
 		j := journalOf(strings.Fields(lines)...)
 		if got := j.Strangers(l, j.Labels(l)); len(got) != want {
@@ -218,7 +219,7 @@ func TestFooterOfSalesforce(t *testing.T) {
 	}
 }
 
-// A program may have stored or built the labels that it passes to Strangers.
+// Strangers must also work with Labels that the caller has constructed or restored.
 func TestStrangersOfCopiedLabels(t *testing.T) {
 	j, l := journalOf("a,SAR"), new(Ledger)
 	if got := j.Strangers(l, Labels{Words: j.Labels(l).Words}); len(got) != 1 {

@@ -33,7 +33,8 @@ func TestEscape(t *testing.T) {
 
 func TestCurve(t *testing.T) {
 	c := NewCurve([]string{"a", "b", "c", "d", "e", "f", "g"}, map[string]string{"b": "x", "c": "x", "d": "x", "e": "x", "f": "x", "g": "x"})
-	if want := (Curve{1. / 2, 2. / 3, 3. / 4, 4. / 5, 5. / 6, 6. / 7}); !slices.Equal(c, want) || c.AtFifth() != 2./3 { // two of six are a fifth
+	// Reaching 20 % recall takes two of the six positives.
+	if want := (Curve{1. / 2, 2. / 3, 3. / 4, 4. / 5, 5. / 6, 6. / 7}); !slices.Equal(c, want) || c.AtFifth() != 2./3 {
 		t.Errorf("%v, at a fifth %v", c, c.AtFifth())
 	}
 	if got := (Curve{1, 0.5}).Average(); got != 0.75 {
@@ -64,7 +65,8 @@ func TestReadLabelDates(t *testing.T) {
 	}
 }
 
-// Programs compare these labels with their own words, and these ids with those of protocol 4.
+// Released APIs must preserve spellings, because callers compare the labels with their own strings
+// and the ids with protocol 4 ids.
 func TestReleasedReadersKeepSpellings(t *testing.T) {
 	file := File{"L.csv", []byte("id,label\nNL91 ABNA 0417 1643 00,mule\na,SAR\nb,REPORTED\n")}
 	want := map[string]string{"NL91 ABNA 0417 1643 00": "mule", "a": "SAR", "b": Reported}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The search for a decimal mark in later rows must not change the kind of the current one.
+// Looking ahead for the decimal mark must not overwrite the current row's kind column.
 func TestLookAheadKeepsTheRow(t *testing.T) {
 	for _, before := range []int{0, 300} {
 		rows := strings.Repeat("x;bob;a;alice;1;rent\n", before) + "w;bob;a;alice;9.000;wages\nx;bob;a;alice;1,50;rent\n"

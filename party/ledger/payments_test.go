@@ -28,7 +28,7 @@ x;a;N/A;m;13;8;1
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The IBAN is 0 and z is 1; nobody is 2, and x and y follow.
+	// Account numbers: 0 is the IBAN, 1 is z, 2 is Nobody, 3 is x and 4 is y.
 	const want = "{1 1 1 NaN 2.5}{1 4 2 1.5 1000.5}{4 0 1 -3 7}{1 2 1 4 8}{2 1 1 5 9}{1 1 1 NaN 10}{3 1 1 6 11}"
 	got := ""
 	for _, row := range p.List {
@@ -39,7 +39,7 @@ x;a;N/A;m;13;8;1
 	}
 }
 
-// Only Payments looks at day and count.
+// Files.Payments validates the day and count columns, whereas a plain Read ignores them.
 func TestDayAndCount(t *testing.T) {
 	const accounts, row = "id,risk_score\n1,0\n", "\n1,a,2,b,5"
 	for values, column := range map[string]string{
@@ -49,7 +49,8 @@ func TestDayAndCount(t *testing.T) {
 	} {
 		files := paymentFiles(accounts, paymentHeader+",Day,count"+row+","+values)
 		_, err := files.Payments("a")
-		if (err == nil) != (column == "") || (err != nil && !strings.HasPrefix(err.Error(), "transactions.csv:2: column "+column)) {
+		namesColumn := err != nil && strings.HasPrefix(err.Error(), "transactions.csv:2: column "+column)
+		if (err == nil) != (column == "") || (err != nil && !namesColumn) {
 			t.Errorf("%s: %v", values, err)
 		}
 		files.Margin = files.Transactions
@@ -63,7 +64,8 @@ func TestDayAndCount(t *testing.T) {
 	}
 }
 
-// Itemizing accepts whatever the ledger accepts, changes nothing in it, and counts all money.
+// An itemized read accepts the same input and yields the same ledger as a plain read, but its
+// totals include every payment.
 func TestItemize(t *testing.T) {
 	const rows = `
 x,b,z,a,100.10,wages,2026-11-03,2
@@ -104,7 +106,8 @@ z,a,,,50,Withdrawal,,
 	}
 }
 
-// The ledger ignores a withdrawal, so its amount must not settle the decimal mark of the others.
+// The ledger ignores withdrawals, so their amounts must not determine the decimal mark for other
+// rows.
 func TestItemizingLeavesTheDecimalMark(t *testing.T) {
 	files := paymentFiles("id,risk_score\nz,0\n", paymentHeader+",kind\nz,a,,,\"1,5\",withdrawal\nx,b,z,a,2.5,\n")
 	l, err := files.Read(Rules{Reconcile: true}.Itemized(), "a", []string{"a", "b"})
@@ -113,7 +116,7 @@ func TestItemizingLeavesTheDecimalMark(t *testing.T) {
 	}
 }
 
-// A row that has lost its destination is no withdrawal.
+// A row without a destination is an error unless its kind is Withdrawal.
 func TestWithdrawalNeedsItsKind(t *testing.T) {
 	for kind, accepted := range map[string]bool{Withdrawal: true, "": false, "rent": false} {
 		p, err := paymentFiles("id,risk_score\nz,0\n", paymentHeader+",kind\nz,a,,,5,"+kind).Payments("a")

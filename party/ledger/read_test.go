@@ -42,9 +42,9 @@ func TestReadAddsUpAndSorts(t *testing.T) {
 	l := mustRead(t, "id,risk_score\nz,1\na,0.25\nm,1e-3\n", goodHeader+
 		"z,alice,a,alice,1.5,1\n"+
 		"x,bob,a,alice,10,0\n"+
-		"z,alice,a,alice,0.0001,1\n"+ // added to the first line
+		"z,alice,a,alice,0.0001,1\n"+ // merged with the first row
 		"a,bob,a,alice,10,0\n"+ // an account of another bank with the same id
-		"a,alice,a,alice,3,0\n"+ // to itself
+		"a,alice,a,alice,3,0\n"+ // a payment from an account to itself
 		"m,alice,q,charlie,7,0\n")
 	accounts := []Account{{ID: "a", Score: 0.25}, {ID: "m", Score: 0.001}, {ID: "z", Score: 1}}
 	if !slices.Equal(l.Accounts, accounts) {
@@ -144,7 +144,7 @@ func TestAmountsBeyondOneTransactionsLimitAreAddedUp(t *testing.T) {
 
 func TestWarnings(t *testing.T) {
 	l := mustRead(t, "name,id,risk_score,since\nx,a1,0.1,2001\n", "note,"+goodHeader+
-		"n,ghost,alice,b1,bob,1,0\n"+ // bob leaves it out as well
+		"n,ghost,alice,b1,bob,1,0\n"+ // skipped: the payer has no score, and bob omits it too
 		"n,a1,alice,b1,bob,1,0\n"+
 		"n,ghost,alice,a1,alice,1,0\n"+
 		"n,spook,alice,a1,alice,1,3\n")
@@ -275,13 +275,14 @@ func TestErrorsInTransactions(t *testing.T) {
 	}
 }
 
-// ruled is a ledger with everything that rules are about.
+// readWithRules reads a fixture with own funds, outside banks and several payment kinds under
+// rules.
 func ruled(t *testing.T, rules Rules) *Ledger {
 	l, err := Read(rules, "alice", banks, File{"A.csv", []byte("id,risk_score,own_funds\na1,0.1,500.00\na2,0.9,0.00\na3,0,\n")},
 		File{"T.csv", []byte(strings.TrimSpace(goodHeader) + ",kind\n" +
-			",,a2,alice,70,1,\n" + // own funds in a period
+			",,a2,alice,70,1,\n" + // own funds in period 1
 			"a1,alice,a2,alice,10,0,wages\n" +
-			"a1,alice,a2,alice,5,0,gift\n" + // the same edge
+			"a1,alice,a2,alice,5,0,gift\n" + // same edge as the previous row
 			"b1,bob,a3,alice,20,0,rent\n" +
 			"x,OTHER,a3,alice,30,0,\n" +
 			"y,dave,a3,alice,31,0,\n" +
@@ -320,7 +321,8 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// Payers at banks that do not take part are not told apart, so their rows are no duplicates.
+// Payers at outside banks share one endpoint, so their equal payments must not be counted as
+// duplicates.
 func TestOutsidePayersAreNoDuplicates(t *testing.T) {
 	rows := goodHeader + "x,dave,a1,alice,10,0\ny,dave,a1,alice,10,0\nb1,bob,a1,alice,10,0\nb1,bob,a1,alice,10,0\n"
 	l, err := Read(DefaultRules(), "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(rows)})
@@ -350,7 +352,8 @@ func TestALeftOutKindWithoutTheColumnIsMentioned(t *testing.T) {
 	}
 }
 
-// TestALeftOutKindThatNobodyHasIsMentioned: it may have another name at this bank.
+// Excluding a kind that matches no transaction causes a warning, because this bank may name it
+// differently.
 func TestALeftOutKindThatNobodyHasIsMentioned(t *testing.T) {
 	const text = "id_source,bank_source,id_destination,bank_destination,amount,kind\na1,alice,a2,alice,5,wages\n"
 	for kind, want := range map[string][]string{
@@ -375,7 +378,7 @@ func TestABankOutsideTheRosterIsRefused(t *testing.T) {
 	}
 }
 
-// TestProblems: all rows that are wrong are counted, and the first are told.
+// Problems counts all invalid rows and keeps the first 20 errors.
 func TestProblems(t *testing.T) {
 	_, err := read("id,risk_score\n"+strings.Repeat("a,2\n", 30)+"b\n", "")
 	problems, ok := errors.AsType[*Problems](err)
@@ -411,8 +414,10 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, accounts, transactions string) {
 		l, err := read(accounts, transactions)
 		if err != nil {
-			if text := err.Error(); len(text) > 4000 || !utf8.ValidString(text) || strings.ContainsAny(text, "\n\r\x1b\x00") ||
-				(!strings.HasPrefix(text, "A.csv:") && !strings.HasPrefix(text, "T.csv:")) {
+			text := err.Error()
+			printable := utf8.ValidString(text) && !strings.ContainsAny(text, "\n\r\x1b\x00")
+			namesFile := strings.HasPrefix(text, "A.csv:") || strings.HasPrefix(text, "T.csv:")
+			if len(text) > 4000 || !printable || !namesFile {
 				t.Fatalf("error %q", text)
 			}
 			return
@@ -462,8 +467,8 @@ func BenchmarkRead(b *testing.B) {
 	}
 }
 
-// TestWagesFromOutsideDoNotHideOtherIncome: all income from outside is one edge, but only what
-// counts.
+// An account's outside income forms a single edge. Excluding wages must remove just those payments,
+// not the whole edge.
 func TestWagesFromOutsideDoNotHideOtherIncome(t *testing.T) {
 	l, err := Read(Rules{LeaveOut: []string{"wages"}, Outside: true}, "alice", banks, File{"A.csv", []byte("id,risk_score\na1,0.1\n")},
 		File{"T.csv", []byte("id_source,bank_source,id_destination,bank_destination,amount,kind\n" +
@@ -474,8 +479,8 @@ func TestWagesFromOutsideDoNotHideOtherIncome(t *testing.T) {
 	}
 }
 
-// TestOwnFundsThatAreLeftOut: own funds have kinds, too. And wages that an account pays to itself
-// do not take its cash with them.
+// LeaveOut also applies to own funds. Excluding wages that an account pays to itself must not
+// exclude its cash deposits.
 func TestOwnFundsThatAreLeftOut(t *testing.T) {
 	rules := Rules{OwnFunds: true, LeaveOut: []string{"wages"}}
 	l, err := Read(rules, "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(strings.TrimSpace(goodHeader) + ",kind\n" +
@@ -489,8 +494,8 @@ func TestOwnFundsThatAreLeftOut(t *testing.T) {
 	}
 }
 
-// TestNoHeader: without a header, the first line has accounts and scores. An error must not bring
-// them into a log.
+// If the header is missing, the first line holds account data. That data must not appear in
+// ValueError.Where, which may be logged.
 func TestNoHeader(t *testing.T) {
 	_, err := read("NL01,0.875\nNL02,0.5\n", goodHeader)
 	value, ok := errors.AsType[*ValueError](err)
@@ -499,7 +504,7 @@ func TestNoHeader(t *testing.T) {
 	}
 }
 
-// TestLongHeader: a file that has no lines at all is not taken apart.
+// A first line longer than 1 MiB is rejected rather than parsed.
 func TestLongHeader(t *testing.T) {
 	_, err := read(strings.Repeat("a", 1<<20+1), goodHeader)
 	if !errors.Is(err, tabular.ErrLong) || !strings.HasPrefix(err.Error(), "A.csv:1: ") {

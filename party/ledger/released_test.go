@@ -9,8 +9,8 @@ import (
 	"riskprop/crypto/fixed"
 )
 
-// TestReleasedDigests: stored runs, and members that have not upgraded, depend on these digests. The
-// values are those of release 0.2.0, and must never be replaced.
+// Stored runs and members that have not upgraded depend on these digests. The expected values come
+// from release 0.2.0 and must never change.
 func TestReleasedDigests(t *testing.T) {
 	wages := []string{"wages"}
 	for name, c := range map[string]struct {

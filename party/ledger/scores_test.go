@@ -71,7 +71,8 @@ func TestScoresAreReadBack(t *testing.T) {
 	})
 }
 
-// Closed accounts of the method flow have a basis and no g; those of neighbourhood keep a g of 0.
+// Closed accounts (Score.Local) add a basis column. The flow method writes no g column; the
+// neighbourhood method writes one even if g is 0.
 func TestScoresWithBasis(t *testing.T) {
 	for header, want := range map[string][]Score{
 		"basis":   {{ID: "a", Final: 0.5}, {ID: "b", Local: true}, {ID: "c", Withheld: true}},
@@ -85,7 +86,7 @@ func TestScoresWithBasis(t *testing.T) {
 	}
 }
 
-// TestScoresWithG: g and the basis survive, also in a spreadsheet's spelling.
+// The g and basis columns survive a round trip, even after reformatting by a spreadsheet.
 func TestScoresWithG(t *testing.T) {
 	want := []Score{{ID: "a", Final: 0.5, G: 3.125}, {ID: "b", Final: 0.25, G: -0.00005, Local: true}, {ID: "c", Withheld: true}}
 	const header = "id;initial_score;risk_score;G;Basis\n"

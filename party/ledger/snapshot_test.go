@@ -13,7 +13,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// A snapshot gives what the files give under their new names, with and without the payments.
+// Decoding a snapshot must give the same ledger as rereading the files at their new location, with
+// or without itemized payments.
 func TestSnapshot(t *testing.T) {
 	const accounts = "id,risk_score,own_funds,private_score,x\na0,0.1,5,0.3,\na1,0.2,,,\na2,0,,,\nä3,1,,,\n" +
 		"NL91ABNA0417164300,0.5,,,\n7.0,0,,,\n"
@@ -69,7 +70,8 @@ func (l Ledger) withoutPayments() *Ledger {
 	return &l
 }
 
-// A new field needs a place in the snapshot, and a new version in package cache.
+// When adding a field to these types, include it in the snapshot and increment the version in
+// package cache.
 func TestSnapshotKnowsAllFields(t *testing.T) {
 	for kind, want := range map[reflect.Type]int{
 		reflect.TypeFor[Ledger](): 13, reflect.TypeFor[Account](): 4, reflect.TypeFor[graph](): 8,

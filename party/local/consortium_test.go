@@ -23,7 +23,8 @@ import (
 
 var banks = []string{"charlie", "alice", "bob"}
 
-// ledgers are three banks with an account each, and one transaction that bob does not list.
+// ledgers returns three ledgers with one account each. Alice lists a payment to bob that is missing
+// from bob's ledger.
 func ledgers(t *testing.T) (list []*ledger.Ledger) {
 	t.Helper()
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
@@ -38,7 +39,7 @@ func ledgers(t *testing.T) (list []*ledger.Ledger) {
 	return list
 }
 
-// small is one iteration with a short key.
+// smallParams specifies one iteration with a short key.
 var small = config.Parameters{KeyBits: 256, Delta: []float64{0.5}}
 
 func smallKey(t *testing.T) *schema.KeygenManifest {
@@ -50,7 +51,7 @@ func smallKey(t *testing.T) *schema.KeygenManifest {
 	return &m
 }
 
-// inMemory makes a consortium over a log in memory. The hook may be nil.
+// inMemory returns a consortium backed by an in-memory log. hook may be nil.
 func inMemory(t *testing.T, hook func(bank string, step mem.Step) error) *Consortium {
 	t.Helper()
 	store := mem.NewStore()
@@ -71,8 +72,7 @@ func inMemory(t *testing.T, hook func(bank string, step mem.Step) error) *Consor
 
 var errDisk = errors.New("the disk is on fire")
 
-// TestOneFails: where one member's log fails, all others end, and the error is that member's,
-// whatever the others say.
+// When one member's log fails, all members stop, and that member's error is the one returned.
 func TestOneFails(t *testing.T) {
 	for _, culprit := range []string{"alice", "bob", "charlie"} {
 		for _, op := range []mem.Op{mem.Append, mem.Get, mem.Deliver} {
@@ -92,8 +92,8 @@ func TestOneFails(t *testing.T) {
 	}
 }
 
-// TestRefusal: a member that does not go on tells its operator why, and the others only that. The
-// operator's text is shown.
+// A member that refuses to continue keeps the detailed reason from its peers. Propagate must return
+// that detailed error, not the abort the peers see.
 func TestRefusal(t *testing.T) {
 	c := inMemory(t, nil)
 	keys, err := c.GenerateKey(t.Context(), smallKey(t))
@@ -106,13 +106,15 @@ func TestRefusal(t *testing.T) {
 	}
 	m.FailOnMismatch = true
 	_, err = c.Propagate(t.Context(), &m, keys, ledgers(t))
-	if err == nil || (!strings.HasPrefix(err.Error(), "alice: ") && !strings.HasPrefix(err.Error(), "bob: ")) || !strings.Contains(err.Error(), "the transactions with ") {
+	failedAt := func(bank string) bool { return strings.HasPrefix(err.Error(), bank+": ") }
+	fromAliceOrBob := err != nil && (failedAt("alice") || failedAt("bob"))
+	if !fromAliceOrBob || !strings.Contains(err.Error(), "the transactions with ") {
 		t.Errorf("%v", err)
 	}
 }
 
-// TestFailures: a member's own error goes before what another's last word made of a member,
-// whichever comes first.
+// A member's own error takes precedence over one that reports a peer's abort, regardless of their
+// order.
 func TestFailures(t *testing.T) {
 	told := &party.Aborted{By: "bob", Reason: "reasons"}
 	own := errors.New("own")
@@ -136,7 +138,7 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-// TestMembersShareNothing: every bank has an identity of its own, another one in every run.
+// Every new consortium gives each bank a fresh, distinct identity.
 func TestMembersShareNothing(t *testing.T) {
 	seen := make(map[[32]byte]bool)
 	for range 2 {
@@ -156,7 +158,7 @@ func TestMembersShareNothing(t *testing.T) {
 	}
 }
 
-// TestNoConsortium: what keeps a consortium, or a session, from beginning names the bank.
+// If a bank fails while setting up a consortium or session, the error names that bank.
 func TestNoConsortium(t *testing.T) {
 	_, err := newConsortium(banks, func(bank string) (bus.Log, error) { return nil, errDisk }, client.Hooks{})
 	if !errors.Is(err, errDisk) || !strings.HasPrefix(err.Error(), "alice: ") {
@@ -177,7 +179,7 @@ func TestNoConsortium(t *testing.T) {
 	}
 }
 
-// TestStopping: where a run is stopped from outside, the error is the cause that was given.
+// Cancelling the context makes the session return the cancellation cause.
 func TestStopping(t *testing.T) {
 	c := inMemory(t, nil)
 	cause := errors.New("enough")
@@ -191,7 +193,8 @@ func TestStopping(t *testing.T) {
 	}
 }
 
-// What the server logs while it shuts down is about a store that is being removed.
+// Close suppresses the server's shutdown messages, because they concern a store that is being
+// removed.
 func TestCloseIsSilent(t *testing.T) {
 	var lines atomic.Int32
 	c, err := Start(t.Context(), banks, client.Hooks{Logger: zerolog.New(counter{&lines}).Level(zerolog.InfoLevel)})

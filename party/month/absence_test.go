@@ -10,7 +10,8 @@ import (
 
 const grace = 60
 
-// sparing returns the fold of a story among four banks, of which one may be absent from now on.
+// foldWithAbsence applies story (see parse) to a new Fold for four banks. The grace period has just
+// ended, so one bank may be absent.
 func sparing(story string) *month.Fold {
 	fold := month.New(sparingTerms())
 	for _, r := range parse(story) {
@@ -37,7 +38,7 @@ func TestRoster(t *testing.T) {
 		"d head 0, d head 1, d sent, abc starting -d":      begins,
 		"ab starting -d, c starting":                       open,
 		"ab starting -d, a starting, c starting -d":        open,
-		"ab starting -d, c starting -d stale, c starting":  open, // before start_by
+		"ab starting -d, c starting -d stale, c starting":  open, // c's first proposal predates start_by
 		"ab starting -d, c starting -d forked, c starting": open,
 		"ab starting -d, c starting -d try2, c starting":   open,
 		"abc starting -cd":                                 open,
@@ -48,7 +49,7 @@ func TestRoster(t *testing.T) {
 		fixed + "abc head":                                 "running 1: running running running absent, may begin",
 		fixed + "d ready try2, a abort, abc ready try2":    "waiting 2: ready* ready* ready* ready*",
 		"abc starting -d old, " + done:                     "done 1: done done done absent",
-		"abc starting old, " + done:                        "done 1: done done done ready", // d was no member then
+		"abc starting old, " + done:                        "done 1: done done done ready", // the old edition omits d
 	} {
 		if got := outline(sparing(story).View(now)); got != want {
 			t.Errorf("%s: %q, want %q", story, got, want)
@@ -65,7 +66,7 @@ func TestUnheard(t *testing.T) {
 	regular := []int64{0, 15, 30, 45, 60}
 	for name, c := range map[string]struct {
 		before string
-		beats  []int64 // of a, in seconds after start_by
+		beats  []int64 // times of bank a's heartbeats, in seconds after start_by
 		after  string
 		want   string
 	}{
@@ -86,13 +87,13 @@ func TestUnheard(t *testing.T) {
 			fold.Apply(r)
 		}
 		got := strings.Join(fold.Unheard("a").Names(sparingTerms().Members), "")
-		if got != c.want || fold.Unheard("c") != 0 { // a's heartbeats, true or false, tell c nothing
+		if got != c.want || fold.Unheard("c") != 0 { // a's heartbeats, honest or not, must not affect c's result
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-// The figures are those of docs/monthly.md.
+// The expected values are documented in docs/monthly.md.
 func TestHeartbeatsSlowDown(t *testing.T) {
 	fold := sparing("a ready")
 	beats := 0
@@ -109,7 +110,8 @@ func TestHeartbeatsSlowDown(t *testing.T) {
 	}
 }
 
-// After a long wait, one of the observer's intervals exceeds a newcomer's whole grace.
+// After a long wait, the observer's heartbeat interval exceeds a newly arrived bank's grace period.
+// A single gap must still not mark that bank as unheard.
 func TestOneOutageIsNoSilence(t *testing.T) {
 	fold := sparing("a ready")
 	for i := range int64(50) {
@@ -124,7 +126,8 @@ func TestOneOutageIsNoSilence(t *testing.T) {
 	}
 }
 
-// A killed bank is named although it was ready, but not on the word of a single member.
+// A bank that goes silent after reporting ready is marked as awaited, but only if more than one
+// member observes the silence.
 func TestUnheardBankIsAwaited(t *testing.T) {
 	for observers, want := range map[string]string{"a": "ready", "ab": "ready*"} {
 		fold := sparing("abc ready")
@@ -139,7 +142,8 @@ func TestUnheardBankIsAwaited(t *testing.T) {
 	}
 }
 
-// A bank that was left out for its edition would be left out next month too.
+// A bank that is absent because its edition is outdated must be told to join the new one, or it
+// would miss next month too.
 func TestAbsentBankIsToldToJoin(t *testing.T) {
 	for story, want := range map[string]bool{
 		"d ready, abc starting -d": false, "d ready old, abc starting -d": true,

@@ -11,10 +11,16 @@ import (
 
 const now = 1 << 30
 
-// parse returns the records of a story such as "a ready, b starting old, c head 0". The words after
-// the state are: old and new for other terms from edition 1 and 3, forked for other terms from the
-// reader's edition, stale for an event that is a lease old, try2, repeat, unsigned, a round, and
-// absent banks as in -cd.
+// parse converts a story such as "a ready, bc starting old, c head 0" to log records. Each entry
+// lists banks, a state or record type, and optional modifiers:
+//
+//   - old, forked, new: mismatched terms from edition 1, 2 (the reader's) or 3
+//   - stale: an event whose lease has just expired
+//   - december: an event for the next month
+//   - try2, repeat: a second attempt or a repeat run
+//   - unsigned: an unsigned record
+//   - a digit: the round number
+//   - "-cd": banks c and d are absent
 func parse(story string) (records []month.Record) {
 	for line := range strings.SplitSeq(story, ", ") {
 		words := strings.Fields(line)
@@ -65,7 +71,7 @@ func parse(story string) (records []month.Record) {
 	return records
 }
 
-// outline marks an awaited bank with a star.
+// outline summarizes view on one line, marking awaited banks with "*".
 func outline(view month.View) string {
 	got := fmt.Sprintf("%s %d:", view.Phase, view.Attempt)
 	for _, bank := range view.Banks {
@@ -124,7 +130,7 @@ func TestView(t *testing.T) {
 	}
 }
 
-// A reader that has finished a month learns of a repeat that it has not joined.
+// After finishing a month, a bank must be advised of a repeat run that it has not joined.
 func TestActionForAnUnknownRepeat(t *testing.T) {
 	for story, want := range map[string]bool{"a done new": false, "a ready new repeat": true} {
 		fold := month.New(month.Terms{Month: "2026-11", Session: "run", Members: []string{"a", "b", "c"},

@@ -13,7 +13,8 @@ func reopener(text string) func() (io.Reader, error) {
 	return func() (io.Reader, error) { return strings.NewReader(text), nil }
 }
 
-// cellsOf reads a text as "a|b;c|d;", up to the first error. A fork gets the lines that it can.
+// cellsOf parses text up to the first error and formats the rows as "a|b;c|d;". It parses lines
+// with a Fork where possible.
 func cellsOf(text string, noHeader bool) (cells string, err error) {
 	r, err := NewReader("t", strings.NewReader(text), Options{NoHeader: noHeader, Reopen: reopener(text)})
 	for err == nil {
@@ -49,7 +50,7 @@ func TestRowOrderChangesNoValue(t *testing.T) {
 		for seed := range uint64(200) {
 			r := rand.New(rand.NewPCG(seed, 1))
 			rows := slices.Repeat([][]string{{"1", "x", "2", "y"}}, []int{0, 1, 3, 150}[r.IntN(4)])
-			rows = append(rows, []string{"1", "x", "2", `a "b", c`}) // shows the dialect
+			rows = append(rows, []string{"1", "x", "2", `a "b", c`}) // lets the reader detect the escaping style
 			for range r.IntN(5) {
 				row := []string{"1", "x", "2", "y"}
 				row[r.IntN(4)] = values[r.IntN(len(values))]
@@ -69,7 +70,7 @@ func TestRowOrderChangesNoValue(t *testing.T) {
 }
 
 func TestBackslashes(t *testing.T) {
-	for text, want := range map[string]string{ // a slash is a line break
+	for text, want := range map[string]string{ // "/" represents a line break
 		`1,a\,b,2/3,c\,d,4`:         `1|a,b|2;3|c,d|4;`,
 		`1,C:\dir\,2/3,C:\,4`:       `1|C:\dir\|2;3|C:\|4;`,
 		`1,2,a\/3,4,b`:              `1|2|a\;3|4|b;`,
@@ -90,7 +91,8 @@ func TestBackslashes(t *testing.T) {
 	}
 }
 
-// A bank's stored input files are read without Reopen, and must keep the values that a run has used.
+// Without Reopen, backslashes are interpreted row by row. Stored input files are read this way and
+// must yield the values that earlier runs used.
 func TestRowsAreJudgedSinglyWithoutReopen(t *testing.T) {
 	text := header + strings.ReplaceAll(`1,a\,b,2,x/1,a\\b,2,x/1,a\,2,x/1,a\,b,2,C:\dir/`, "/", "\n")
 	r, err := NewReader("t", strings.NewReader(text), Options{})

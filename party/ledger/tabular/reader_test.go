@@ -15,7 +15,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// payments reads the columns from, to and amount as "from>to:amount ...", up to the first error.
+// payments parses text and formats its rows as "from>to:amount ...". It fails at the first error.
 func payments(text io.Reader, o Options) (string, *Reader, error) {
 	o.IsHeader = HasColumns("from_id", "to", "amount")
 	r, err := NewReader("t", text, o)
@@ -107,7 +107,11 @@ func TestFormsGiveTheSameRows(t *testing.T) {
 		got, r, err := payments(iotest.OneByteReader(strings.NewReader(c.text)), c.options)
 		if err != nil || got != "a1>é2:5 a3>a4:6.5 a5>a6:7" {
 			t.Errorf("%s: %s, %v", name, got, err)
-		} else if notes := r.Notes(); len(notes) != min(1, len(c.note)) || (c.note != "" && !strings.HasSuffix(notes[0], c.note)) {
+			continue
+		}
+		notes := r.Notes()
+		countMatches := len(notes) == min(1, len(c.note))
+		if !countMatches || (c.note != "" && !strings.HasSuffix(notes[0], c.note)) {
 			t.Errorf("%s: notes %q", name, notes)
 		}
 	}
@@ -152,7 +156,7 @@ func TestClientOutput(t *testing.T) {
 			t.Errorf("%s: %s, %v", line, got, err)
 		}
 	}
-	for _, line := range []string{ // damaged rows, and signs that rows are missing
+	for _, line := range []string{ // damaged rows and messages indicating a truncated export
 		"Time: 12 ms,a8", "Time Inc", "Bye,a8", "1,234", "COPY SHOP", "a7> b", "SQL> x,a8,5,X,Y",
 		"only showing top 20 rows",
 		"ORA-01555: snapshot too old", "ERROR 2013 (HY000): Lost connection", "SQL0952N  Processing was cancelled",
@@ -184,7 +188,7 @@ func TestThreeDigitsAfterAMark(t *testing.T) {
 	for _, c := range []struct {
 		delimiter     string
 		decimal       rune
-		amounts, want string // want is empty if they are ambiguous
+		amounts, want string // want is empty if the amounts are ambiguous
 	}{
 		{";", 0, "9.000 12", ""}, {";", 0, "1,234", ""}, {"\t", 0, "12.345", ""}, {",", 0, `"1,234"`, ""},
 		{",", 0, "12.345 9.000", ""}, {",", 0, "12.345 7", "12.345 7"}, {",", 0, `12.345 "7,5"`, "12345 7.5"},
@@ -208,7 +212,7 @@ func TestHeaderIsGuessed(t *testing.T) {
 }
 
 func TestLastRowOfAWorksheet(t *testing.T) {
-	const top = "Payments\n\n" + header + "a,b,1,\"two\nlines\"\n" // four rows
+	const top = "Payments\n\n" + header + "a,b,1,\"two\nlines\"\n" // four worksheet rows on five lines
 	for last, want := range map[int]bool{1<<16 - 1: false, 1 << 16: true, 1<<16 + 1: false, 1 << 20: true} {
 		_, text, err := payments(strings.NewReader(top+strings.Repeat("\n", last-7)+body+",,,\n"), Options{})
 		if err != nil || text.FillsWorksheet() != want || (len(text.Notes()) == 2) != want {
@@ -230,7 +234,7 @@ func TestLastRowOfAWorksheet(t *testing.T) {
 	}
 }
 
-// endless repeats a text for ever.
+// endless is an io.Reader that repeats its string indefinitely.
 type endless string
 
 func (e endless) Read(p []byte) (int, error) {

@@ -21,7 +21,9 @@ func TestParseNumber(t *testing.T) {
 			"1_000|9.000|1,234|1.234,567.8|EUR.50|\u200e",
 	} {
 		for text := range strings.SplitSeq(texts, "|") {
-			if n, err := ParseNumber(text, 0); (err != nil) != (want == "refused") || (err == nil && n.String() != want) {
+			n, err := ParseNumber(text, 0)
+			wantErr := want == "refused"
+			if (err != nil) != wantErr || (err == nil && n.String() != want) {
 				t.Errorf("%q: %s, %v; want %s", text, n, err, want)
 			}
 		}
@@ -52,7 +54,7 @@ func FuzzParseNumber(f *testing.F) {
 		if err != nil {
 			return
 		}
-		for _, mark := range ".," { // a setting never changes an unambiguous number
+		for _, mark := range ".," { // an explicit decimal mark must not change an unambiguous number
 			if other, err := ParseNumber(text, mark); (err == nil && other != n) || !canonical.MatchString(n.String()) {
 				t.Fatalf("%q is %s, and %s with %c", text, n, other, mark)
 			}
