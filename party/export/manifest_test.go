@@ -17,8 +17,8 @@ func write(t *testing.T, name, text string) {
 	must(t, os.WriteFile(name, []byte(text), 0o600))
 }
 
-// wantList lists the working directory as a folder, and as a shell expands *. Both must wait for a
-// file or, if awaited is empty, give the tables.
+// wantList calls List on the working directory, and then on each match of "*". Both listings must
+// return tables or, if awaited is set, an ErrUnfinished that names that file.
 func wantList(t *testing.T, awaited string, tables ...string) {
 	t.Helper()
 	glob, _ := filepath.Glob("*")
@@ -32,8 +32,9 @@ func wantList(t *testing.T, awaited string, tables ...string) {
 				got = append(got, filepath.Join(path, f.Name))
 			}
 		}
-		if (awaited == "" && (failed != nil || !slices.Equal(got, slices.Sorted(slices.Values(tables))))) ||
-			(awaited != "" && (!errors.Is(failed, ErrUnfinished) || !strings.Contains(failed.Error(), awaited))) {
+		wrongTables := awaited == "" && (failed != nil || !slices.Equal(got, slices.Sorted(slices.Values(tables))))
+		wrongError := awaited != "" && (!errors.Is(failed, ErrUnfinished) || !strings.Contains(failed.Error(), awaited))
+		if wrongTables || wrongError {
 			t.Errorf("%q, awaiting %q: %q, %v", paths, awaited, got, failed)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestDuration: two units at most.
+// TestDuration checks that durations use at most two units. It also covers Size and List.
 func TestDuration(t *testing.T) {
 	for seconds, want := range map[float64]string{-1: "0.0 s", 0: "0.0 s", 1.26: "1.3 s", 59.4: "59 s", 60: "1 min 0 s", 3599: "59 min 59 s", 3660: "1 h 1 min",
 		47 * 3600: "47 h 0 min", 49 * 3600: "2 days 1 h"} {

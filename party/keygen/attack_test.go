@@ -17,8 +17,8 @@ import (
 	"riskprop/schema"
 )
 
-// The tests of this file play a single member that changes its program. Its messages are sealed and
-// signed like honest ones, and nothing in them is out of range.
+// The tests in this file simulate one malicious member. Its messages are correctly sealed and
+// signed, and all their values are in range.
 
 func (c *consortium) form(t *testing.T) *biprime.Form {
 	t.Helper()
@@ -29,7 +29,7 @@ func (c *consortium) form(t *testing.T) *biprime.Form {
 	return form
 }
 
-// mapElements returns a list of field elements in which change has altered every element.
+// mapElements returns a copy of data with change applied to each width-byte field element.
 func mapElements(data []byte, width int, change func(i int, x *big.Int)) []byte {
 	data = slices.Clone(data)
 	for at := 0; at < len(data); at += width {
@@ -40,9 +40,9 @@ func mapElements(data []byte, width int, change func(i int, x *big.Int)) []byte 
 	return data
 }
 
-// knownResidue is what alice sends to know p and q modulo M·m0. In sieve she shares 0 in place of a
-// unit, so the residues modulo M of all pieces add up to 0. In candidates she adds the same
-// constant to her pieces of p and q, and so to all shares of them.
+// knownResidue returns the alteration that lets alice learn p and q modulo M·m0. In the sieve round
+// she shares 0 instead of a unit, so all pieces sum to 0 modulo M. In the candidates round she adds
+// constant to her pieces of p and q, and thus to all their shares.
 func (c *consortium) knownResidue(form *biprime.Form, constant *big.Int) alteration {
 	batch, unit, field := int(c.manifest.Batch), (form.M.BitLen()+7)/8, form.FieldWidth()
 	slopes := sample.Hash("slopes")
@@ -53,14 +53,14 @@ func (c *consortium) knownResidue(form *biprime.Form, constant *big.Int) alterat
 	return func(_ string, chunk party.Chunk) party.Chunk {
 		switch {
 		case chunk.To == party.Everybody:
-		case len(chunk.Data) == 2*batch*unit: // sieve
+		case len(chunk.Data) == 2*batch*unit: // message of the sieve round
 			chunk.Data = mapElements(chunk.Data, unit, func(i int, x *big.Int) {
 				x.Mul(slope[i], big.NewInt(int64(chunk.To+1))).Mod(x, form.M)
 			})
-		case len(chunk.Data) == 3*batch*field, len(chunk.Data) == 5*batch*field: // candidates
+		case len(chunk.Data) == 3*batch*field, len(chunk.Data) == 5*batch*field: // message of the candidates round
 			columns := len(chunk.Data) / field / batch
 			chunk.Data = mapElements(chunk.Data, field, func(i int, x *big.Int) {
-				if i%columns != 2 { // that is the share of zero
+				if i%columns != 2 { // column 2 is the share of zero
 					x.Add(x, constant).Mod(x, form.Field)
 				}
 			})
@@ -88,8 +88,8 @@ func factorWithResidue(n, r, m *big.Int) *big.Int {
 	return p
 }
 
-// TestKnownResidue plays a member that knows p and q modulo M·m0. Up to 512 bits that gives the
-// factors of the key.
+// TestKnownResidue simulates a member that knows p and q modulo M·m0, which is enough to factor
+// keys of up to 512 bits.
 func TestKnownResidue(t *testing.T) {
 	for _, size := range []struct {
 		bits, batch int
@@ -136,7 +136,7 @@ func (c *consortium) published(t *testing.T, log *partytest.Log, form *biprime.F
 	return values
 }
 
-// moduli returns the moduli that a log holds in a round of three members.
+// moduli reconstructs the candidate moduli from the three members' broadcasts in round.
 func (c *consortium) moduli(t *testing.T, log *partytest.Log, form *biprime.Form, round int) []*big.Int {
 	t.Helper()
 	var values [][]*big.Int
@@ -150,10 +150,10 @@ func (c *consortium) moduli(t *testing.T, log *partytest.Log, form *biprime.Form
 	return ns
 }
 
-// TestRepeatedSession plays a member that takes part twice in the same session, since the log was
-// lost or set back. The second time it adds M·m0 to its pieces of p. If the others draw the same
-// pieces again, the two moduli have the factor q in common. They do so only if they have the same
-// fresh randomness as before.
+// TestRepeatedSession simulates an attack on a session that is rerun after the log was lost or
+// rolled back. In the rerun, the attacker adds M·m0 to its pieces of p. If the others draw the same
+// pieces again, the two moduli share the factor q. That happens only if they reuse their
+// per-session randomness.
 func TestRepeatedSession(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
 	form := c.form(t)
@@ -161,7 +161,9 @@ func TestRepeatedSession(t *testing.T) {
 	larger := func(_ string, chunk party.Chunk) party.Chunk {
 		if columns := len(chunk.Data) / field / batch; chunk.To != party.Everybody && (columns == 3 || columns == 5) {
 			chunk.Data = mapElements(chunk.Data, field, func(i int, x *big.Int) {
-				if i%columns == 0 || i%columns == 3 { // the share of p, and in the own message the piece
+				// Column 0 is the share of p. Column 3, which a party sends only to itself, is its
+				// piece of p.
+				if i%columns == 0 || i%columns == 3 {
 					x.Add(x, form.Step).Mod(x, form.Field)
 				}
 			})
@@ -195,15 +197,15 @@ func TestRepeatedSession(t *testing.T) {
 	}
 }
 
-// latecomer is charlie, who reads what the others have published in a round before he writes
-// anything.
+// rushingAttacker is a malicious charlie who reads the others' messages in each round before
+// sending his own.
 type latecomer struct {
 	*consortium
 	log     *partytest.Log
 	form    *biprime.Form
 	machine *party.Machine
-	n       *big.Int // the modulus that he wants, whose factors he knows
-	chosen  bool     // the first candidate of a batch has this modulus
+	n       *big.Int // target modulus, whose factors the attacker knows
+	chosen  bool     // whether a batch's first candidate has been forced to n
 }
 
 // knownModulus returns a modulus of the right form, made of two known primes.
@@ -219,8 +221,8 @@ func knownModulus(form *biprime.Form) *big.Int {
 	return n
 }
 
-// others returns the values of alice and bob in the current round, or nil if they are not on the
-// log.
+// others returns alice's and bob's broadcasts in the current round, or nil if either is not yet on
+// the log.
 func (l *latecomer) others() [][]byte {
 	var values [][]byte
 	for _, name := range l.roster.Names()[:2] {
@@ -234,8 +236,8 @@ func (l *latecomer) others() [][]byte {
 	return values
 }
 
-// alter chooses the value in moduli such that the first candidate gets the wanted modulus, and then
-// the values with which it passes all tests.
+// alter forges charlie's broadcasts so that the first candidate has the modulus l.n and passes the
+// biprimality tests.
 func (l *latecomer) alter(round string, chunk party.Chunk) party.Chunk {
 	others := l.others()
 	if chunk.To != party.Everybody || others == nil || (round != "moduli" && !l.chosen) {
@@ -257,7 +259,7 @@ func (l *latecomer) alter(round string, chunk party.Chunk) party.Chunk {
 	case "biprime", "confirm":
 		width := l.form.Bits / 8
 		chunk.Data = mapElements(chunk.Data, width, func(i int, x *big.Int) {
-			if x.SetInt64(1); i == 0 || round == "confirm" { // where no other candidate is left
+			if x.SetInt64(1); i == 0 || round == "confirm" { // only the forged candidate reaches the confirm round
 				x.ModInverse(element(1, width, i), l.n)
 				x.Mul(x, element(0, width, i)).Mod(x, l.n)
 			}
@@ -266,7 +268,7 @@ func (l *latecomer) alter(round string, chunk party.Chunk) party.Chunk {
 	return chunk
 }
 
-// early is a round in which nothing is withheld.
+// noWithholding wraps a round so that its messages are published immediately.
 type early struct{ party.Round }
 
 func (r early) Plan() party.Plan {
@@ -283,9 +285,9 @@ func (r early) Next(in party.Inbox) (party.Round, error) {
 	return early{next}, err
 }
 
-// TestChosenModulus plays a member that is the last to write in every round, and makes the others
-// take a modulus whose factors it knows. It can do so if it sees their values in moduli before it
-// has signed its own.
+// TestChosenModulus simulates a member that sends last in every round, to force a modulus whose
+// factors it knows. The attack succeeds if it sees the others' values in the moduli round before
+// signing its own.
 func TestChosenModulus(t *testing.T) {
 	for _, withheld := range []bool{false, true} {
 		c := newConsortium(t, 3, 1, 256)
@@ -320,8 +322,8 @@ func TestChosenModulus(t *testing.T) {
 	}
 }
 
-// runLast runs machines until the first one has come to a round. The last one does a step only when
-// the others have nothing to do, and computes its moduli again once it has seen theirs.
+// runLast runs machines until the first reaches the round named by until. The last machine steps
+// only when the others are blocked, and recomputes its moduli message after seeing theirs.
 func runLast(log *partytest.Log, machines []*party.Machine, until string) error {
 	var readers []*partytest.Reader
 	for _, m := range machines {
@@ -329,7 +331,8 @@ func runLast(log *partytest.Log, machines []*party.Machine, until string) error 
 	}
 	for turn := 0; turn < len(readers) && machines[0].Name() != until; turn++ {
 		if m := machines[turn]; turn == len(machines)-1 && m.Name() == "moduli" && m.HeadsComplete() {
-			_ = m.VerifyOwn(func(schema.Slot) error { return nil }) // the attacker ignores that they differ
+			// The attacker ignores that the new message differs from the one it signed.
+			_ = m.VerifyOwn(func(schema.Slot) error { return nil })
 		}
 		stepped, err := readers[turn].Step()
 		if err != nil {

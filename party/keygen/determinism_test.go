@@ -14,9 +14,9 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// twoAttempts runs a small session whose first attempt finds no modulus and whose second one does.
-// So it has every round of the protocol, and a second search. The session's name was chosen for
-// this; after a change of the protocol another one is needed.
+// twoAttempts runs a small session that finds a modulus on its second attempt, covering every round
+// and a repeated search. This depends on the session name, so a protocol change requires choosing a
+// new name.
 func twoAttempts(t *testing.T, n, threshold int, session string) *partytest.Reference {
 	t.Helper()
 	c := newConsortium(t, n, threshold, 256)
@@ -56,8 +56,9 @@ func TestCrashEverywhere(t *testing.T) {
 	t.Logf("%d crashes of bob, %d starts in one session", runs, starts)
 }
 
-// TestCrashEverywhereOfFive does the same with t = 2, which adds the round sieve-reduce. Dave is
-// party 4: he shares no units, as parties 1 to t+1 do, but multiplies, as parties 1 to 2t+1 do.
+// TestCrashEverywhereWithFiveParties is like TestCrashEverywhere with t = 2, which adds the
+// sieve-reduce round. It crashes dave (party 4), who is among the 2t+1 parties that multiply but
+// not the t+1 that share units.
 func TestCrashEverywhereOfFive(t *testing.T) {
 	long.Test(t)
 	runs, err := twoAttempts(t, 5, 2, "s47").CrashEverywhere(3, partytest.Recorded, partytest.Stride)
@@ -67,8 +68,8 @@ func TestCrashEverywhereOfFive(t *testing.T) {
 	t.Logf("%d crashes of dave", runs)
 }
 
-// TestTakeOver stops a party before and after every record that it writes, while a second copy of
-// it goes on.
+// TestTakeOver stops a party before and after each record it writes, while a second instance of
+// that party continues.
 func TestTakeOver(t *testing.T) {
 	long.Test(t)
 	ref := twoAttempts(t, 3, 1, "s36")
@@ -79,8 +80,8 @@ func TestTakeOver(t *testing.T) {
 	t.Logf("bob's first copy was stopped %d times", runs)
 }
 
-// TestTwins runs two copies of every party in random orders. The kept seeds come first, then new
-// ones; add a new one that fails to partytest/seeds.csv.
+// TestTwins runs two instances of every party in random order, using the regression seeds and then
+// new ones. Add any failing seed to partytest/seeds.csv.
 func TestTwins(t *testing.T) {
 	ref := twoAttempts(t, 3, 1, "s36")
 	if err := partytest.TryKept("keygen twins", long.Count(40), rand.Uint64, ref.Twins); err != nil {

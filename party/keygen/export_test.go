@@ -8,8 +8,8 @@ import (
 	"riskprop/schema"
 )
 
-// AfterTheta returns the name of the round that follows if the parties broadcast these values in
-// theta, or the text of the error.
+// AfterTheta completes the theta round with values as the parties' broadcasts, and returns the next
+// round's name or the error text.
 func AfterTheta(t *testing.T, n *big.Int, values []*big.Int) string {
 	t.Helper()
 	s := &setup{n: len(values), t: 1, manifest: schema.KeygenManifest{Kappa: 80}}

@@ -67,7 +67,7 @@ func (c *consortium) altered(t testing.TB, id *party.Identity, manifest schema.K
 	return m
 }
 
-// run generates a key. The last result is an auditor's.
+// run generates a key and returns each member's result, followed by an auditor's.
 func (c *consortium) run(t testing.TB) []*keygen.Done {
 	t.Helper()
 	var machines []*party.Machine
@@ -84,10 +84,10 @@ func (c *consortium) run(t testing.TB) []*keygen.Done {
 	return done
 }
 
-// TestKeygen generates keys in consortia of all sizes that differ in the protocol: t = 1 has no
-// degree reduction, n = 4 has a party that does not multiply, t = 2 reduces one pair of units and t
-// = 3 two. All parties and the auditor must have the same key, and any t+1 parties must be able to
-// decrypt with it.
+// TestKeygen generates keys for each consortium size that takes a different protocol path. Degree
+// reduction handles no pairs of units for t = 1, one for t = 2 and two for t = 3; with n = 4, one
+// party does not multiply. All parties and the auditor must get the same key, and any t+1 parties
+// must be able to decrypt.
 func TestKeygen(t *testing.T) {
 	for _, c := range []struct{ n, t int }{{3, 1}, {4, 1}, {5, 1}, {5, 2}, {7, 3}} {
 		if long.Sampled() && c.n > 4 {
@@ -140,13 +140,13 @@ func decryptWithAll(t *testing.T, done []*keygen.Done, threshold int) {
 	}
 }
 
-// zeros is a random stream for ciphertexts whose randomness does not matter.
+// zeros is an all-zero reader, used where ciphertext randomness does not matter.
 type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
-// TestDeterministic checks that a session with the same identities and manifest gives the same key,
-// and one with another id another key.
+// TestDeterministic checks that the same identities and manifest give the same key, and that a
+// different session ID gives a different key.
 func TestDeterministic(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
 	first, repeated := c.run(t), c.run(t)
@@ -159,8 +159,8 @@ func TestDeterministic(t *testing.T) {
 	}
 }
 
-// TestRestartFromLog checks that a party that starts after the end of the session finds its share
-// on the log, and sends nothing.
+// TestRestartFromLog checks that a party restarted after the session ends recovers its share from
+// the log without sending anything.
 func TestRestartFromLog(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
 	log := replaytest.NewLog(t, c.roster)
@@ -182,7 +182,7 @@ func TestRestartFromLog(t *testing.T) {
 	}
 }
 
-// TestDisagreement checks that the error names every field that differs, and the members.
+// TestDisagreement checks that a manifest mismatch error names each differing field and member.
 func TestDisagreement(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
 	other := c.manifest
@@ -218,9 +218,9 @@ func TestStartRefuses(t *testing.T) {
 	}
 }
 
-// TestNobodyIsFramed checks that nobody is blamed for shares of the key that are inconsistent. A
-// party can see to it that another one gets a wrong share: alice adds N to the number that she
-// sends bob when the products are shared. Modulo N nothing changes, so theta does not show it.
+// TestNobodyIsFramed checks that nobody is blamed for inconsistent key shares, because one party
+// can corrupt another's share. Here alice adds N to the product share that she sends bob. The value
+// is unchanged modulo N, so the theta round does not detect it.
 func TestNobodyIsFramed(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
 	n := c.run(t)[0].Key.N
@@ -230,7 +230,7 @@ func TestNobodyIsFramed(t *testing.T) {
 			if name != round || (chunk.To != 1 && chunk.To != party.Everybody) {
 				return chunk
 			}
-			if chunk.To == party.Everybody { // another verification key
+			if chunk.To == party.Everybody { // broadcast a wrong verification key
 				key := new(big.Int).SetBytes(chunk.Data)
 				return party.Chunk{To: chunk.To, Data: schema.AppendUint(nil, key.Mod(key.Lsh(key, 1), n), len(chunk.Data))}
 			}
@@ -249,14 +249,16 @@ func TestNobodyIsFramed(t *testing.T) {
 		if changes == inVain && err != nil {
 			t.Errorf("%s: %v", round, err)
 		}
-		if changes != inVain && (!errors.Is(err, paillier.ErrVerification) || party.Culprit(err) != "" || errors.Is(err, party.ErrInput)) {
+		failedWithoutBlame := errors.Is(err, paillier.ErrVerification) && party.Culprit(err) == "" &&
+			!errors.Is(err, party.ErrInput)
+		if changes != inVain && !failedWithoutBlame {
 			t.Errorf("%s: %v", round, err)
 		}
 	}
 }
 
-// TestThetaIsDiscarded checks that the search goes on if θ is not a unit, and that the session ends
-// if the values in theta are inconsistent.
+// TestThetaIsDiscarded checks that the search resumes if θ is not a unit, and that inconsistent
+// values in the theta round end the session.
 func TestThetaIsDiscarded(t *testing.T) {
 	done := newConsortium(t, 3, 1, 256).run(t)
 	n := done[0].Key.N
@@ -303,19 +305,21 @@ func TestKeyIDCoversTheKey(t *testing.T) {
 	}
 }
 
-// TestConfirmLooksAtEveryBase checks that a modulus that fails with the last base is not used.
+// TestConfirmChecksEveryBase checks that a modulus is rejected even if only the last base fails the
+// biprimality test.
 func TestConfirmLooksAtEveryBase(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
-	c.manifest.Session = "test0" // a batch with a single modulus; after a change of the protocol another name is needed
+	// This name yields a batch with a single valid modulus. A protocol change requires a new name.
+	c.manifest.Session = "test0"
 	honest, confirms := c.modulus(t, 0)
 	if cheated, _ := c.modulus(t, confirms); honest.Cmp(cheated) == 0 {
 		t.Error("the key has a modulus that fails with the last base")
 	}
 }
 
-// modulus generates a key and returns its modulus, and how many chunks alice sends in the rounds
-// confirm. The last one has the value for the last base and the chosen modulus. If wrong is not 0,
-// alice alters the chunk with that number, from 1.
+// modulus generates a key and returns its modulus and the number of chunks that alice sends in
+// confirm rounds. The last chunk holds her value for the last base and the chosen modulus. If wrong
+// is nonzero, alice corrupts that chunk, counting from 1.
 func (c *consortium) modulus(t *testing.T, wrong int) (n *big.Int, confirms int) {
 	t.Helper()
 	var machines []*party.Machine
@@ -345,10 +349,10 @@ func (c *consortium) modulus(t *testing.T, wrong int) (n *big.Int, confirms int)
 	return machines[1].Round().(*keygen.Done).Key.N, confirms
 }
 
-// TestRoundsOfTheSearch checks which rounds alice sends messages in, and whether these are
-// broadcasts (public) or not. While a batch is tested the next one is prepared, so only the first
-// batch is prepared in rounds of its own. With t = 1 each further attempt takes two rounds. With t
-// = 2 the preparation takes one round longer than the tests.
+// TestRoundsOfTheSearch checks in which rounds alice sends public and private messages. Each batch
+// is prepared while the previous one is tested, so with t = 1 only the first needs separate
+// preparation rounds, and each further attempt takes two rounds. With t = 2, preparation takes one
+// round longer than testing.
 func TestRoundsOfTheSearch(t *testing.T) {
 	for _, c := range []struct {
 		n, t    int

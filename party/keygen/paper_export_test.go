@@ -9,28 +9,28 @@ import (
 // Trace records the secrets of all parties in a session.
 type Trace struct {
 	Attempts []*Attempt
-	Phi      []*big.Int // party j's share of φ(N), the sum of what it received in the round share
+	Phi      []*big.Int // each party's share of φ(N): the sum of the values it received in the share round
 	Passes   [2]Pass
 }
 
-// Pass is one pass through product and theta. Lists are indexed by member.
+// Pass records one pass through the product and theta rounds. Slices are indexed by member.
 type Pass struct {
-	Beta []*big.Int // the sum of the shares of β that party j received
-	Sums []*big.Int // S_j
+	Beta []*big.Int // sum of the shares of β that each party received
+	Sums []*big.Int // each party's sum of product shares, S_j in PROTOCOL.md
 }
 
 // Attempt is one batch of candidates. Lists are indexed by member, then by candidate.
 type Attempt struct {
-	Pieces [][][2]*big.Int // of p and q
-	P      [][]*big.Int    // shares of p, added up
+	Pieces [][][2]*big.Int // additive pieces of p and q
+	P      [][]*big.Int    // summed shares of p
 	Q      [][]*big.Int    // shares of q
-	Zero   [][]*big.Int    // shares of the zero of degree 2t
-	Public [][]*big.Int    // values of the round moduli
-	Opened []*big.Int      // N of every candidate
-	// The round confirm, if there was one.
-	Transcript [32]byte     // before it
-	Confirmed  []*big.Int   // the moduli
-	Powers     [][]*big.Int // by member: of all moduli for the first base, then for the second, and so on
+	Zero   [][]*big.Int    // degree-2t shares of zero
+	Public [][]*big.Int    // values broadcast in the moduli round
+	Opened []*big.Int      // modulus N of each candidate
+	// The remaining fields are set only if the batch reached the confirm round.
+	Transcript [32]byte     // transcript hash before the confirm round
+	Confirmed  []*big.Int   // moduli tested in the confirm round
+	Powers     [][]*big.Int // each member's broadcast powers, ordered by base and then by modulus
 }
 
 // NewTrace returns an empty trace of a session with n members.
@@ -39,7 +39,7 @@ func NewTrace(n int) *Trace {
 	return &Trace{Phi: make([]*big.Int, n), Passes: [2]Pass{pass(), pass()}}
 }
 
-// Record returns a round like first that records the member's secrets.
+// Record wraps first so that it and later rounds record member's secrets in w.
 func (w *Trace) Record(first party.Round, member int) party.Round {
 	return &tracedRound{first, w, member}
 }
@@ -77,7 +77,7 @@ func (r *tracedRound) Next(in party.Inbox) (party.Round, error) {
 	return &tracedRound{next, r.trace, r.member}, nil
 }
 
-// addModuli records what a member has at the end of the round moduli.
+// addModuli records member's state at the end of the moduli round.
 func (w *Trace) addModuli(r *moduli, in party.Inbox, member int) error {
 	for len(w.Attempts) < r.stats.Attempts {
 		w.Attempts = append(w.Attempts, &Attempt{Pieces: make([][][2]*big.Int, r.n),
@@ -99,7 +99,7 @@ func (w *Trace) addModuli(r *moduli, in party.Inbox, member int) error {
 	return err
 }
 
-// addConfirm records the messages of the round confirm, which have been verified.
+// addConfirm records the confirm round's messages, which have already been verified.
 func (w *Trace) addConfirm(r *biprimality, in party.Inbox) {
 	a := w.Attempts[r.stats.Attempts-1]
 	a.Transcript, a.Confirmed, a.Powers = in.Transcript, nil, nil

@@ -17,9 +17,9 @@ import (
 	"riskprop/schema"
 )
 
-// The tests of this file run whole sessions, put the secrets of all parties together, and check
-// what PROTOCOL.md, section 2, says about them. With t = 1 there is no degree reduction, with t = 2
-// one pair of units is reduced, and with t = 3 two. With n = 4 one party does not multiply.
+// The tests in this file run whole sessions, combine all parties' secrets, and check them against
+// PROTOCOL.md, section 2. Degree reduction handles no pairs of units for t = 1, one for t = 2 and
+// two for t = 3. With n = 4, one party does not multiply.
 
 // tracedSession is a session with the secrets of all its parties.
 type tracedSession struct {
@@ -29,7 +29,7 @@ type tracedSession struct {
 	done []*keygen.Done
 }
 
-// sessions runs the sessions when they are first needed.
+// sessions returns the traced sessions, running them on first use.
 var sessions = sync.OnceValues(func() ([]*tracedSession, error) {
 	var list []*tracedSession
 	for _, size := range [][3]int{{3, 1, 600}, {4, 1, 32}, {5, 2, 32}, {7, 3, 32}} {
@@ -76,7 +76,7 @@ func runTraced(n, threshold, batch int) (*tracedSession, error) {
 			return nil, err
 		}
 	}
-	if err := partytest.Run(partytest.NewLog(roster), machines...); err != nil { // no replay: undisturbed
+	if err := partytest.Run(partytest.NewLog(roster), machines...); err != nil { // no replay: fault-free run
 		return nil, err
 	}
 	for _, m := range machines {
@@ -104,11 +104,14 @@ func (w *tracedSession) candidates(check func(a *keygen.Attempt, c int)) {
 	}
 }
 
-// TestEveryCandidateOfASessionHasTheForm checks all candidates, also those that are discarded;
-// PROTOCOL.md, sections 2.2, 2.4 and 2.5. No prime up to B1 divides p or q [MWB99, section 3]. Both
-// are -1 modulo m0, and have half as many bits as N, which has exactly k. The first party's pieces
-// are -1 modulo m0, and those of the others are 0. Each piece has a random multiple of m0·M of its
-// own. The values that are published in moduli interpolate N, which is 1 modulo m0.
+// TestEveryCandidateHasRequiredForm checks all candidates, including discarded ones, against
+// PROTOCOL.md, sections 2.2, 2.4 and 2.5:
+//
+//   - No prime up to B1 divides p or q [MWB99, section 3].
+//   - Both are -1 modulo m0 and half as long as N, which has exactly k bits.
+//   - Modulo m0, the first party's pieces are -1 and all others are 0.
+//   - Each piece includes its own random multiple of m0·M.
+//   - The values published in the moduli round interpolate to N, which is 1 modulo m0.
 func TestEveryCandidateOfASessionHasTheForm(t *testing.T) {
 	long.Gate(t)
 	everySession(t, func(t *testing.T, w *tracedSession) {
@@ -155,10 +158,10 @@ func TestEveryCandidateOfASessionHasTheForm(t *testing.T) {
 	})
 }
 
-// TestPublishedProductsAreMasked checks the shares behind the values that are published in moduli;
-// PROTOCOL.md, sections 2.4 and 2.5, after [BF97, section 2]. The shares of p and q have degree t,
-// and those of zero degree 2t, exactly. Other shares of zero give other values, which interpolate
-// the same N.
+// TestPublishedProductsAreMasked checks the shares underlying the moduli round's broadcasts
+// (PROTOCOL.md, sections 2.4 and 2.5, based on [BF97, section 2]). The sharings of p and q must
+// have degree exactly t, and the sharing of zero exactly 2t. A different sharing of zero must
+// change the broadcasts but not N.
 func TestPublishedProductsAreMasked(t *testing.T) {
 	everySession(t, func(t *testing.T, w *tracedSession) {
 		field, points := w.form.Field, shamir.Points(w.n)
@@ -197,8 +200,8 @@ func TestPublishedProductsAreMasked(t *testing.T) {
 	})
 }
 
-// TestPublishedProductsLookUniform counts the published values in 16 equal parts of the field. With
-// uniform values, chi-square with 15 degrees of freedom exceeds the limit once in a million cases.
+// TestPublishedProductsLookUniform runs a chi-square test on the published values, using 16 equal
+// bins (15 degrees of freedom). Uniform values fail with a probability of one in a million.
 func TestPublishedProductsLookUniform(t *testing.T) {
 	everySession(t, func(t *testing.T, w *tracedSession) {
 		var counts [16]int
@@ -227,10 +230,10 @@ func column(lists [][]*big.Int, c int) (values []*big.Int) {
 	return values
 }
 
-// TestTheFirstBiprimeIsChosen checks that N is the first product of two primes among all candidates
-// in order, and that the search ends with the attempt that has it; PROTOCOL.md, sections 2.6 and
-// 2.7, after [BF97, section 3]. The last attempt of one session has more than one biprime, which
-// shows that the first one is taken.
+// TestTheFirstBiprimeIsChosen checks that N is the first candidate that is a product of two primes,
+// and that the search stops at that attempt (PROTOCOL.md, sections 2.6 and 2.7, based on [BF97,
+// section 3]). To exercise the choice, at least one session must have several biprimes in its last
+// attempt.
 func TestTheFirstBiprimeIsChosen(t *testing.T) {
 	most := 0
 	everySession(t, func(t *testing.T, w *tracedSession) {
@@ -260,9 +263,9 @@ func TestTheFirstBiprimeIsChosen(t *testing.T) {
 	}
 }
 
-// TestConfirmTakesNewBases computes the values of the round confirm from the pieces of p and q;
-// PROTOCOL.md, section 2.7. With the same base each time, or one that is known before N, a modulus
-// with more than two factors could pass.
+// TestConfirmUsesFreshBases recomputes the confirm round's values from the pieces of p and q
+// (PROTOCOL.md, section 2.7). If a base were reused, or known before N, a modulus with more than
+// two factors could pass.
 func TestConfirmTakesNewBases(t *testing.T) {
 	everySession(t, func(t *testing.T, w *tracedSession) {
 		a := w.Attempts[len(w.Attempts)-1]
@@ -283,11 +286,11 @@ func TestConfirmTakesNewBases(t *testing.T) {
 	})
 }
 
-// TestSharesOfTheKeyAreThoseOfTheText checks the shares of φ(N), of β and of the key by
-// interpolation over the rationals; PROTOCOL.md, sections 2.8 to 2.11, after [TNO19, section 4] and
-// [GRR98, section 3]. The sums of the shares of φ(N) are a sharing of Δ·φ(N) with degree t. In each
-// pass, β and the S_i are as checkPass says. After the second pass θ is Δ^-1 mod N, and the shares
-// of the key are a sharing of (Δ⁴·φ(N)·β - Δ^-1 mod N)/N.
+// TestKeySharesMatchSpecification checks the shares of φ(N), β and the key by interpolation over
+// the rationals (PROTOCOL.md, sections 2.8 to 2.11, based on [TNO19, section 4] and [GRR98, section
+// 3]). The summed shares of φ(N) must be a degree-t sharing of Δ·φ(N), and both passes must satisfy
+// checkPass. After the second pass, θ must be Δ^-1 mod N, and the key shares must be a sharing of
+// (Δ⁴·φ(N)·β - Δ^-1 mod N)/N.
 func TestSharesOfTheKeyAreThoseOfTheText(t *testing.T) {
 	everySession(t, func(t *testing.T, w *tracedSession) {
 		last := w.Attempts[len(w.Attempts)-1]
@@ -323,8 +326,9 @@ func TestSharesOfTheKeyAreThoseOfTheText(t *testing.T) {
 	})
 }
 
-// checkPass checks that β is a sum of n numbers below N, that the S_i share d = Δ⁴·φ(N)·β with
-// degree t, and that the products of the sums lie on a polynomial of degree 2t. It returns d.
+// checkPass checks that β is a sum of n numbers below N, that pass.Sums is a degree-t sharing of d
+// = Δ⁴·φ(N)·β, and that the products of the shares of φ(N) and β lie on a polynomial of degree 2t.
+// It returns d.
 func checkPass(t *testing.T, w *tracedSession, pass keygen.Pass, phi *big.Int) *big.Int {
 	t.Helper()
 	n, delta := w.done[0].Key.N, new(big.Int).MulRange(1, int64(w.n))
@@ -364,8 +368,8 @@ func checkPass(t *testing.T, w *tracedSession, pass keygen.Pass, phi *big.Int) *
 	return d
 }
 
-// interpolate returns the value at 0 of the polynomial through the shares of these points, over the
-// rationals.
+// interpolate evaluates at 0, over the rationals, the polynomial defined by the shares of the
+// parties in points.
 func interpolate(shares []*big.Int, points []int) *big.Rat {
 	sum := new(big.Rat)
 	for _, p := range points {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// Released versions have stored alarms in this form, and must still read those of this version.
+// Released versions store alarms in this format, and must be able to read alarms that this version
+// writes.
 func TestStoredFormIsFrozen(t *testing.T) {
 	const stored = `["days covered: 9, against 31 last month; likely cause: \u003cnone\u003e",` +
 		`"the reported accounts in the labels fell from 12 to 3: ` +

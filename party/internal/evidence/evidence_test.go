@@ -18,15 +18,15 @@ import (
 	"riskprop/schema"
 )
 
-// write writes the key generation of some sessions, as alice can read it.
+// write exports alice's view of the key generation to an evidence file at path.
 func write(ctx context.Context, s *testbed.Sessions, log bus.Log, path string) error {
 	sessions := []party.Session{{Proto: schema.Keygen, ID: "keys-2026", Roster: s.Consortium.Roster()}}
 	return evidence.Write(ctx, path, s.Consortium, evidence.Reader{Log: log, Name: "alice"}, sessions, func(int64) {})
 }
 
-// TestWriteGoesOn: after any error of the log the same call goes on, and the file is that of an
-// undisturbed export. At first the log fails so often that no attempt comes to the end of a head
-// with many parts.
+// TestWriteResumes checks that retrying Write after log errors produces the same file as an
+// uninterrupted export. At first the log fails too often for one call to fetch all parts of a large
+// message.
 func TestWriteGoesOn(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := testbed.NewSessions(t)
@@ -66,8 +66,8 @@ func TestWriteGoesOn(t *testing.T) {
 	}
 }
 
-// TestContents: alice's file has what is for all, for her, and from her, and nothing else. A head
-// comes after the parts that it lists.
+// TestContents checks that alice's file contains exactly the broadcasts and the records sent to or
+// by her, and that each head follows the parts it lists.
 func TestContents(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := testbed.NewSessions(t)
@@ -105,7 +105,6 @@ func TestContents(t *testing.T) {
 	}
 }
 
-// TestOpenRefuses: files that are no evidence.
 func TestOpenRefuses(t *testing.T) {
 	t.Chdir(t.TempDir())
 	consortium := testbed.NewSessions(t).Consortium.Marshal()
@@ -139,8 +138,8 @@ func TestOpenRefuses(t *testing.T) {
 	}
 }
 
-// TestWithheldLater: an export that was interrupted while members had yet to publish what they had
-// signed goes on with that.
+// A resumed export must include parts that were signed but not yet published when it was
+// interrupted.
 func TestWithheldLater(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := testbed.NewSessions(t)

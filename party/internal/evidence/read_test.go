@@ -14,7 +14,7 @@ import (
 	"riskprop/schema"
 )
 
-// found is a store that counts the records that it gets.
+// countingStore counts the records added under each subject.
 type found map[string]int
 
 func (f found) Has(subject string) bool { return f[subject] > 0 }
@@ -24,8 +24,8 @@ func session(r *schema.Roster) []party.Session {
 	return []party.Session{{Proto: schema.Keygen, ID: "s", Roster: r}}
 }
 
-// listing returns a log on which bob has signed a head that lists parts, and has written those that
-// are there.
+// logWithHead returns a log containing a head, signed by bob, that lists refs. Only the parts named
+// in present are written.
 func listing(t *testing.T, refs []schema.Ref, there ...string) (*mem.Store, *schema.Roster) {
 	t.Helper()
 	var members []schema.Member
@@ -54,7 +54,7 @@ func listing(t *testing.T, refs []schema.Ref, there ...string) (*mem.Store, *sch
 	return store, roster
 }
 
-// refs lists n parts for each recipient.
+// refs returns n part references for each recipient.
 func refs(n int, recipients ...string) (list []schema.Ref) {
 	for _, to := range recipients {
 		for range n {
@@ -64,8 +64,8 @@ func refs(n int, recipients ...string) (list []schema.Ref) {
 	return list
 }
 
-// TestMissingParts: a member that signs a thousand parts and writes none does not keep a reader
-// busy. It cannot hide what it has written for others either.
+// TestMissingParts checks that a head listing nearly a thousand missing parts causes only a few
+// lookups, and that the reader still finds the broadcast parts that exist.
 func TestMissingParts(t *testing.T) {
 	store, roster := listing(t, refs(330, "alice", "all", "charlie"), part("all", 0), part("all", 1), part("charlie", 0))
 	asked := 0
@@ -85,7 +85,7 @@ func TestMissingParts(t *testing.T) {
 	}
 }
 
-// lagging is a log whose replicas lag behind: it has a part only when it is asked again.
+// laggingLog simulates a lagging replica: the first Get of each subject finds nothing.
 type lagging struct {
 	bus.Log
 	asked map[string]bool
@@ -99,7 +99,7 @@ func (l lagging) Get(ctx context.Context, subject string) ([]byte, error) {
 	return l.Log.Get(ctx, subject)
 }
 
-// TestLaggingReplica: a reader with patience gets everything.
+// TestLaggingReplica checks that a reader retries missing parts if Patience is set.
 func TestLaggingReplica(t *testing.T) {
 	store, roster := listing(t, refs(2, "all"), part("all", 0), part("all", 1))
 	for patience, want := range map[time.Duration]int{0: 1, time.Hour: 3} {

@@ -12,7 +12,8 @@ import (
 	"riskprop/schema"
 )
 
-// TestDescribe: only a manifest counts that a member has signed. One member's is enough.
+// TestDescribe checks that Describe ignores manifests without a member's valid signature, and that
+// one signed manifest is enough.
 func TestDescribe(t *testing.T) {
 	const head, part = "risk.keys-2026.keygen.0.all.alice.head", "risk.keys-2026.keygen.0.all.alice.0"
 	for name, c := range map[string]struct {

@@ -18,7 +18,7 @@ import (
 	_ "riskprop/party/partytest/hermetic"
 )
 
-// recorder computes jobs, checks that the answers pass, and keeps the jobs.
+// recorder runs jobs locally, verifies their answers and records the encoded jobs.
 type recorder struct {
 	Computer
 	testing.TB
@@ -55,7 +55,7 @@ func ones(key *paillier.Key, n int) *modular.Vector {
 	return key.Embed(slices.Repeat([]*big.Int{new(big.Int)}, n))
 }
 
-// randomSums returns ciphertexts, and sums over them with rows of these lengths.
+// randomSums returns 50 ciphertexts and random weighted sums of them. Sum i has lengths[i] terms.
 func randomSums(key *paillier.Key, lengths ...int) (*modular.Vector, modular.Sums) {
 	sources, random := key.RerandomizeEach(stream, ones(key, 50)), rand.New(rand.NewPCG(1, 2))
 	s := modular.Sums{Offsets: []int{0}}
@@ -101,7 +101,7 @@ func TestSums(t *testing.T) {
 	} {
 		r := &recorder{TB: t}
 		sources, s := randomSums(key, c.lengths...)
-		if name == "longer than a job" { // with as many operands as terms
+		if name == "longer than a job" { // give each term its own operand
 			sources = modular.Concat(slices.Repeat([]*modular.Vector{sources}, len(s.Index))...)
 			for i := range s.Index {
 				s.Index[i] += uint32(50 * i)
@@ -129,7 +129,8 @@ func TestLongestItemFits(t *testing.T) {
 	if size := 7 + width/2 + width + 1 + termsPerItem*(termSize+width); size > MinLimit {
 		t.Errorf("a sum has %d bytes", size)
 	}
-	group, err := fixed.Packing{ScoreBits: 8, WeightBits: 1, Steps: 1}.PerCiphertext(modular.MaxBits / 2) // the least of a manifest
+	// Use the smallest sizes that a manifest allows, which give the largest pack.
+	group, err := fixed.Packing{ScoreBits: 8, WeightBits: 1, Steps: 1}.PerCiphertext(modular.MaxBits / 2)
 	if size := 8 + width/2 + (1+group)*width; err != nil || group > 255 || size > MinLimit {
 		t.Errorf("a pack of %d has %d bytes: %v", group, size, err)
 	}
@@ -146,7 +147,8 @@ func examples(t testing.TB, key *paillier.Key) [][]byte {
 	return r.jobs
 }
 
-// TestWrongAnswers changes the last result, and samples each item in turn.
+// TestWrongAnswers corrupts an answer's length or last result, and runs Check with each item in
+// turn as the spot check.
 func TestWrongAnswers(t *testing.T) {
 	key, c := testKey(256), new(Computer)
 	_, codec := header(sums, key)
@@ -157,7 +159,7 @@ func TestWrongAnswers(t *testing.T) {
 	for _, data := range examples(t, key) {
 		for name, lie := range map[string]struct {
 			change func([]byte) []byte
-			unit   bool // so only the sample can find it in a sum
+			unit   bool // the wrong result is invertible, so in sums and packs only a spot check detects it
 		}{
 			"one short": {func(answer []byte) []byte { return answer[width:] }, false},
 			"one long":  {func(answer []byte) []byte { return append(answer, answer[:width]...) }, false},
@@ -178,7 +180,8 @@ func TestWrongAnswers(t *testing.T) {
 	}
 }
 
-// TestSampleCoversLongAnswers makes each run of sums wrong in turn.
+// TestSampleCoversLongAnswers corrupts each block of itemsPerSample sums in turn, and expects the
+// spot check to detect it.
 func TestSampleCoversLongAnswers(t *testing.T) {
 	key, r := testKey(256), &recorder{TB: t}
 	sources, s := randomSums(key, slices.Repeat([]int{2}, 2*itemsPerSample+1)...)
@@ -193,7 +196,7 @@ func TestSampleCoversLongAnswers(t *testing.T) {
 	}
 }
 
-// A party on another path has another radix.
+// A worker must accept jobs from a party whose arithmetic backend uses a different radix.
 func TestOtherRadix(t *testing.T) {
 	key, c := testKey(256), new(Computer)
 	_, own := header(sums, key)
@@ -249,7 +252,8 @@ func TestMalformed(t *testing.T) {
 	}
 }
 
-// FuzzCompute checks that no job makes a worker panic, and that its randomizers are never refused.
+// FuzzCompute checks that no job makes a worker panic, and that Check accepts correctly computed
+// randomizers.
 func FuzzCompute(f *testing.F) {
 	for _, data := range append(examples(f, testKey(128)), Probe()) {
 		f.Add(data)

@@ -16,25 +16,25 @@ import (
 	"riskprop/schema"
 )
 
-// sample is a kind of session, with the rounds of an undisturbed run.
+// fixture is a test session, with the log, rounds and results of a fault-free reference run.
 type sample struct {
 	party.Session
 	identities []*party.Identity
 	first      func(member int) (party.Round, error)
-	keygen     *sample // nil if the session needs no key of another
+	keygen     *sample // separate key generation that this session depends on, or nil
 
 	log     *partytest.Log
 	rounds  []round
 	results []party.Round
 }
 
-// round is a round of the undisturbed run.
+// round describes one round of the reference run.
 type round struct {
 	party.Plan
 	number int
 }
 
-// kind returns the name of a round without its counters.
+// kind returns the round's name without numeric suffixes such as ".2".
 func (r round) kind() string {
 	kind, _, _ := strings.Cut(r.Name, ".")
 	return kind
@@ -51,9 +51,9 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// eachSample calls f for the key generation and the propagations of every protocol that package
-// schema knows. So a new protocol joins all sweeps by itself, as a new round does through its plan.
-// The default run tries only the latest protocol.
+// eachFixture calls f for the key generation and propagation sessions of every protocol version in
+// package schema, so new versions and rounds are covered automatically. By default, only the latest
+// version is tested.
 func eachSample(t *testing.T, members int, f func(*testing.T, *sample)) {
 	roster, identities, err := partytest.Identities([]string{"alice", "bob", "charlie", "dave", "erin"}[:members]...)
 	if err != nil {
@@ -95,7 +95,7 @@ func keygenSample(version uint8, roster *schema.Roster) *sample {
 	return &sample{Session: party.Session{Proto: schema.Keygen, ID: m.Session}, first: first}
 }
 
-// propagationSample returns a session in which every bank pays the next one.
+// propagationFixture returns a session in which every bank pays the next one.
 func propagationSample(m schema.PropagateManifest, roster *schema.Roster, key *sample) *sample {
 	first := func(member int) (party.Round, error) {
 		names, n := roster.Names(), roster.Len()
@@ -113,7 +113,7 @@ func propagationSample(m schema.PropagateManifest, roster *schema.Roster, key *s
 	return &sample{Session: party.Session{Proto: schema.Propagate, ID: m.Session}, first: first, keygen: key}
 }
 
-// record runs the session undisturbed.
+// record runs the session without faults and stores its log, rounds and results in s.
 func (s *sample) record(t *testing.T) {
 	s.log = partytest.NewLog(s.Roster)
 	p := s.begin(s.log, -1, nil)
@@ -140,7 +140,8 @@ func (s *sample) keyLogs() []*partytest.Log {
 	return []*partytest.Log{s.keygen.log}
 }
 
-// before returns a watched log with the records of the undisturbed run before a round.
+// logBefore returns a copy of the reference log up to, but excluding, round r. The copy is replayed
+// during test cleanup.
 func (s *sample) before(t *testing.T, r round) *partytest.Log {
 	log := NewLog(t, s.Roster, s.keyLogs()...)
 	for _, subject := range s.log.Order {
@@ -154,10 +155,11 @@ func (s *sample) before(t *testing.T, r round) *partytest.Log {
 	return log
 }
 
-// alteration changes what a liar sends.
+// alteration modifies a chunk before a malicious party sends it.
 type alteration func(round string, chunk party.Chunk) party.Chunk
 
-// lie changes a copy of the message to one recipient in one round.
+// corruptMessage returns an alteration that applies change to a copy of round r's message for the
+// given recipient.
 func lie(r round, to int, change func([]byte) []byte) alteration {
 	return func(name string, chunk party.Chunk) party.Chunk {
 		if name == r.Name && chunk.To == to && len(chunk.Data) > 0 {
@@ -174,7 +176,7 @@ func flipped(data []byte) []byte {
 
 func doubled(data []byte) []byte { return append(data, data...) }
 
-// play is a run of a sample.
+// execution is one run of a fixture's session, which the test drives step by step.
 type play struct {
 	log     *partytest.Log
 	readers []*partytest.Reader
@@ -182,7 +184,8 @@ type play struct {
 	stopped party.Set
 }
 
-// begin starts all members. The liar may be -1.
+// begin starts all members and applies alter to cheater's messages. If cheater is -1, all are
+// honest.
 func (s *sample) begin(log *partytest.Log, liar int, alter alteration) *play {
 	p := &play{log: log, liar: liar}
 	for member, identity := range s.identities {
@@ -196,15 +199,15 @@ func (s *sample) begin(log *partytest.Log, liar int, alter alteration) *play {
 	return p
 }
 
-// step lets a member do one operation, and reports whether it has. After an error it aborts, as a
-// node does, and stops.
+// step runs member's next operation and reports whether there was one. On error the member stops
+// and, if honest, aborts as a real node would.
 func (p *play) step(member int) bool {
 	if p.stopped.Has(member) {
 		return false
 	}
 	if member == p.liar {
 		defer func() {
-			if recover() != nil { // its machine takes its own messages for honest ones
+			if recover() != nil { // a machine trusts its own messages, so altered ones can make it panic
 				p.stopped |= party.SetOf(member)
 			}
 		}()
@@ -215,13 +218,13 @@ func (p *play) step(member int) bool {
 		p.stopped |= party.SetOf(member)
 		r.Close()
 		if abort, due := r.Machine.AbortFor(err); due && member != p.liar {
-			_ = p.log.Append(abort) // an earlier abort counts
+			_ = p.log.Append(abort) // if the slot is taken, the earlier abort applies
 		}
 	}
 	return stepped
 }
 
-// run lets the members take one step each in turn, until none can.
+// run steps the members in turn until none can make progress.
 func (p *play) run() {
 	for moved := true; moved; {
 		moved = false
@@ -231,7 +234,8 @@ func (p *play) run() {
 	}
 }
 
-// finish runs the session, and lets the grace pass whenever it stands still.
+// finish runs the session to its end. Whenever it stalls, honest members vote as if the grace
+// period had expired.
 func (p *play) finish() {
 	for records := -1; records < len(p.log.Order); {
 		p.run()
@@ -244,7 +248,7 @@ func (p *play) finish() {
 	}
 }
 
-// complete steps all members until they have left a round.
+// complete steps each member until it has finished round r or is blocked.
 func (p *play) complete(r round) {
 	for moved := true; moved; {
 		moved = false
@@ -256,7 +260,7 @@ func (p *play) complete(r round) {
 	}
 }
 
-// sendHead steps a member until its head of a round is on the log.
+// sendHead steps member until it has published its head for round r or is blocked.
 func (p *play) sendHead(member int, r round) {
 	m := p.readers[member].Machine
 	for p.log.Records[m.Session().HeadSlot(r.number, m.Self()).Subject()] == nil {
@@ -266,14 +270,14 @@ func (p *play) sendHead(member int, r round) {
 	}
 }
 
-// abort lets a member abort for no reason.
+// abort makes member abort the session without cause.
 func (p *play) abort(member int) {
 	if abort, due := p.readers[member].Machine.Abort("", "no reason"); due {
-		_ = p.log.Append(abort) // an earlier abort counts
+		_ = p.log.Append(abort) // if the slot is taken, the earlier abort applies
 	}
 }
 
-// checkBlame fails if an honest party blames another member than the liar.
+// checkBlame fails the test if an honest party blames an honest member.
 func (p *play) checkBlame(t *testing.T) {
 	for member, r := range p.readers {
 		for _, err := range append(r.Machine.Left(), r.Err()) {

@@ -15,8 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// kinds returns the first round of each kind. Without slow tests, it returns only those that votes
-// decide or that withhold parts.
+// distinctRounds returns the first round of each kind. Unless slow tests are enabled, it returns
+// only rounds that are decided by vote or withhold parts.
 func (s *sample) kinds() (rounds []round) {
 	for _, r := range s.rounds {
 		known := slices.ContainsFunc(rounds, func(other round) bool { return other.kind() == r.kind() })
@@ -27,7 +27,8 @@ func (s *sample) kinds() (rounds []round) {
 	return rounds
 }
 
-// In each kind of round bob lies to all and to alice, falls silent, and aborts.
+// In each kind of round, bob corrupts a broadcast, corrupts his message to alice, or stays silent
+// until alice aborts. No honest member may be blamed.
 func TestOneVerdictInEveryRound(t *testing.T) {
 	long.NoRace(t)
 	const alice, bob = 0, 1
@@ -39,7 +40,7 @@ func TestOneVerdictInEveryRound(t *testing.T) {
 	eachSample(t, 3, func(t *testing.T, s *sample) {
 		for _, r := range s.kinds() {
 			kind := fmt.Sprint(s.Proto, s.rounds[0].Protocol, r.kind(), r.Phase)
-			if tried[kind] { // without alerts
+			if tried[kind] { // already covered by the session without alerts
 				continue
 			}
 			tried[kind] = true
@@ -59,7 +60,7 @@ func TestOneVerdictInEveryRound(t *testing.T) {
 				p := s.begin(s.before(t, r), -1, nil)
 				p.stopped = party.SetOf(bob)
 				p.finish()
-				p.abort(alice) // at the deadline
+				p.abort(alice) // simulate alice reaching the deadline
 				p.stopped = 0
 				p.finish()
 				p.checkBlame(t)
@@ -71,8 +72,8 @@ func TestOneVerdictInEveryRound(t *testing.T) {
 	})
 }
 
-// Charlie aborts in the round after withheld parts, before or after his head, and bob ends with
-// that. Then alice, who is first in the roster, adds an abort that blames bob.
+// Charlie aborts in the round that follows withheld parts, before or after sending his head. A
+// later abort by alice, who is first in the roster, accuses bob but must not get him blamed.
 func TestLaterAbortChangesNoBlame(t *testing.T) {
 	long.Test(t)
 	const alice, bob, charlie = 0, 1, 2
@@ -99,8 +100,8 @@ func TestLaterAbortChangesNoBlame(t *testing.T) {
 	})
 }
 
-// All vote in release, and then the log loses one head or part. No restart takes its sender for
-// absent, also if the sender has voted first.
+// All members vote in the release round, and then the log loses one head or part. A restarted party
+// must not treat that record's sender as absent, even if the sender voted first.
 func TestLostShareGivesNoResult(t *testing.T) {
 	long.NoRace(t)
 	eachSample(t, 3, func(t *testing.T, s *sample) {
@@ -139,8 +140,9 @@ func TestLostShareGivesNoResult(t *testing.T) {
 	})
 }
 
-// Whoever sends a false share in release, and whoever is last, nobody ever gets a result. The
-// share is false in either plane, so that one of the lies still opens to bits with t+1 shares.
+// A false share in the release round must prevent any result, regardless of who cheats and who
+// sends last. Each bit plane is corrupted in turn, so in one case t+1 shares still reconstruct
+// valid bits.
 func TestFalseShareGivesNoResult(t *testing.T) {
 	long.NoRace(t)
 	eachSample(t, 3, func(t *testing.T, s *sample) {
@@ -170,8 +172,8 @@ func TestFalseShareGivesNoResult(t *testing.T) {
 	})
 }
 
-// In the rounds that votes decide, members send, lose patience, stop and abort at random, while
-// one of them may lie.
+// In rounds decided by vote, members randomly send, time out, stop and abort, while one may corrupt
+// its broadcast. No honest member may be blamed.
 func TestOneVerdictAfterRandomVotes(t *testing.T) {
 	long.NoRace(t)
 	for members, seeds := range map[int]int{3: 20, 4: 4, 5: 4} {

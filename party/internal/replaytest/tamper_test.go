@@ -19,13 +19,13 @@ import (
 	"riskprop/schema"
 )
 
-// entry is a gzip member of an evidence file, and the record in it.
+// entry is one gzip member of an evidence file, with the record it contains.
 type entry struct {
 	packed []byte
-	record bus.Record // zero for a document and for the end
+	record bus.Record // zero if the entry holds a document or the end marker
 }
 
-// entries returns alice's file of a log.
+// entries exports log as alice's evidence file and splits the file into entries.
 func (s *sample) entries(t *testing.T, log *partytest.Log) (entries []entry) {
 	sessions := []party.Session{s.Session}
 	if s.keygen != nil {
@@ -63,7 +63,7 @@ func gunzip(packed *bytes.Buffer) []byte {
 	return must(io.ReadAll(r))
 }
 
-// changed returns the entry with one bit of its record flipped, and a valid checksum.
+// corrupted returns a copy of e with one bit of its record flipped and a valid gzip checksum.
 func (e entry) changed() entry {
 	content := gunzip(bytes.NewBuffer(e.packed))
 	flipped(content[bytes.Index(content, e.record.Data):][:len(e.record.Data)])
@@ -74,7 +74,7 @@ func (e entry) changed() entry {
 	return entry{packed: packed.Bytes()}
 }
 
-// audited audits a file with these entries. The container must be sound.
+// auditEntries writes entries to a file and audits it. They must form a well-formed archive.
 func (s *sample) audited(t *testing.T, entries []entry) (*audit.Session, error) {
 	var file []byte
 	for _, e := range entries {
@@ -92,8 +92,9 @@ func (s *sample) audited(t *testing.T, entries []entry) (*audit.Session, error) 
 	return report.Sessions[0], err
 }
 
-// tamper removes and changes each record of some rounds in alice's file, one at a time. The audit
-// must refuse the file. Only a spare vote or abort may be lost, and then the verdict must stay.
+// tamper removes or corrupts each record of the chosen rounds in alice's evidence file, one at a
+// time. The audit must reject the file, unless the record is a redundant vote or abort and the
+// verdict is unchanged.
 func (s *sample) tamper(t *testing.T, log *partytest.Log, chosen func(round int) bool) {
 	entries, refused := s.entries(t, log), 0
 	want, err := s.audited(t, entries)
@@ -132,7 +133,8 @@ func TestEveryRecordCounts(t *testing.T) {
 	})
 }
 
-// A round that votes decide has several ends, and no single record turns one into another.
+// A round decided by vote has several possible outcomes. Tampering with a single record must not
+// turn one into another.
 func TestEveryRecordOfAnEndCounts(t *testing.T) {
 	long.Test(t)
 	const bob = 1
@@ -149,7 +151,7 @@ func TestEveryRecordOfAnEndCounts(t *testing.T) {
 	for _, members := range []int{3, 4} {
 		eachSample(t, members, func(t *testing.T, s *sample) {
 			at := slices.IndexFunc(s.rounds, func(r round) bool { return r.Majority })
-			if at < 0 || (members > 3 && s.rounds[at].Name == "open") { // whose messages have proofs
+			if at < 0 || (members > 3 && s.rounds[at].Name == "open") { // messages in the open round carry proofs
 				return
 			}
 			for name, end := range ends {

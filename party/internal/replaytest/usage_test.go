@@ -11,7 +11,7 @@ import (
 	"riskprop/party/partytest"
 )
 
-// A test of a protocol takes its log from this package, or says why not.
+// Protocol tests must create their logs with this package, or give a reason for not doing so.
 func TestScenariosAreReplayed(t *testing.T) {
 	unwatched := regexp.MustCompile(`partytest\.NewLog\(.*`)
 	files := append(must(filepath.Glob("../../*_test.go")), must(filepath.Glob("../../*/*_test.go"))...)
@@ -34,7 +34,7 @@ func TestScenariosAreReplayed(t *testing.T) {
 	}
 }
 
-// recorder is a test that counts its failures.
+// recorder is a fake testing.T that counts failures.
 type recorder struct {
 	cleanup  func()
 	failures int

@@ -12,7 +12,8 @@ import (
 
 const grace = 2 * hour
 
-// newSparingWorld has start_by, and 4 to 8 banks with a threshold that can spare some.
+// newAbsenceWorld returns a world with start_by, 4 to 8 banks, and a threshold low enough for some
+// to be absent.
 func newSparingWorld(seed int, d defect, counts map[string]int) *world {
 	w := newWorld(seed, d, counts)
 	w.retries = true
@@ -24,7 +25,7 @@ func newSparingWorld(seed int, d defect, counts map[string]int) *world {
 	return w
 }
 
-// sparing adds what start_by changes to some terms.
+// withAbsence returns t with the settings that allow absent banks after start_by.
 func (w *world) sparing(t month.Terms, d deal) month.Terms {
 	n := len(t.Members)
 	t.Threshold = w.threshold
@@ -41,7 +42,7 @@ func (w *world) sparing(t month.Terms, d deal) month.Terms {
 	return t
 }
 
-// roster returns the members of a deal that are not absent.
+// roster returns the members of d that are not in absent.
 func (w *world) roster(d deal, absent schema.Members) (present []*bank) {
 	for i, b := range w.members(d) {
 		if !absent.Has(i) {
@@ -51,7 +52,7 @@ func (w *world) roster(d deal, absent schema.Members) (present []*bank) {
 	return present
 }
 
-// absenceFault does one thing that matters only with start_by.
+// absenceFault injects a random fault or recovery that is specific to months with start_by.
 func (w *world) absenceFault(b *bank, p *period) {
 	kind := pick(w, []string{
 		"grace", "grace", "grace", "die", "die in a session", "return", "long round", "withhold", "partition", "heal",
@@ -77,7 +78,7 @@ func (w *world) absenceFault(b *bank, p *period) {
 		b.busyUntil = w.now + w.Int64N(6*grace)
 	case "withhold":
 		w.withhold(pick(w, w.banks), b)
-	case "partition": // liars are on both sides
+	case "partition": // malicious banks stay connected to both sides
 		split := w.IntN(len(w.banks))
 		for _, one := range w.banks[:split] {
 			for _, other := range w.banks[split:] {
@@ -93,7 +94,7 @@ func (w *world) absenceFault(b *bank, p *period) {
 	}
 }
 
-// passGrace lets more than a grace pass, while the calls take some turns.
+// passGrace advances time by more than the grace period while running random invocations.
 func (w *world) passGrace() {
 	w.timer()
 	pace := 1 + w.IntN(4)
@@ -110,7 +111,7 @@ func (w *world) die(b *bank) {
 	w.calls = slices.DeleteFunc(slices.Clone(w.calls), func(c *call) bool { return c.bank == b })
 }
 
-// withhold has the servers keep one bank's events and aborts from another.
+// withhold makes the servers hide one bank's events and aborts from another.
 func (w *world) withhold(from, to *bank) {
 	if from != to {
 		to.deafTo = append(to.deafTo, from.name)
@@ -118,14 +119,15 @@ func (w *world) withhold(from, to *bank) {
 	}
 }
 
-// heal has the servers deliver what they have withheld, and so in another order than to the others.
+// heal makes the servers deliver the withheld records, so banks may see records in different
+// orders.
 func (w *world) heal() {
 	for _, b := range w.banks {
 		b.deafTo = nil
 	}
 }
 
-// readLog brings a call's fold and the schedule of its heartbeats up to date.
+// readLog applies unread log entries to c.fold and updates the heartbeat schedule.
 func (c *call) readLog() {
 	unread := slices.Concat(c.withheld, c.period.log[c.read:])
 	c.read = len(c.period.log)
@@ -145,7 +147,7 @@ func (c *call) readLog() {
 	}
 }
 
-// tick lets time pass. Heartbeats go on whatever else a call is doing.
+// tick advances time and publishes scheduled heartbeats, even for busy invocations.
 func (w *world) tick(seconds int64) {
 	w.now += seconds
 	for _, c := range w.calls {
@@ -162,8 +164,9 @@ func (w *world) tick(seconds int64) {
 
 func (c *call) busy() bool { return c.inSession && c.now < c.bank.busyUntil }
 
-// checkExclusion: unless the servers deceive it, no bank decides to go on without an honest one whose
-// call is alive, and none does so before start_by and a grace, or in its second run.
+// checkExclusion checks that a bank excludes nobody before start_by plus the grace period, or in
+// its second run. Unless the servers withheld records, it also must not exclude an honest bank that
+// is sending heartbeats.
 func (c *call) checkExclusion(next step.Step) {
 	absent := next.Event.Absent
 	if _, fixed := c.fold.Absent(next.Event.Session); fixed {
@@ -186,8 +189,8 @@ func (c *call) checkExclusion(next step.Step) {
 	}
 }
 
-// checkSubset: scores go only to a quorum, and only one attempt of a run gets those of all its honest
-// members.
+// checkSubset checks that scores are sent only to a quorum, and that at most max_runs attempts
+// receive scores from all their honest members.
 func (c *call) checkSubset(id string, d deal, absent schema.Members) {
 	n, s := len(c.members(d)), len(c.roster(d, absent))
 	t := c.threshold
@@ -212,10 +215,11 @@ func (c *call) checkSubset(id string, d deal, absent schema.Members) {
 	}
 }
 
-// calmAbsence ends the servers' deceit. As many honest banks stay dead as every open month can spare.
+// endAbsenceFaults delivers withheld records and revives banks. Honest banks stay dead as long as
+// every open month can run without them.
 func (w *world) calmAbsence() {
 	w.heal()
-	if w.deceived { // a call keeps the order in which it has read the log
+	if w.deceived { // restart invocations, which may have read the log out of order
 		w.calls = nil
 	}
 	spare := len(w.banks)
@@ -225,7 +229,7 @@ func (w *world) calmAbsence() {
 		terms := w.terms(p, len(w.editions))
 		for _, b := range w.banks {
 			if slices.ContainsFunc(b.months[p].disks[0].sent, func(id string) bool { return !terms.Owns(id) }) {
-				spare = 0 // a second run waits for all
+				spare = 0 // a second run requires every bank
 			}
 		}
 	}
@@ -238,7 +242,8 @@ func (w *world) calmAbsence() {
 	}
 }
 
-// revive brings the dead banks back. In a month that has finished without them, their calls end.
+// revive restarts dead banks. In months that finished without them, their invocations must exit
+// without sending scores.
 func (w *world) revive() {
 	for _, b := range w.banks {
 		wasDead := b.dead
@@ -263,7 +268,7 @@ func (w *world) revive() {
 	}
 }
 
-// participants returns the members of the month's latest run, without those that it has left out.
+// participants returns the members of the month's latest run, excluding absent banks.
 func (w *world) participants(p *period) []*bank {
 	terms := w.terms(p, len(w.editions))
 	members := w.members(w.latest(p))

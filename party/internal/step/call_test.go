@@ -12,8 +12,8 @@ import (
 	"riskprop/schema"
 )
 
-// call is a process of monthly for one month. It decides and acts in separate turns, so that
-// anything can happen between the two.
+// invocation simulates a "riskprop monthly" process for one month. It chooses and performs a step
+// in separate turns, so faults can occur in between.
 type call struct {
 	*world
 	bank   *bank
@@ -22,23 +22,26 @@ type call struct {
 	disk   *disk
 	mode   step.Mode
 
-	edition   int
-	terms     month.Terms
-	fold      *month.Fold
-	read      int
-	memory    step.Call
-	inSession bool // once all have begun, it reads the month's events only for silent banks
+	edition int
+	terms   month.Terms
+	fold    *month.Fold
+	read    int
+	memory  step.Call
+	// inSession is set while the bank takes part in a session. Once all banks have begun, it reads
+	// events only to detect silent banks.
+	inSession bool
 	pending   *step.Step
-	source    data   // the inputs of the last snapshot
-	training  string // of the first snapshot
+	source    data   // inputs at the time of the last snapshot
+	training  string // Inputs.Training from the first snapshot
 	end       step.Kind
 
-	withheld []entry // by the servers
+	withheld []entry // entries that the servers have not yet delivered
 	pulse    month.Pulse
-	beating  bool // it has begun its heartbeats
+	beating  bool // whether heartbeats have started
 }
 
-// start begins a call, unless another holds the month's lock.
+// start launches an invocation. It returns nil if b is down or another invocation holds the month's
+// lock.
 func (w *world) start(b *bank, p *period, mode step.Mode, twin int) *call {
 	c := &call{world: w, bank: b, period: p, own: b.months[p], disk: &b.months[p].disks[twin], mode: mode}
 	if mode == step.DryRun {
@@ -56,13 +59,13 @@ func (w *world) kill(c *call) {
 	w.calls = slices.DeleteFunc(slices.Clone(w.calls), func(other *call) bool { return other == c })
 }
 
-// inputs returns what the bank's data would be made from now.
+// inputs returns b's current inputs for month p.
 func (w *world) inputs(b *bank, p *period) data {
 	return data{b.months[p].export, w.deal(p, b.edition).codes, b.labels, b.visible}
 }
 
 func (c *call) snapshot() step.Snapshot {
-	if c.edition != c.bank.edition { // it reloads
+	if c.edition != c.bank.edition { // reload the changed invitation
 		c.edition = c.bank.edition
 		c.terms = c.world.terms(c.period, c.edition)
 		c.fold = nil
@@ -102,7 +105,7 @@ func (c *call) snapshot() step.Snapshot {
 	return s
 }
 
-// turn takes one turn, and reports whether the call has done more than wait.
+// turn chooses or performs one step, and reports whether the invocation made progress.
 func (c *call) turn() bool {
 	if c.mode == step.Run {
 		c.own.alive = max(c.own.alive, c.clock())
@@ -230,15 +233,16 @@ func (c *call) replace(with folder) {
 	c.memory.Loaded = false
 }
 
-// twinHasRun is the party's check of max_runs on the log, for the runs that this disk lacks. For all
-// others the simulation relies on the step function alone.
+// twinHasRun reports whether the log shows that max_runs is used up, including a run unknown to
+// this disk. It models the party's own check; other cases are left to the step function.
 func (c *call) twinHasRun(session string) bool {
 	others := slices.DeleteFunc(slices.Clone(c.own.scored), func(id string) bool { return id == session })
 	unknown := slices.ContainsFunc(others, func(id string) bool { return !slices.Contains(c.disk.sent, id) })
 	return unknown && len(others) >= c.deal(c.period, c.edition).maxRuns
 }
 
-// takePart writes at most one head of a session.
+// takePart advances the simulated session by at most one head, and reports whether it made
+// progress.
 func (c *call) takePart(next step.Step) bool {
 	p, id := c.period, next.Session
 	d := c.deal(p, cmp.Or(int(next.Edition), c.edition))
@@ -262,7 +266,7 @@ func (c *call) takePart(next step.Step) bool {
 		c.leave()
 	case complete == rounds && !slices.Contains(c.disk.results, id):
 		c.disk.results = append(c.disk.results, id)
-		c.recordRun(id) // stored results count
+		c.recordRun(id) // stored results count towards max_runs
 	case complete == rounds:
 		c.disk.record.Labels = "digest"
 		c.leave()

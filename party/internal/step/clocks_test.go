@@ -9,7 +9,8 @@ import (
 	"riskprop/schema"
 )
 
-// newSkewedWorld has clocks that jump, also the log's. Three in four have start_by.
+// newSkewedWorld returns a world in which bank and log clocks jump. Three seeds in four also enable
+// start_by.
 func newSkewedWorld(seed int, d defect, counts map[string]int) *world {
 	w := newSparingWorld(seed, d, counts)
 	if seed%4 == 3 {
@@ -21,7 +22,8 @@ func newSkewedWorld(seed int, d defect, counts map[string]int) *world {
 
 func (c *call) clock() int64 { return c.now + c.bank.skew }
 
-// late reports whether a deadline has passed by the bank's clock, and the log's if it is connected.
+// late reports whether d's deadline has passed on the bank's clock and, if connected, on the log's
+// clock too.
 func (c *call) late(d deal) bool {
 	return c.clock() > d.deadline && (c.fold == nil || c.now+c.logSkew > d.deadline)
 }
@@ -30,7 +32,7 @@ func (w *world) publish(p *period, b *bank, event schema.MonthEvent) {
 	p.log = append(p.log, entry{Record: month.Record{From: b.name, Event: &event, Stored: w.now + w.logSkew}})
 }
 
-// clockFault sets a bank's clock, or the log's.
+// clockFault gives b's clock or the log's clock a random skew.
 func (w *world) clockFault(b *bank) {
 	skew := pick(w, []int64{-1, 1}) * pick(w, []int64{0, 600, hour, month.ClockTolerance - 1, 4 * hour, day, 400 * day})
 	if w.IntN(6) == 0 {
@@ -43,8 +45,8 @@ func (w *world) clockFault(b *bank) {
 	}
 }
 
-// calmClocks corrects the wrong clocks, and leaves the tolerated ones. The banks that were to stay
-// dead keep calling instead, each with another wrong clock.
+// endClockFaults corrects the log's clock and any bank clock outside the tolerance. In a skewed
+// world, dead banks then resume running, each with a different wrong clock.
 func (w *world) calmClocks() {
 	w.logSkew = 0
 	for i, b := range w.banks {
@@ -58,7 +60,8 @@ func (w *world) calmClocks() {
 	}
 }
 
-// clockWorld has five honest banks, of which one can be spared from the next day on.
+// clockWorld returns a world of five honest banks, and a month that may run without one of them
+// after a day.
 func clockWorld() (*world, *period) {
 	w := newWorld(0, "", make(map[string]int))
 	w.retries = true
@@ -75,7 +78,7 @@ func clockWorld() (*world, *period) {
 	return w, p
 }
 
-// serve restarts the calls that have ended every half hour, for some time.
+// runFor simulates the given number of seconds, restarting exited invocations every half hour.
 func (w *world) serve(seconds int64) {
 	for end := w.now + seconds; w.now < end; w.tick(hour / 2) {
 		w.timer()

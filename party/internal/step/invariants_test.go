@@ -8,7 +8,8 @@ import (
 	"riskprop/schema"
 )
 
-// checkBegin: an attempt begins only if a real call of every honest member has waited for it.
+// checkBegin checks that attempt id begins only after every honest member has announced "starting"
+// outside a dry run.
 func (c *call) checkBegin(id string, roster []*bank) {
 	for _, b := range roster {
 		if !b.liar && !b.months[c.period].waited[id] {
@@ -17,10 +18,10 @@ func (c *call) checkBegin(id string, roster []*bank) {
 	}
 }
 
-// outdated reports whether a bank must not send the scores of the data and terms of its seat.
+// outdated reports whether the data or terms in s are stale, so that b must not send scores.
 func (w *world) outdated(b *bank, p *period, s *seat) bool {
 	want := w.inputs(b, p)
-	if want.export.missing && b.months[p].released[s.data.export] { // it may be removed after a run
+	if want.export.missing && b.months[p].released[s.data.export] { // an export may be deleted after a run
 		want.export = s.data.export
 	}
 	if s.deal != w.deal(p, b.edition) {
@@ -32,7 +33,8 @@ func (w *world) outdated(b *bank, p *period, s *seat) bool {
 	return s.data != want || b.months[p].broken
 }
 
-// checkScores: no score leaves on outdated inputs or terms, or too often.
+// checkScores checks that scores are sent only with current inputs and terms, and at most max_runs
+// times.
 func (c *call) checkScores(id string) {
 	s, d := c.period.session(id), c.deal(c.period, c.bank.edition)
 	own := s.seat(c.bank.name)
@@ -53,7 +55,8 @@ func (c *call) checkScores(id string) {
 	}
 }
 
-// checkStatus: once all calls wait, the operator is told the truth about every honest bank.
+// checkStatus checks that the operator's view of every honest bank is accurate. All invocations
+// must be idle.
 func (w *world) checkStatus(p *period) {
 	if w.deceived {
 		return
@@ -73,7 +76,7 @@ func (w *world) checkStatus(p *period) {
 		}
 		calls := slices.DeleteFunc(slices.Clone(w.calls), func(c *call) bool { return c.own != own })
 		doesItsPart := len(calls) == 1 && b.edition == len(w.editions) && !own.disks[1].record.Exists()
-		// A new call beats at the next tick.
+		// A new invocation sends no heartbeat until the next tick.
 		audible := doesItsPart && (calls[0].beating || !calls[0].pulse.Due(calls[0].clock()))
 		if audible && !calls[0].busy() && shown.Awaited {
 			violate("blame", "%s waits for %s with the latest invitation, and is shown as %+v", b.name, p.name, shown)
@@ -81,9 +84,10 @@ func (w *world) checkStatus(p *period) {
 	}
 }
 
-// checkRetries: where nothing changes, calls that are killed and repeated soon add nothing to the log.
+// checkRetries checks that, without new faults, repeatedly killing and restarting invocations soon
+// stops adding log records.
 func (w *world) checkRetries(p *period) {
-	const maxRounds = 8 // in which the effects of earlier faults die down
+	const maxRounds = 8 // restarts allowed for earlier faults to settle
 	for range maxRounds {
 		before := len(p.log)
 		w.calls = nil
@@ -96,7 +100,8 @@ func (w *world) checkRetries(p *period) {
 	violate("retries", "every call adds records to %s", p.name)
 }
 
-// obstacle returns why a month may not be able to finish although no more faults come, or "".
+// obstacle returns a legitimate reason why p might not finish even without further faults, or "" if
+// there is none.
 func (w *world) obstacle(p *period) string {
 	d, terms := w.latest(p), w.terms(p, len(w.editions))
 	terms.Retries = true
@@ -136,8 +141,8 @@ func (w *world) obstacle(p *period) string {
 	return ""
 }
 
-// spoiled reports whether an attempt can neither finish nor be replaced. A bank passes the point of
-// no return with its last head before the scores, or with its first where there is one attempt.
+// spoiled reports whether attempt id can neither finish nor be replaced. A bank is committed once
+// it writes its last head before the scores, or its first head if retries are disabled.
 func (w *world) spoiled(p *period, id string) bool {
 	s, members := p.session(id), w.members(w.latest(p))
 	_, aborted := s.progress(members)

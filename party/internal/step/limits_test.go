@@ -10,7 +10,8 @@ import (
 	"riskprop/schema"
 )
 
-// quietWorld has one open month with all exports, and several attempts. Its first bank may lie.
+// quietWorld returns a world with retries enabled and one open month with valid exports. The first
+// bank is malicious.
 func quietWorld() (*world, *period) {
 	w := newWorld(0, "", make(map[string]int))
 	w.retries = true
@@ -22,8 +23,8 @@ func quietWorld() (*world, *period) {
 	return w, p
 }
 
-// The figures are those of docs/monthly.md and party/SECURITY.md, for a month of 20 days in which
-// every call that has ended is restarted within an hour.
+// The limits match docs/monthly.md and party/SECURITY.md. They assume a 20-day month in which
+// exited invocations are restarted within an hour.
 func TestLastingFaultsDoNotFillTheLog(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault            func(*world, *period)
@@ -64,7 +65,8 @@ func TestLastingFaultsDoNotFillTheLog(t *testing.T) {
 	}
 }
 
-// A liar can neither end the calls of honest banks, nor have them named, without beginning a session.
+// Without beginning a session, a malicious bank cannot make honest banks exit or appear to be
+// delaying the month.
 func TestProvokedBanksAreNotAwaited(t *testing.T) {
 	w, p := quietWorld()
 	w.banks[0].months[p].export.missing = true
@@ -89,7 +91,8 @@ func TestProvokedBanksAreNotAwaited(t *testing.T) {
 	}
 }
 
-// quietSparingWorld has one month past its start_by, and four banks. The first may lie.
+// quietAbsenceWorld returns a world with four banks and one month past its start_by. The first bank
+// may be malicious.
 func quietSparingWorld() (*world, *period) {
 	w := newSparingWorld(0, "", make(map[string]int))
 	w.banks = w.banks[:4]
@@ -102,7 +105,8 @@ func quietSparingWorld() (*world, *period) {
 	return w, p
 }
 
-// A liar ends the calls of all banks, and is ready again when all but one have come back.
+// A malicious bank makes all invocations exit, then becomes ready while one bank has yet to
+// restart. That bank must not be excluded.
 func TestEndedCallIsNoAbsence(t *testing.T) {
 	for _, lie := range []string{"a failure", "scores"} {
 		w, p := quietSparingWorld()
@@ -141,7 +145,8 @@ func TestEndedCallIsNoAbsence(t *testing.T) {
 	}
 }
 
-// A liar provokes a bank's whole allowance of events, and the bank's call is then restarted.
+// A malicious bank makes another exhaust its event quota. The victim must not be excluded after it
+// restarts.
 func TestThrottledBankIsNotLeftOut(t *testing.T) {
 	w, p := quietSparingWorld()
 	c := w.start(w.banks[3], p, step.Run, 0)
@@ -161,7 +166,7 @@ func TestThrottledBankIsNotLeftOut(t *testing.T) {
 	}
 }
 
-// Loading can take a large bank longer than a grace.
+// Heartbeats must continue during loading, which at a large bank can outlast the grace period.
 func TestRestartedBankBeatsWhileItLoads(t *testing.T) {
 	w, p := quietSparingWorld()
 	w.start(w.banks[3], p, step.Run, 0)
@@ -177,7 +182,8 @@ func TestRestartedBankBeatsWhileItLoads(t *testing.T) {
 	}
 }
 
-// The events of a repeat that was undone do not hide the first run from a latecomer.
+// A late bank must learn that it missed the first run, even after a repeat was scheduled and
+// cancelled.
 func TestLatecomerAfterAnUndoneRepeat(t *testing.T) {
 	w, p := quietSparingWorld()
 	w.die(w.banks[3])
@@ -201,7 +207,8 @@ func TestLatecomerAfterAnUndoneRepeat(t *testing.T) {
 	}
 }
 
-// A claim of scores keeps a closed attempt current. Its silent member causes no further abort.
+// An aborted attempt stays current if a bank claims to have sent scores. A silent member must not
+// then trigger another abort.
 func TestClosedAttemptGetsNoMoreAborts(t *testing.T) {
 	w, p := quietSparingWorld()
 	terms := w.terms(p, 1)

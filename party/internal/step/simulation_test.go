@@ -18,13 +18,15 @@ var (
 	seed  = flag.Int("seed", -1, "run only this year of TestSimulation, and print its steps")
 )
 
-// TestSimulation drives the fold and the step function through seeded years with faults.
+// TestSimulation runs month.Fold and step.Next through simulated years of random faults, one year
+// per seed.
 func TestSimulation(t *testing.T) { simulate(t, newWorld, *years) }
 
 // TestSimulationOfAbsence adds start_by, banks that die, and servers that withhold events.
 func TestSimulationOfAbsence(t *testing.T) { simulate(t, newSparingWorld, *years) }
 
-// TestSimulationOfClocks adds a clock for each bank and for the log. It runs a fifth of the years.
+// TestSimulationOfClocks adds clock skew at the banks and the log. It simulates a fifth as many
+// years.
 func TestSimulationOfClocks(t *testing.T) { simulate(t, newSkewedWorld, max(4, *years/5)) }
 
 type worldMaker func(seed int, d defect, counts map[string]int) *world
@@ -53,7 +55,7 @@ func simulate(t *testing.T, newWorld worldMaker, years int) {
 	}
 }
 
-// These years have found faults that the first few do not.
+// These seeds exposed bugs that the default seeds miss.
 func TestSimulationRegressions(t *testing.T) {
 	long.NoRace(t)
 	for _, year := range []int{152, 347, 683, 777, 1519, 3187} {
@@ -63,7 +65,8 @@ func TestSimulationRegressions(t *testing.T) {
 	}
 }
 
-// A defect is a wrong design that the simulation must find. Release 0.3.0 has the first eight.
+// A defect is an injected design flaw that the simulation must detect. Release 0.3.0 has the first
+// eight.
 type defect string
 
 const (
@@ -85,8 +88,8 @@ const (
 	clocksNotCompared defect = "a bank with a wrong clock says that it is ready"
 )
 
-// finding is the invariant that a defect violates, and the seed at which the search for it begins.
-// A change to the simulation may outdate the seed, which costs only time: -v prints the new one.
+// finding holds the invariant that a defect violates and the first seed to try. An outdated seed
+// only slows the search; -v prints the seed that worked.
 type finding struct {
 	invariant string
 	seed      int
@@ -131,7 +134,7 @@ func findDefects(t *testing.T, newWorld worldMaker, findings map[defect]finding)
 	}
 }
 
-// newWorld has 3 to 7 banks, of which fewer than half of any roster may lie.
+// newWorld returns a world of 3 to 7 banks. Malicious banks are a minority of any roster.
 func newWorld(seed int, d defect, counts map[string]int) *world {
 	w := &world{Rand: rand.New(rand.NewPCG(uint64(seed), 0)), defect: d, now: 1 << 30, counts: counts}
 	w.retries = w.IntN(5) > 0
@@ -164,7 +167,7 @@ func (w *world) runYear() (found *violation) {
 				pick(w, w.calls).turn()
 			}
 		}
-		if m == 12 || w.IntN(4) > 0 { // otherwise the month stays open beside the next
+		if m == 12 || w.IntN(4) > 0 { // otherwise the month overlaps with the next
 			w.calm()
 		}
 	}
@@ -190,7 +193,7 @@ func (w *world) openMonth(name string) {
 	}
 }
 
-// fault does one thing that people, machines or liars do.
+// fault injects one random event: a human action, a system event or a malicious message.
 func (w *world) fault() {
 	b, p := pick(w, w.banks), pick(w, w.open)
 	if w.skewed && w.IntN(8) == 0 {
@@ -276,7 +279,7 @@ func (w *world) interrupt(gently bool) {
 	}
 }
 
-// invite changes one term of a month. Some banks join at once.
+// invite issues a new edition that randomly changes p's terms. Some banks adopt it immediately.
 func (w *world) invite(p *period, b *bank) {
 	d := w.latest(p)
 	switch w.IntN(8) {
@@ -288,9 +291,9 @@ func (w *world) invite(p *period, b *bank) {
 		if len(w.banks) > 3 {
 			d.without = pick(w, []string{"", b.name})
 		}
-	case 5: // a new name, or back to the former one
+	case 5: // rename the session, or restore its previous name
 		d.run = max(1, d.run+pick(w, []int{-1, 1}))
-	default: // a repeat
+	default: // schedule a repeat run
 		d.run++
 		d.maxRuns++
 		d.deadline = w.now + 20*day
@@ -305,7 +308,7 @@ func (w *world) invite(p *period, b *bank) {
 	}
 }
 
-// lie has a liar sign any event, or abort an attempt for no reason.
+// misbehave makes b, if malicious, publish a random event or abort an attempt without cause.
 func (w *world) lie(b *bank, p *period) {
 	if !b.liar {
 		return
@@ -333,7 +336,8 @@ func (w *world) lie(b *bank, p *period) {
 	w.publish(p, b, event)
 }
 
-// repair is what only a person can do: provide a right export, or accept its alarms.
+// repair simulates manual fixes at each bank: correcting the mapping, replacing a bad export or
+// accepting its alarms.
 func (w *world) repair(p *period) {
 	for _, b := range w.banks {
 		own := b.months[p]
@@ -351,7 +355,7 @@ func (w *world) repair(p *period) {
 	}
 }
 
-// settle gives turns until every call waits or has ended.
+// settle runs all invocations until each is waiting or has exited.
 func (w *world) settle() {
 	for range 2000 {
 		moved := false
@@ -366,10 +370,11 @@ func (w *world) settle() {
 	violate("liveness", "some calls never come to rest")
 }
 
-// patience is the time in which a month must finish once the faults have stopped.
+// livenessTimeout is how long a month may take to finish once faults have stopped.
 const patience = 8 * day
 
-// calm ends the faults. From then on only the daily timers act.
+// finishMonths stops the faults and checks that the daily timers alone finish every open month that
+// can still finish.
 func (w *world) calm() {
 	if w.trace != nil {
 		w.trace("== calm")
@@ -390,7 +395,8 @@ func (w *world) calm() {
 		obstacles[p] = w.obstacle(p)
 	}
 	owed := func(p *period) bool { return obstacles[p] == "" && !w.finished(p) }
-	for waited := int64(0); waited == 0 || (waited < patience && slices.ContainsFunc(w.open, owed)); waited += 2 * hour {
+	keepWaiting := func(waited int64) bool { return waited < patience && slices.ContainsFunc(w.open, owed) }
+	for waited := int64(0); waited == 0 || keepWaiting(waited); waited += 2 * hour {
 		if waited%day == 0 {
 			w.timer()
 		}

@@ -16,42 +16,43 @@ const (
 	day  = 24 * hour
 )
 
-// world is a simulated consortium. The fold and the step function are the real ones. Disks, the
-// log and sessions are models, which keep the truth that the invariants are checked against.
+// world is a simulated consortium that runs the real month.Fold and step.Next. Disks, the log and
+// sessions are models, which provide the ground truth for the invariant checks.
 type world struct {
 	*rand.Rand
 	defect   defect
 	now      int64
-	retries  bool               // the invitation has version 2
-	editions []map[*period]deal // each has the months that were open when it was written
+	retries  bool               // several attempts are allowed (invitation version 2)
+	editions []map[*period]deal // for each edition, the terms of months that have been amended
 	banks    []*bank
 	open     []*period
 	calls    []*call
 	counts   map[string]int
-	trace    func(format string, args ...any) // may be nil
+	trace    func(format string, args ...any) // logs each step, if non-nil
 
-	threshold int  // of a template with start_by; 0: it has neither
+	threshold int  // threshold of a template with start_by; 0 without start_by
 	deceived  bool // the servers have withheld records of an open month
 
-	skewed  bool  // clocks jump
-	logSkew int64 // how far the log's clock is ahead of now
+	skewed  bool  // whether to inject clock faults
+	logSkew int64 // seconds by which the log's clock is ahead of now
 }
 
-// deal is what an edition says about a month. Each number stands for a version of some terms.
+// agreement holds a month's terms in one edition. Bank codes and parameters are modelled as version
+// numbers.
 type deal struct {
 	manifest
 	codes   int
 	startBy int64
 }
 
-// manifest is the part of a deal that a session compares.
+// manifest holds the terms that members compare within a session.
 type manifest struct {
 	run, maxRuns, parameters int
-	without                  string // a bank that is no member
+	without                  string // bank removed from the roster, if any
 	deadline                 int64
 }
 
-// period is a month with its part of the log.
+// period is a simulated month with its log entries and sessions.
 type period struct {
 	name     string
 	first    deal
@@ -61,7 +62,7 @@ type period struct {
 
 type entry struct {
 	month.Record
-	manifest manifest // of a note or a first head
+	manifest manifest // sender's manifest, compared for notes and first heads
 	absent   schema.Members
 }
 
@@ -73,24 +74,24 @@ type bank struct {
 	visible bool
 	months  map[*period]*bankMonth
 
-	dead      bool     // its timer does not run
-	busyUntil int64    // end of a long round
-	deafTo    []string // see withhold
+	dead      bool     // the bank is down and starts no invocations
+	busyUntil int64    // time until which a long round occupies the bank
+	deafTo    []string // banks whose events and aborts the servers hide from this one
 
-	skew   int64 // how far its clock is ahead of now
-	astray bool  // it counts as dead, but calls with a wrong clock
+	skew   int64 // seconds by which the bank's clock is ahead of world.now
+	astray bool  // treated as dead, but still running with a wrong clock
 }
 
-// bankMonth is what a bank has for one month.
+// bankMonth is a bank's state for one month.
 type bankMonth struct {
 	export   export
-	broken   bool    // its mapping cannot be read
-	disks    [2]disk // the second is a twin's
+	broken   bool    // the bank's mapping file is unreadable
+	disks    [2]disk // disks[1] belongs to a second installation of the bank (its twin)
 	accepted map[string]bool
-	released map[export]bool // the exports for which it has recorded a run
-	scored   []string        // the sessions in which its scores have left
-	waited   map[string]bool // the sessions for which a real call has waited
-	alive    int64           // when a real call last took a step, by the fastest clock that the bank has had
+	released map[export]bool // exports used in a recorded run
+	scored   []string        // sessions in which the bank sent scores
+	waited   map[string]bool // sessions announced as "starting" outside a dry run
+	alive    int64           // highest clock reading at any turn in step.Run mode
 }
 
 type export struct {
@@ -98,7 +99,7 @@ type export struct {
 	missing, alarms, misfit bool
 }
 
-// disk survives a kill.
+// disk is the state that persists when an invocation is killed.
 type disk struct {
 	folder
 	kept    map[string]folder
@@ -111,14 +112,14 @@ type folder struct {
 	data   data
 }
 
-// data says from what a folder was really made.
+// data identifies the inputs from which a folder was actually built.
 type data struct {
 	export        export
 	codes, labels int
 	visible       bool
 }
 
-// violation is the panic of an invariant.
+// violation is the panic value of a failed invariant check.
 type violation struct{ invariant, detail string }
 
 func violate(invariant, format string, args ...any) {
@@ -162,14 +163,14 @@ func (w *world) terms(p *period, edition int) month.Terms {
 	return t
 }
 
-// apply folds an entry, as a reader with a manifest does.
+// apply applies e to fold on behalf of a reader whose manifest is own.
 func (e entry) apply(fold *month.Fold, own manifest) {
 	absent, _ := fold.Absent(e.Session)
 	e.Differs = e.Event == nil && e.Abort == nil && e.Round == 0 && (e.manifest != own || e.absent != absent)
 	fold.Apply(e.Record)
 }
 
-// status returns the operator's view.
+// status returns the operator's view of month p and the fold that produced it.
 func (w *world) status(p *period) (month.View, *month.Fold) {
 	fold := month.New(w.terms(p, len(w.editions)))
 	for _, e := range p.log {
@@ -181,7 +182,7 @@ func (w *world) status(p *period) (month.View, *month.Fold) {
 	return fold.View(w.now), fold
 }
 
-// The rounds of a simulated session. Each needs the heads of all members in the round before.
+// Rounds of a simulated session. Each requires every member's head from the previous round.
 const (
 	agreeRound = iota
 	matchRound
@@ -196,12 +197,12 @@ type session struct {
 }
 
 type seat struct {
-	heads   int // without aborts
+	heads   int // number of heads written, excluding aborts
 	slots   int
 	deal    deal
 	absent  schema.Members
 	data    data
-	scoreAt int // position on the log
+	scoreAt int // log index of the member's head in scoresRound
 }
 
 type abort struct {

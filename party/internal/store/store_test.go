@@ -13,7 +13,7 @@ import (
 
 const month = Month("2026-10")
 
-// newBank returns a bank in the working directory, with some files.
+// newBank changes to a temporary directory, writes files there and returns a Bank that uses it.
 func newBank(t *testing.T, files map[string]string) Bank {
 	t.Chdir(t.TempDir())
 	for name, text := range files {
@@ -29,7 +29,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// wantFiles checks all files, each given as path=content.
+// wantFiles checks that the working directory contains exactly the files in want, given as sorted
+// path=content pairs.
 func wantFiles(t *testing.T, want ...string) {
 	t.Helper()
 	var got []string
@@ -119,7 +120,7 @@ func TestReplaceLocalKeepsForeignFiles(t *testing.T) {
 	must(t, b.ReplaceLocal(month))
 	wantFiles(t, dir+"cases.csv=1")
 
-	must(t, Write(dir+runFile, []byte(`{"bank":"a"}`))) // as alone --out writes it
+	must(t, Write(dir+runFile, []byte(`{"bank":"a"}`))) // as written by "riskprop alone --out"
 	if b.ReplaceLocal(month, page) == nil {
 		t.Error("other results are replaced")
 	}
@@ -136,7 +137,8 @@ func TestSweepSparesForeignFolders(t *testing.T) {
 		`={"bank":"a","session":"run-2026-10"}`)
 }
 
-// A person has renamed folders, and left links so that riskprop still finds them.
+// Erase must keep folders that a user has renamed, even if symlinks with the old names point to
+// them.
 func TestEraseSparesWhatItListsAsForeign(t *testing.T) {
 	const record, run = `{"version":1,"export":"e"}`, `{"bank":"a","session":"run-2026-10"}`
 	b := newBank(t, map[string]string{
@@ -144,7 +146,7 @@ func TestEraseSparesWhatItListsAsForeign(t *testing.T) {
 	})
 	must(t, os.Symlink("2026-10.legal", "data/2026-10"))
 	must(t, os.Symlink("SAR", "scores/run-2026-10"))
-	must(t, os.Symlink("../disk", "data/2026-09")) // only moved to another disk
+	must(t, os.Symlink("../disk", "data/2026-09")) // merely moved to another disk, so it is still erased
 	for range 2 {
 		_, err := b.Erase(Month.Valid)
 		must(t, err)
