@@ -18,8 +18,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestAPI compares the exported names with the lists in testdata/api. A release freezes every
-// name, so an addition must be written down by hand. Signatures are compared by .ci/compat.
+// TestAPI compares the exported names with the lists in testdata/api. Released names can never be
+// removed, so new ones must be listed by hand. .ci/compat compares the signatures.
 func TestAPI(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
@@ -71,7 +71,7 @@ func TestExportedNames(t *testing.T) {
 	}
 }
 
-// TestPackageMap checks that the comment of package party places every public package.
+// TestPackageMap checks that party's package comment links to every other public package.
 func TestPackageMap(t *testing.T) {
 	comment := readPage(t, "party/doc.go")
 	for _, path := range publicPackages(t) {
@@ -141,11 +141,11 @@ func exportedNames(pkg *types.Package) []string {
 	return slices.Compact(w.names)
 }
 
-// apiWalker collects the names that a program can reach. The members of an unexported or anonymous
-// type appear under the exported name that leads to them. Internal packages are not entered.
+// apiWalker collects the names accessible to an importer. Members of an unexported or anonymous
+// type are listed under the exported name that exposes them. Internal packages are skipped.
 type apiWalker struct {
 	names []string
-	stack []*types.Named // the types being listed, which may be recursive
+	stack []*types.Named // types being visited, to detect recursion
 }
 
 func (w *apiWalker) object(parent string, o types.Object) {

@@ -9,7 +9,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestScriptCommands: the commands of the scripts fail when they should.
+// TestScriptCommands checks that the custom testscript commands fail when they should.
 func TestScriptCommands(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
@@ -18,7 +18,8 @@ func TestScriptCommands(t *testing.T) {
 	runScripts(t, scripts, func(*testscript.Env) error { return nil })
 }
 
-// fails: fails [!] COMMAND ARGS... runs a command of this package, which must fail the script.
+// fails implements the script command "fails [!] COMMAND ARGS...". It runs one of scriptCommands
+// and requires it to fail.
 func fails(ts *testscript.TestScript, _ bool, args []string) {
 	neg := args[0] == "!"
 	if neg {

@@ -23,8 +23,8 @@ import (
 var oldBinary = flag.String("old", "", "path of a released riskprop binary, which enables TestCompat")
 
 // TestCompat runs this version together with a released binary, which .ci/compat builds. Scripts
-// run it as $OLD, or with the prefix old: in take and serve. It is alone in the folder $OLDBIN.
-// $SAME is the command that compares a scores.csv of this version with one of the release.
+// run that binary as $OLD, or with the prefix "old:" in take and serve. It is the only file in
+// $OLDBIN. $SAME is the command that compares the two versions' scores.csv files.
 func TestCompat(t *testing.T) {
 	if *oldBinary == "" {
 		t.Skip("needs a released binary: run .ci/compat, or pass -old")
@@ -41,12 +41,12 @@ func TestCompat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Protocol 5 came with the neighbourhood method, and with further columns in scores.csv.
+	// Releases with the neighbourhood method also have protocol 5 and more columns in scores.csv.
 	five := bytes.Contains(help, []byte("neighbourhood"))
 	scripts := testscript.Params{Files: []string{"testdata/compat/release.txtar"}}
-	// The month's events came with forget. Release 0.3.0 has neither.
+	// Releases with the forget command also record month events. Release 0.3.0 has neither.
 	events := exec.Command(link, "forget", "--help").Run() == nil
-	// Shared accounts and trials came with replay, in release 0.5.0.
+	// Releases with the replay command (0.5.0 onwards) also support shared accounts and trials.
 	shared := exec.Command(link, "replay", "--help").Run() == nil
 	if shared {
 		scripts.Files = append(scripts.Files, "testdata/compat/trial.txtar")
@@ -57,7 +57,7 @@ func TestCompat(t *testing.T) {
 		scripts.Files = append(scripts.Files, "testdata/compat/protocol5.txtar")
 		same = "cmp"
 	}
-	// Protocol 6 came with alerts, invitations and monthly.
+	// Releases with --alert-share also have protocol 6, invitations and the monthly command.
 	if bytes.Contains(help, []byte("--alert-share")) {
 		scripts.Files = append(scripts.Files, "testdata/compat/protocol6.txtar")
 	}
@@ -74,8 +74,8 @@ func TestCompat(t *testing.T) {
 	})
 }
 
-// extends: extends NEW OLD checks that a CSV file is the old one, byte for byte, with further
-// columns at the end of each line.
+// extends implements the script command "extends NEW OLD". It checks that each line of the CSV file
+// NEW is the corresponding line of OLD with columns appended.
 func extends(ts *testscript.TestScript, _ bool, args []string) {
 	now, then := slices.Collect(strings.Lines(ts.ReadFile(args[0]))), slices.Collect(strings.Lines(ts.ReadFile(args[1])))
 	longer := func(a, b string) bool { return strings.HasPrefix(a, strings.TrimSuffix(b, "\n")+",") }
@@ -84,8 +84,8 @@ func extends(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// crashOld: crash-old ROUNDS ARGS... runs the released binary with ARGS, and kills it once its party
-// has completed that many rounds.
+// crashOld implements the script command "crash-old ROUNDS ARGS...". It runs the released binary
+// with ARGS and kills it after ROUNDS rounds.
 func crashOld(ts *testscript.TestScript, _ bool, args []string) {
 	rounds, err := strconv.Atoi(args[0])
 	if err != nil || rounds < 1 {

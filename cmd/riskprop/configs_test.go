@@ -22,17 +22,18 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// configsFolder is the set of files that a consortium begins with.
+// configsFolder holds the example configuration files shipped with riskprop.
 const configsFolder = "../../configs"
 
-// build makes the binary for processes that a test ends as it likes.
+// build compiles riskprop and returns the binary's path.
 func build(t testing.TB) string {
 	t.Helper()
 	return clitest.Build(t, "riskprop/cmd/riskprop")
 }
 
-// copyConfigs copies the set with other ports, and with a small key: the one in the set takes a
-// minute of luck.
+// copyConfigs copies the example configuration to a temporary directory and returns it. It
+// substitutes port and port+1 for the default ports, and shrinks the key, which could otherwise
+// take a minute to generate.
 func copyConfigs(t *testing.T, port int) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -49,9 +50,9 @@ func copyConfigs(t *testing.T, port int) string {
 	return dir
 }
 
-// TestConfigsScript runs the script of the set as it stands: a server, three banks, an operator and
-// an auditor, each in processes of their own, over TLS. The scores are those of the computation in
-// the clear, and nothing that was printed or logged tells a secret.
+// TestConfigsScript runs configs/run.sh, which starts a server, three banks, an operator and an
+// auditor as separate processes over TLS. The scores must match the plaintext computation, and the
+// output must contain no secrets.
 func TestConfigsScript(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -70,7 +71,7 @@ func TestConfigsScript(t *testing.T) {
 	binary := build(t)
 	cmd.Env = append(os.Environ(), "RISKPROP="+binary, "DATA="+data,
 		fmt.Sprintf("SERVER_FLAGS=--port %d --monitor-port %d --route-port %d", port, port+1, port+2))
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // the script ends what it has started
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // lets the script stop its children
 	cmd.WaitDelay = 20 * time.Second
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -84,8 +85,9 @@ func TestConfigsScript(t *testing.T) {
 	keyCommands(t, binary, work)
 }
 
-// keyCommands generates a key for sessions of version 2 on the server of the script, and shows,
-// exports and imports a share. Without the passphrase, or for another bank, it is refused.
+// checkKeyCommands restarts the server from run.sh, generates a key for version 2 sessions, and
+// shows, exports and imports a key share. Importing with the wrong passphrase or at another bank
+// must fail.
 func keyCommands(t *testing.T, binary, work string) {
 	t.Helper()
 	server := exec.Command(binary, "server", "--config", filepath.Join(work, "nats", "nats-1.conf"))
@@ -93,7 +95,7 @@ func keyCommands(t *testing.T, binary, work string) {
 		t.Fatal(err)
 	}
 	defer func() {
-		_ = server.Process.Signal(os.Interrupt) // fails where it has ended by itself, which the commands below show
+		_ = server.Process.Signal(os.Interrupt) // an early server exit already fails the commands below
 		_ = server.Wait()
 	}()
 	for name, text := range map[string]string{"passphrase": "correct horse\n", "wrong": "battery\n"} {
@@ -132,7 +134,7 @@ func keyCommands(t *testing.T, binary, work string) {
 	}
 }
 
-// compareWithPlain compares the scores of all banks with those of the computation in the clear.
+// compareWithPlain checks every bank's scores against the plaintext computation.
 func compareWithPlain(t *testing.T, work, data string) {
 	t.Helper()
 	clear := filepath.Join(t.TempDir(), "plain")
@@ -160,7 +162,8 @@ func parseScores(t *testing.T, path string) []ledger.Score {
 	return scores
 }
 
-// noSecrets checks what was printed, and the modes of what was written.
+// checkNoSecrets checks that out contains no seeds, account IDs or scores, and that secret files
+// under work are accessible only to their owner.
 func noSecrets(t *testing.T, work string, out []byte) {
 	t.Helper()
 	for _, bank := range []string{"alice", "bob", "charlie"} {
@@ -173,7 +176,7 @@ func noSecrets(t *testing.T, work string, out []byte) {
 		for _, score := range parseScores(t, filepath.Join(work, "scores", bank, "run-2026-q4", "scores.csv")) {
 			secrets = append(secrets, score.ID)
 			if text := fmt.Sprintf("%.12f", score.Final); !strings.HasSuffix(text, "0000000") {
-				secrets = append(secrets, text[:10]) // however many digits are shown
+				secrets = append(secrets, text[:10]) // the prefix also matches output with more digits
 			}
 		}
 		if len(secrets) < 50 {
@@ -202,7 +205,7 @@ func noSecrets(t *testing.T, work string, out []byte) {
 	}
 }
 
-// TestConfigsAreRead: the program accepts every party and session file of the set.
+// TestConfigsParse checks that the example party and session files are valid.
 func TestConfigsAreRead(t *testing.T) {
 	values := strings.NewReplacer("DEADLINE ", "10d after 2026-12 ", "MONTH", "2026-12")
 	for _, path := range append(glob(t, "*.yaml"), glob(t, "systemd/*.yaml")...) {
@@ -211,7 +214,7 @@ func TestConfigsAreRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		text = []byte(values.Replace(string(text)))
-		if filepath.Base(path) == "codes.yaml" { // TestHandbook gives it to invite
+		if filepath.Base(path) == "codes.yaml" { // an input to invite, covered by TestHandbook
 			continue
 		}
 		if bytes.Contains(text, []byte("\nkind: ")) {
@@ -225,7 +228,7 @@ func TestConfigsAreRead(t *testing.T) {
 	}
 }
 
-// glob returns the files of the set that a pattern matches.
+// globConfigs returns the files in configsFolder that match pattern.
 func glob(t *testing.T, pattern string) []string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(configsFolder, pattern))

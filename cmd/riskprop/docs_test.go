@@ -21,7 +21,7 @@ import (
 	"riskprop/party/session"
 )
 
-// captures returns the first group of every match.
+// captures returns the first capture group of every match of pattern in text.
 func captures(pattern, text string) []string {
 	var all []string
 	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
@@ -41,12 +41,12 @@ func pageSection(t *testing.T, page, heading string) string {
 	return next.Split(text, 2)[0]
 }
 
-// tableNames returns the names in backticks in the first column of all tables of a text.
+// tableNames returns the backquoted names in the first column of each Markdown table in text.
 func tableNames(text string) []string {
 	return captures("`([^`]+)`", strings.Join(captures(`(?m)^\|([^|]*)\|`, text), " "))
 }
 
-// compareNames reports the names that only the code or only the manual has.
+// compareNames reports an error for each name found in only one of code and manual.
 func compareNames(t *testing.T, code, manual []string) {
 	t.Helper()
 	if len(code) == 0 {
@@ -99,7 +99,8 @@ func TestDocumentedKeys(t *testing.T) {
 	}
 }
 
-// TestDocumentedDefaults checks that writing a documented default into a session changes nothing.
+// TestDocumentedDefaults checks that setting a key to its documented default is the same as
+// omitting it.
 func TestDocumentedDefaults(t *testing.T) {
 	t.Parallel()
 	for heading, minimal := range map[string]string{
@@ -126,7 +127,8 @@ func TestDocumentedDefaults(t *testing.T) {
 	}
 }
 
-// TestDocumentedMetrics compares the manual with the series and the alert rules.
+// TestDocumentedMetrics checks that the manual lists exactly the Prometheus metrics and alert rules
+// that exist.
 func TestDocumentedMetrics(t *testing.T) {
 	t.Parallel()
 	root := moduleRoot(t)
@@ -146,8 +148,9 @@ func TestDocumentedMetrics(t *testing.T) {
 	compareNames(t, names, tableNames(pageSection(t, "docs/operations.md", "## Monitoring")))
 }
 
-// metricNames returns the series that a source file defines. A name is either written out, or
-// its function adds a prefix such as "riskprop_log_" to each literal that precedes a help text.
+// metricNames returns the metrics defined in the source file at path. It finds complete names, and
+// names built within one function from a prefix such as "riskprop_log_" and a string literal that
+// precedes a help text.
 func metricNames(t *testing.T, path string) []string {
 	t.Helper()
 	var names []string
@@ -188,7 +191,7 @@ func TestDocumentedCaseColumns(t *testing.T) {
 // TestDocumentedJSON checks that the manual names every key of the reports, and lists no others.
 func TestDocumentedJSON(t *testing.T) {
 	t.Parallel()
-	page := captures("`(\\w+)`", readPage(t, "docs/outputs.md")) // reports share nested objects
+	page := captures("`(\\w+)`", readPage(t, "docs/outputs.md")) // search the whole page: reports share nested objects
 	for heading, report := range map[string]reflect.Type{
 		"## run.json": reflect.TypeFor[analysis.Run](),
 		"### party":   reflect.TypeFor[riskprop.Outcome](),
@@ -196,7 +199,7 @@ func TestDocumentedJSON(t *testing.T) {
 		"### audit":   reflect.TypeFor[audit.Report](),
 	} {
 		keys := jsonKeys(report)
-		if heading == "### party" { // the command adds what its process has used
+		if heading == "### party" { // the command adds its CPU and memory usage
 			keys = append(keys, captures(`json:"(\w+)`,
 				readPage(t, "cmd/riskprop/internal/bank/participate/party.go"))...)
 		}
@@ -225,7 +228,7 @@ func TestDocumentedEvents(t *testing.T) {
 	}
 }
 
-// jsonKeys returns the keys in the JSON of a type, at any depth.
+// jsonKeys returns the keys in a type's JSON encoding, including nested keys.
 func jsonKeys(of reflect.Type) []string {
 	var keys []string
 	switch of.Kind() {
@@ -257,7 +260,7 @@ func TestReadmeExample(t *testing.T) {
 	}
 }
 
-// TestReadmeFigures: the README's table of detection has the figures of the manual, rounded.
+// TestReadmeFigures checks that the README's detection figures match the manual's after rounding.
 func TestReadmeFigures(t *testing.T) {
 	t.Parallel()
 	figures := func(page, row string) (rounded []float64) {
@@ -270,7 +273,7 @@ func TestReadmeFigures(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if figure < 10 { // a base rate keeps one decimal
+			if figure < 10 { // compare small figures, such as base rates, to one decimal
 				figure *= 10
 			}
 			rounded = append(rounded, math.Round(figure))
@@ -287,7 +290,7 @@ func TestReadmeFigures(t *testing.T) {
 	}
 }
 
-// TestLinksLeadSomewhere checks the file and the anchor of every relative link in the documents.
+// TestMarkdownLinksResolve checks the file and anchor of every relative link in the documentation.
 func TestLinksLeadSomewhere(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
@@ -312,7 +315,8 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
-// TestMessagesLeadSomewhere: a page that a message, a template or a shipped file names exists.
+// TestMessageLinksResolve checks that the manual pages and anchors cited in messages, templates and
+// shipped files exist.
 func TestMessagesLeadSomewhere(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
@@ -349,7 +353,7 @@ func prose(t *testing.T, page string) string {
 	return regexp.MustCompile("(?ms)^```.*?^```$").ReplaceAllString(readPage(t, page), "")
 }
 
-// anchors returns the anchors that GitHub gives to the headings of a text.
+// anchors returns the anchors that GitHub generates for the headings in text.
 func anchors(text string) []string {
 	headings := captures(`(?m)^#+ (.*)`, text)
 	punctuation := regexp.MustCompile(`[^\pL\pN _-]`)

@@ -20,7 +20,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestHandbook runs the commands of the operator's pages in order, as a reader would.
+// TestHandbook runs the commands in the deployment, audit and operations guides, in order.
 func TestHandbook(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -28,7 +28,7 @@ func TestHandbook(t *testing.T) {
 	checkStory(t, root, "alice.grant", "nats/store-3")
 }
 
-// TestHandbookOnStockServer runs the deployment page with a stock nats-server.
+// TestHandbookOnStockServer runs the commands in docs/deployment.md against a stock nats-server.
 func TestHandbookOnStockServer(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -47,14 +47,15 @@ func TestEarlierHandbook(t *testing.T) {
 	}
 }
 
-// checkStory checks what the trial of docs/deployment.md has left, and that there are more files.
+// checkTutorialFiles checks the files written by the tutorial in docs/deployment.md. The paths in
+// files must also exist.
 func checkStory(t *testing.T, root string, files ...string) {
 	t.Helper()
 	for file, want := range map[string]string{
-		"alice/scores/neighbourhood-2026-10/cases.csv": "reported", // rebuilt with the outcomes
+		"alice/scores/neighbourhood-2026-10/cases.csv": "reported", // regenerated to include the alerts' outcomes
 		"alice/data/2026-11/alice/monthly.json":        `"2026-10": 5`,
-		"alice/data/2026-11/alice/accounts.csv":        "id,risk_score\n", // October's reports give no private 1
-		"bob/mapping.yaml":                             "[Storno]",        // which only October has
+		"alice/data/2026-11/alice/accounts.csv":        "id,risk_score\n", // October's reports add no private scores
+		"bob/mapping.yaml":                             "[Storno]",        // this value occurs only in October's export
 		"alice/config.yaml":                            "reports: hidden",
 		"bob/scores/neighbourhood-2026-12/run.json":    `"dave"`,
 		"dave/scores/neighbourhood-2026-12/scores.csv": "NL13DAVE0000000001",
@@ -71,8 +72,9 @@ func checkStory(t *testing.T, root string, files ...string) {
 	}
 }
 
-// shellPrelude makes bash behave as a reader does, who waits for a server to reload before typing
-// the next command, and sees every process that fails. The wait of bash reports only the last one.
+// shellPrelude is prepended to scripts taken from the manual. It makes kill -HUP block until the
+// server has reloaded, and makes wait fail if any process fails. The built-in wait reports only the
+// last process's status.
 const shellPrelude = `set -euxo pipefail
 shopt -s inherit_errexit || set -o posix # macOS has bash 3.2, where POSIX mode has the same effect
 trap 'builtin kill $(jobs -p) || true; builtin wait' EXIT
@@ -106,10 +108,10 @@ func TestShellPrelude(t *testing.T) {
 	}
 }
 
-// runPages runs the code blocks marked "sh test" of some pages as one script, on free ports and
-// with a small key. Every command must succeed. It returns the directory in which the script
-// began, which stands in for a release archive. stock is a nats-server that takes the place of
-// riskprop server, or empty.
+// runPages runs the "sh test" code blocks in pages as one script, on free ports and with a small
+// key. Every command must succeed. It returns the script's initial directory, which mimics an
+// unpacked release archive. If stock is not empty, it names a nats-server binary to use instead of
+// riskprop server.
 func runPages(t *testing.T, stock string, pages ...string) string {
 	t.Helper()
 	script := shellPrelude
@@ -164,15 +166,15 @@ exec %[1]q "$@"
 	return root
 }
 
-// writeScript writes an executable while no other test forks. A child would keep the file open for
-// writing until its exec, and running the file would fail with ETXTBSY.
+// writeScript writes an executable file while blocking forks by other tests. A forked child would
+// keep the file open for writing until it execs, so running the file could fail with ETXTBSY.
 func writeScript(path, text string) error {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	return os.WriteFile(path, []byte(text), 0o700)
 }
 
-// readPage returns a file by its path in the module.
+// readPage returns the contents of the file at path, relative to the module root.
 func readPage(t *testing.T, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(moduleRoot(t), path))
@@ -191,8 +193,8 @@ func codeBlocks(page, info string) []string {
 	return blocks
 }
 
-// TestDocumentedCommands checks that the program understands every command that a document has
-// within its text, or in a code block that no test runs.
+// TestDocumentedCommands checks that the riskprop commands in the documentation parse. It covers
+// inline code and "sh" blocks; other tests run the "sh test" blocks.
 func TestDocumentedCommands(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
@@ -219,8 +221,8 @@ func TestDocumentedCommands(t *testing.T) {
 	}
 }
 
-// TestDeployedCommands does the same for the systemd units and the Kubernetes manifests, whose own
-// tools do not know the program's flags.
+// TestDeployedCommands checks that the riskprop commands in the systemd units and Kubernetes
+// manifests parse, which those systems' validators cannot do.
 func TestDeployedCommands(t *testing.T) {
 	t.Parallel()
 	flat := strings.NewReplacer("\\\n", " ", ",", "", `"`, "")
@@ -231,7 +233,7 @@ func TestDeployedCommands(t *testing.T) {
 		for _, path := range glob(t, files) {
 			text, err := os.ReadFile(path)
 			commands := captures(pattern, flat.Replace(string(text)))
-			if len(commands) == 0 && filepath.Base(path) != "access.yaml" { // its pods only wait for people
+			if len(commands) == 0 && filepath.Base(path) != "access.yaml" { // its pods just sleep, for interactive use
 				t.Errorf("%s has no command: %v", path, err)
 			}
 			for _, command := range commands {
@@ -243,8 +245,8 @@ func TestDeployedCommands(t *testing.T) {
 	}
 }
 
-// understood returns an error for a command with a word or a flag that does not exist. Flags that
-// are required may be missing, since a text names only those that it is about.
+// checkCommandLine returns an error if args does not parse. It tolerates missing required
+// arguments, because the documentation often shows partial commands.
 func understood(args []string) error {
 	err := cli.Parse(args)
 	incomplete := regexp.MustCompile(`^(([a-z ]+: )?missing flags|(server-config: )?expected|` +

@@ -18,34 +18,34 @@ import (
 	"riskprop/schema"
 )
 
-// A row says what the files of one folder may import, tests aside; the standard library is free,
-// but see kind.
+// An importRule lists the imports allowed in one folder's non-test files. Standard library imports
+// are restricted only by kind.
 type row struct {
 	folder string
 	kind   kind
-	ours   string // folders of this module; "x/*" stands for all folders below x, "*" for all
-	others string // modules of others; "*" for all that have no owner
+	ours   string // allowed folders of this module; "x/*" matches all below x, "*" matches all
+	others string // allowed third-party modules; "*" matches all, subject to allowedImporters
 }
 
 type kind string
 
 const (
-	pure  kind = "pure"  // no file, network, clock, log or randomness: see impure
-	shell kind = "shell" // may touch the world
+	pure  kind = "pure"  // no files, network, clock, logging or randomness; see impurePackages
+	shell kind = "shell" // may perform I/O
 )
 
-// arrows is the house: who may import whom. An import that is not in it fails, and so do a folder
-// without a row and a row without a folder.
+// importRules returns the allowed imports of every package. The tests fail on an unlisted import, a
+// package without a rule, or a rule without a package.
 func arrows() []row {
 	const std, x, zerolog, command = "", "golang.org/x", "github.com/rs/zerolog", "cmd/riskprop/internal"
 	return slices.Concat(commandRows(), []row{
-		// Arithmetic and cryptography, on bytes and integers alone.
+		// Arithmetic and cryptographic primitives.
 		{"crypto/modular", pure, "crypto/modular/internal/*", x},
 		{"crypto/modular/internal/avx2", pure, "", x},
 		{"crypto/modular/internal/ifma", pure, "", x},
 		{"crypto/modular/internal/scalar", pure, "", x},
 		{"crypto/modular/internal/kerneltest", pure, "", std},
-		{"crypto/modular/internal/choice", shell, "", std}, // what the user chose
+		{"crypto/modular/internal/choice", shell, "", std}, // reads the backend choice from the environment
 		{"crypto/paillier", pure, "crypto/*", x},
 		{"crypto/paillier/pailliertest", pure, "crypto/*", std},
 		{"crypto/shamir", pure, "crypto/*", x},
@@ -55,20 +55,20 @@ func arrows() []row {
 		{"crypto/seal", pure, "crypto/*", x},
 		{"crypto/ladder", pure, "crypto/sample", std},
 
-		// Rows and values from the bytes of users' tables.
+		// Parsing of user-supplied tables.
 		{"party/ledger/tabular", pure, "", x},
 
-		// Loops and sorts on all processors.
+		// Parallel loops and sorting.
 		{"party/parallel", pure, "", std},
 
 		// A hash table, and the encoding of cached values.
 		{"party/ledger/internal/idtable", pure, "", std},
 		{"party/internal/snapshot", pure, "party/parallel", std},
 
-		// What lies on the log.
+		// The format of log records.
 		{"schema", pure, "", "github.com/vmihailenco/msgpack/v5"},
 
-		// The fold over the log, and the rounds.
+		// The protocol's state machine, rounds and input data.
 		{"party", pure, "schema crypto/sample crypto/seal party/parallel", std},
 		{"party/internal/job", pure, "crypto/*", std},
 		{"party/keygen", pure, "party schema crypto/*", std},
@@ -81,20 +81,20 @@ func arrows() []row {
 			std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
-		// The month around the sessions.
+		// The logic of the monthly workflow.
 		{"party/month", pure, "schema", std},
 		{"party/internal/alarm", pure, "", std},
 		{"party/internal/step", pure, "schema party/month party/internal/alarm", std},
 
-		// Which tests run, and in which environment.
+		// Test selection and environment isolation.
 		{"party/partytest/long", shell, "party/partytest/hermetic", std},
 		{"party/partytest/hermetic", shell, "", std},
 
-		// Where a party meets the log.
+		// The packages that connect a party to the log.
 		{"party/node", shell, "party schema bus", zerolog},
 		{"party/session", shell, "party party/keygen party/propagate party/node party/human schema bus", zerolog},
 
-		// The library around that core, from the bottom up.
+		// The library built on the core packages above, lowest layer first.
 		{"party/dates", shell, "", std},
 		{"party/export", shell, "party/config", std},
 		{"party/internal/store", shell, "bus/disk schema party/dates party/internal/step", std},
@@ -152,7 +152,7 @@ func arrows() []row {
 		{"party/internal/replaytest", shell, "bus bus/mem schema party party/*", zerolog},
 		{"party/partytest/testbed", shell, "bus bus/* schema party party/*", zerolog},
 
-		// The log: opaque bytes, nothing of what they mean.
+		// Log storage and transport, which treat records as opaque bytes.
 		{"bus", shell, "", x},
 		{"bus/mem", shell, "bus", std},
 		{"bus/archive", shell, "bus bus/disk", std},
@@ -167,27 +167,27 @@ func arrows() []row {
 		{"bus/linktest", shell, "", std},
 		{"bus/bustest", shell, "bus", "pgregory.net/rapid"},
 
-		// The command. What its subcommands may import is in commandRows.
+		// The riskprop command. See commandRules for its subcommands.
 		{"cmd/riskprop", shell, command + "/cli", std},
 		{command + "/cli", shell, command + "/* party party/* crypto/modular", "*"},
 		{command + "/cli/clitest", shell, command + "/cli bus/linktest party/ledger party/partytest/*", "*"},
 
-		// A user's program, which needs none of the lower-level packages.
+		// An example of library use, which must not need the lower-level packages.
 		{"cmd/example", shell, "party/riskprop party/config party/analysis bus/natsserver",
 			"github.com/nats-io/nats.go " + x},
 
-		// Data.
+		// Example data.
 		{"exampledata", shell, "", std},
 
-		// The binary as people see it: files, lines and exit statuses.
+		// Tools that drive the binary as a black box, through files, output and exit statuses.
 		{"cmd/internal/cluster", shell, "bus/linktest", std},
 		{"cmd/soak", shell, "cmd/internal/cluster bus/linktest party/analysis party/ledger", "github.com/alecthomas/kong"},
 	})
 }
 
-// commandRows are the rows of cmd/riskprop/internal. An engine may import the library and other
-// engines, and so has no flags and no terminal. A command may also import the helpers below cli
-// and the packages below its own folder, but no other command.
+// commandRules returns the import rules for cmd/riskprop/internal. Engine packages may import the
+// library and other engines, but not the flag and terminal helpers under cli. A command may also
+// import those helpers and its own subpackages, but no other command.
 func commandRows() (rows []row) {
 	const (
 		internal = "cmd/riskprop/internal/"
@@ -217,13 +217,14 @@ func commandRows() (rows []row) {
 	return rows
 }
 
-// impure are the packages of the standard library through which the world comes in, each with all
-// below it.
+// impurePackages returns the standard packages that provide I/O or nondeterminism. Pure packages
+// may not import them or their subpackages.
 func impure() []string {
 	return []string{"C", "crypto/rand", "log", "math/rand", "net", "os", "plugin", "syscall", "time"}
 }
 
-// owners are the modules that one folder keeps from all others, "*" notwithstanding.
+// allowedImporters maps each restricted third-party module to the only folders that may import it.
+// It overrides "*" in an importRule.
 func owners() map[string]string {
 	return map[string]string{
 		"github.com/nats-io/nats.go":        "bus/jet party/riskprop/internal/workers party/riskprop cmd/example",
@@ -240,7 +241,7 @@ func owners() map[string]string {
 	}
 }
 
-// topLevel are the names that the module's root may hold, beside hidden and ignored ones.
+// topLevel returns the names allowed in the module root, apart from hidden and git-ignored files.
 func topLevel() []string {
 	return []string{
 		"bus", "cmd", "configs", "crypto", "docs", "exampledata", "party", "schema",
@@ -250,10 +251,10 @@ func topLevel() []string {
 
 const module = "riskprop"
 
-// below tells whether path is root or lies below it.
+// isWithin reports whether path is root or a descendant of it.
 func below(path, root string) bool { return path == root || strings.HasPrefix(path, root+"/") }
 
-// check tells why a folder may not import a path.
+// check returns an error if r.folder may not import path.
 func (r row) check(path string) error {
 	first, rest, _ := strings.Cut(path, "/")
 	switch {
@@ -276,13 +277,13 @@ func (r row) check(path string) error {
 	return nil
 }
 
-// matchesFolder tells whether a word of the column "ours" stands for a folder.
+// matchesFolder reports whether allowed, a pattern from importRule.local, matches folder.
 func matchesFolder(allowed, folder string) bool {
 	parent, all := strings.CutSuffix(allowed, "/*")
 	return allowed == "*" || allowed == folder || (all && strings.HasPrefix(folder, parent+"/"))
 }
 
-// moduleRoot is the nearest folder above the test that holds a go.mod.
+// moduleRoot returns the nearest enclosing directory that contains a go.mod file.
 func moduleRoot(t *testing.T) string {
 	t.Helper()
 	dir, err := os.Getwd()
@@ -300,7 +301,7 @@ func moduleRoot(t *testing.T) string {
 	}
 }
 
-// imports lists, for every folder of the module, what each of its files imports, whatever its build
+// imports maps each package folder under root to the imports of its non-test files, ignoring build
 // constraints.
 func imports(t *testing.T, root string) map[string][]string {
 	t.Helper()
@@ -324,7 +325,7 @@ func imports(t *testing.T, root string) map[string][]string {
 			return err
 		}
 		folder = filepath.ToSlash(folder)
-		found[folder] = append(found[folder], []string{}...) // a folder whose files import nothing is one as well
+		found[folder] = append(found[folder], []string{}...) // record the folder even if it imports nothing
 		for _, spec := range file.Imports {
 			name, err := strconv.Unquote(spec.Path.Value)
 			if err != nil {
@@ -340,8 +341,8 @@ func imports(t *testing.T, root string) map[string][]string {
 	return found
 }
 
-// skipFolder passes over what is no part of the module: hidden folders, test data, and modules of
-// their own.
+// skipFolder returns filepath.SkipDir for folders that the go tool ignores: hidden folders,
+// testdata and nested modules.
 func skipFolder(root, path string) error {
 	name := filepath.Base(path)
 	if path == root {
@@ -388,7 +389,8 @@ func TestImportsFollowTheArrows(t *testing.T) {
 	}
 }
 
-// The table is only as good as the rule that reads it.
+// TestImportRuleCheck tests the import checker itself on known forbidden and allowed imports, and
+// pins the set of pure packages.
 func TestArrowsRefuse(t *testing.T) {
 	rows := map[string]row{}
 	for _, r := range arrows() {
@@ -430,7 +432,8 @@ func TestArrowsRefuse(t *testing.T) {
 		}
 	}
 	for folder, r := range rows {
-		core := (below(folder, "crypto") && folder != "crypto/modular/internal/choice") || slices.Contains(strings.Fields(
+		isPureCrypto := below(folder, "crypto") && folder != "crypto/modular/internal/choice"
+		core := isPureCrypto || slices.Contains(strings.Fields(
 			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest "+
 				"party/cases party/internal/job party/analysis/internal/htmlreport/layered party/parallel "+
 				"party/ledger/internal/idtable party/internal/snapshot party/month party/internal/step "+
@@ -441,8 +444,8 @@ func TestArrowsRefuse(t *testing.T) {
 	}
 }
 
-// TestPackagesLeadToTheEntryPoint: whichever exported package a user opens with go doc, its comment
-// links to the one where a program should start.
+// TestPackagesLinkToEntryPoint checks that every other public package's comment links to
+// party/riskprop, the library's entry point.
 func TestPackagesLeadToTheEntryPoint(t *testing.T) {
 	root := moduleRoot(t)
 	for folder := range imports(t, root) {
@@ -468,7 +471,7 @@ func TestTopLevel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ignored := strings.Fields(".* " + readPage(t, ".gitignore")) // such as what the README's commands write
+	ignored := strings.Fields(".* " + readPage(t, ".gitignore")) // includes the output of the README's commands
 	for _, entry := range entries {
 		name := entry.Name()
 		passing := slices.ContainsFunc(ignored, func(pattern string) bool {
@@ -481,8 +484,8 @@ func TestTopLevel(t *testing.T) {
 	}
 }
 
-// TestMostMembers: the servers' configuration and the roster admit the same number of members.
-// Package bus imports nothing of this module, so the limit stands in both.
+// TestMaxMembersAgree checks that the server configuration and the roster have the same member
+// limit. The constant is duplicated because the bus packages may not import schema.
 func TestMostMembers(t *testing.T) {
 	long.NoRace(t)
 	if serverconf.MaxMembers != schema.MaxMembers {

@@ -12,14 +12,14 @@ import (
 
 func TestMain(m *testing.M) { clitest.Main(m) }
 
-// TestScripts runs whole consortiums, each call as a process of its own. Every script tells why it
-// exists. The scripts that need no server are in the packages of their commands.
+// TestScripts runs the scripts that exercise a whole consortium, with one process per invocation.
+// Each script documents its purpose. Scripts that need no server live in their command's package.
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	runScripts(t, testscript.Params{Dir: "testdata"}, func(*testscript.Env) error { return nil })
 }
 
-// runScripts runs scripts with the commands of this package, each after setup in its folder.
+// runScripts runs scripts, calling setup before each. scripts.Cmds defaults to scriptCommands.
 func runScripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env) error) {
 	t.Helper()
 	if scripts.Cmds == nil {
@@ -31,7 +31,7 @@ func runScripts(t *testing.T, scripts testscript.Params, setup func(*testscript.
 	})
 }
 
-// scriptCommands adds the commands for a consortium to those of every script.
+// scriptCommands returns clitest's script commands plus commands for running a consortium.
 func scriptCommands() map[string]clitest.Command {
 	commands := clitest.Commands()
 	status := commands["status"]

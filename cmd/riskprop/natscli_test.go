@@ -15,8 +15,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// natsCLI returns the nats CLI that is installed, and otherwise installs one. Its few calls do
-// not repay an optimised build.
+// natsCLI returns the path of the nats CLI, building it if it is not installed. Optimization is
+// disabled to shorten the build.
 func natsCLI(t *testing.T) string {
 	if path, err := exec.LookPath("nats"); err == nil {
 		return path
@@ -89,7 +89,7 @@ func TestNATSCLI(t *testing.T) {
 		clitest.Check(t, os.Symlink(nats, filepath.Join(s.dir, "nats-cli")))
 		script := func(text string) string {
 			text = strings.ReplaceAll(text, ":4222", fmt.Sprint(":", port))
-			text = `nats() { nats-cli "$@"; }; ` + text // nats is a folder here
+			text = `nats() { nats-cli "$@"; }; ` + text // the name nats is taken by a directory
 			clitest.Check(t, os.WriteFile(filepath.Join(s.dir, "script"), []byte(text), 0o600))
 			return "bash -e script"
 		}
@@ -103,7 +103,7 @@ func TestNATSCLI(t *testing.T) {
 		server := s.start("riskprop server --config nats/nats-1.conf")
 		s.run("riskprop log create -c operator --quota 0.01")
 		s.run(script(block(t, "nkey gen")))
-		s.run("riskprop invite -c operator --accounts nats") // which keeps the viewer
+		s.run("riskprop invite -c operator --accounts nats") // regenerates the accounts, including the viewer login
 		clitest.Check(t, server.Process.Signal(syscall.SIGHUP))
 		login := strings.TrimSpace(block(t, "--js-api-prefix"))
 		if got := s.run(script("until " + login + "; do sleep 0.2; done")); !strings.Contains(got, "RISK-HEADS-alice") {

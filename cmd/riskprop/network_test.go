@@ -38,8 +38,9 @@ func TestNetwork(t *testing.T) {
 	})
 }
 
-// daemon: daemon LOG READY PROGRAM ARGS... starts a program and waits until it prints READY. Its
-// output goes to the file LOG, and it ends with the script.
+// daemon implements the script command "daemon LOG READY PROGRAM ARGS...". It starts PROGRAM, sends
+// its output to the file LOG and waits until it prints READY. The process is killed when the script
+// ends.
 func daemon(ts *testscript.TestScript, _ bool, args []string) {
 	if args[1] == "" {
 		ts.Fatalf("no text to wait for")

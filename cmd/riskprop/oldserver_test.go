@@ -8,7 +8,8 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 )
 
-// TestOldServerMonth takes a month from the invitation to its deletion, with one absent bank.
+// TestOldServerMonth runs a monthly cycle, from invitation to deletion, on the server given by
+// -nats-server. One bank is absent.
 func TestOldServerMonth(t *testing.T) {
 	if *serverBinary == "" {
 		t.Skip("needs -nats-server: see the stage old_servers of .ci/run")

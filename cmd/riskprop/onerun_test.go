@@ -13,8 +13,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// runOnStockServer runs a script beside a stock server without logins, and waits for its background
-// jobs, which must all succeed.
+// runOnStockServer runs script against a stock nats-server without authentication. It waits for the
+// script's background jobs, which must all succeed.
 func runOnStockServer(t *testing.T, script string) *terminal {
 	port := clitest.FreePorts(t, 1)
 	s := newTerminal(t, fmt.Sprint("NATS_URL=127.0.0.1:", port))
@@ -28,7 +28,8 @@ func runOnStockServer(t *testing.T, script string) *terminal {
 	return s
 }
 
-// TestOneRunOfTheManual runs the recipe for three organisations, and then moves to an invitation.
+// TestOneRunOfTheManual follows the manual's steps for a single run between three organizations,
+// then migrates that setup to an invitation.
 func TestOneRunOfTheManual(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -57,7 +58,8 @@ func TestOneRunOfTheManual(t *testing.T) {
 	s.run("riskprop replay -c pilot/alice --session run-1")
 }
 
-// TestLibraryExampleOfTheManual runs cmd/example as separate processes, alone and with the command.
+// TestLibraryExampleOfTheManual runs one cmd/example process per bank, then a second session in
+// which one bank uses the riskprop command.
 func TestLibraryExampleOfTheManual(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -67,7 +69,7 @@ func TestLibraryExampleOfTheManual(t *testing.T) {
 	printed := s.run("cat printed.txt")
 	for line := range strings.Lines(codeBlocks(readPage(t, "docs/library.md"), "text")[0]) {
 		want := 2
-		if strings.HasPrefix(line, "charlie") { // the command takes its place in the second session
+		if strings.HasPrefix(line, "charlie") { // charlie uses the riskprop command in the second session
 			want = 1
 		}
 		if strings.Count(printed, line) != want {

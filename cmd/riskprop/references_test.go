@@ -14,14 +14,14 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// documents returns the headings of every document that comments may refer to, by its path.
+// documents maps the path of each Markdown document to its headings.
 func documents(t *testing.T, root string) map[string][]string {
 	t.Helper()
 	found := make(map[string][]string)
 	for _, folder := range append([]string{".github"}, topLevel()...) {
 		err := filepath.WalkDir(filepath.Join(root, folder), func(path string, entry fs.DirEntry, err error) error {
 			if err != nil || filepath.Ext(path) != ".md" {
-				return nil // what is not there has no documents
+				return nil // skip missing folders and non-Markdown files
 			}
 			text, err := os.ReadFile(path)
 			if err != nil {
@@ -42,7 +42,7 @@ func documents(t *testing.T, root string) map[string][]string {
 	return found
 }
 
-// comments calls check with every group of comments of the module's Go files.
+// forEachComment calls check for every comment group in the module's Go files.
 func comments(t *testing.T, root string, check func(place, folder, text string)) {
 	t.Helper()
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
@@ -71,7 +71,8 @@ func comments(t *testing.T, root string, check func(place, folder, text string))
 	}
 }
 
-// TestReferencesLeadSomewhere: a document that a comment names exists, with the section that it names.
+// TestCommentReferencesResolve checks that the documents and section numbers cited in Go comments
+// exist.
 func TestReferencesLeadSomewhere(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -98,8 +99,8 @@ func TestReferencesLeadSomewhere(t *testing.T) {
 	}
 }
 
-// headingsOf returns the headings of a document, named by its path in the module, or by its name from its
-// own folder or one below it.
+// headingsOf returns the headings of the named document, or nil if it is unknown. name is resolved
+// against the module root, then against folder and its ancestors.
 func headingsOf(known map[string][]string, folder, name string) []string {
 	if headings, there := known[name]; there {
 		return headings
@@ -121,18 +122,18 @@ func hasSection(headings []string, section string) bool {
 	return false
 }
 
-// TestDocLinksLeadSomewhere: a link in brackets in a package's comments names something of
-// that package.
+// TestDocLinksResolve checks that each unqualified doc link refers to a declaration in the same
+// package.
 func TestDocLinksLeadSomewhere(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	root := moduleRoot(t)
-	names := make(map[string]map[string]bool) // by folder
+	names := make(map[string]map[string]bool) // declared names, keyed by folder
 	for folder := range imports(t, root) {
 		names[folder] = declared(t, filepath.Join(root, folder))
 	}
 	link := regexp.MustCompile(`\[\*?([A-Z][A-Za-z0-9]*(?:\.[A-Z][A-Za-z0-9]*)?)\](?:[^(\[:]|$)`)
-	source := regexp.MustCompile(`^[A-Z]+[0-9]+$|^[A-Z][A-Za-z+]*[0-9]{2}$`) // [BF97]
+	source := regexp.MustCompile(`^[A-Z]+[0-9]+$|^[A-Z][A-Za-z+]*[0-9]{2}$`) // a citation such as [BF97]
 	comments(t, root, func(place, folder, text string) {
 		for _, match := range link.FindAllStringSubmatch(text, -1) {
 			if !source.MatchString(match[1]) && !names[folder][match[1]] {
@@ -142,7 +143,8 @@ func TestDocLinksLeadSomewhere(t *testing.T) {
 	})
 }
 
-// declared returns the exported names of a folder, with those of fields and methods behind their type.
+// declaredNames returns the names declared in folder's Go files. Fields and methods appear as
+// Type.Name.
 func declared(t *testing.T, folder string) map[string]bool {
 	t.Helper()
 	names := make(map[string]bool)

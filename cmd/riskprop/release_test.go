@@ -23,13 +23,13 @@ import (
 
 var release = flag.String("release", "", "make the files of a release, such as v0.4.0, in testdata/releases")
 
-// TestReleases: this version reads what each release has written, and comes to the same results.
-// The files of a release are made by
+// TestReleases checks that this version reads the files written by each release and produces the
+// same results. Generate a release's fixtures with
 //
 //	go test ./cmd/riskprop -run Releases -release v0.4.0 \
 //		-ldflags "-X riskprop/party/config.version=0.4.0"
 //
-// immediately before it, and stay as they are from then on.
+// immediately before releasing, and never change them afterwards.
 func TestReleases(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
@@ -58,17 +58,17 @@ func TestReleases(t *testing.T) {
 			if filepath.Base(folder) != "v0.1.0" { // the only release without protocol 5
 				scripts = append(scripts, releases+"/read5.txtar", "testdata/compat/requests.txtar")
 			}
-			if _, err := os.Stat(folder + "/invited"); err == nil { // from 0.3.0 on
+			if _, err := os.Stat(folder + "/invited"); err == nil { // release 0.3.0 and later
 				scripts = append(scripts, releases+"/read6.txtar")
 			}
-			if _, err := os.Stat(folder + "/months"); err == nil { // from 0.4.0 on
+			if _, err := os.Stat(folder + "/months"); err == nil { // release 0.4.0 and later
 				scripts = append(scripts, releases+"/readmonths.txtar")
 			}
-			if _, err := os.Stat(folder + "/shared"); err == nil { // from 0.5.0 on
+			if _, err := os.Stat(folder + "/shared"); err == nil { // release 0.5.0 and later
 				scripts = append(scripts, releases+"/readshared.txtar")
 			}
 			if long.Sampled() && *release == "" {
-				// The scripts for the protocols open encrypted files, which take a second each.
+				// Skip the protocol scripts, whose encrypted files take a second each to open.
 				scripts = slices.DeleteFunc(scripts, regexp.MustCompile(`/read\d*\.txtar$`).MatchString)
 			}
 			if len(scripts) == 0 {
@@ -86,8 +86,8 @@ func TestReleases(t *testing.T) {
 	}
 }
 
-// makeRelease runs a script that writes the folder made of a release. The search for a key takes a
-// random number of rounds, and they are all in the files, so it tries until they are few enough.
+// makeRelease runs script to write release fixtures to outDir. Key generation takes a random number
+// of rounds, all of which are recorded, so it retries until the files fit in maxBytes.
 func makeRelease(t *testing.T, script, release, made string, maxBytes int64) {
 	write := func(t *testing.T) {
 		port := clitest.FreePorts(t, 1)
@@ -102,7 +102,7 @@ func makeRelease(t *testing.T, script, release, made string, maxBytes int64) {
 	}
 }
 
-// folderSize returns the bytes of all files below a folder.
+// folderSize returns the total size in bytes of the files under folder.
 func folderSize(t *testing.T, folder string) (size int64) {
 	t.Helper()
 	err := filepath.Walk(folder, func(_ string, info fs.FileInfo, err error) error {
@@ -117,7 +117,8 @@ func folderSize(t *testing.T, folder string) (size int64) {
 	return size
 }
 
-// copyRelease copies the files of a release for their owner alone, with another port of the server.
+// copyRelease copies a release's fixtures with owner-only permissions, and sets the server port in
+// the YAML files to port.
 func copyRelease(to, from string, port int) error {
 	return filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {

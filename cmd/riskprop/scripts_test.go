@@ -26,17 +26,17 @@ import (
 	"riskprop/party/ledger"
 )
 
-// ensemble is what a script has running, and all that its commands have printed.
+// scriptState holds a script's running server and the output collected from its commands.
 type ensemble struct {
 	t      testscript.T
-	pace   time.Duration // how long it took to make the banks' files, in a process for each
+	pace   time.Duration // duration of makeBanks, a measure of machine speed
 	said   transcript
-	shares []string     // of keys, that were in files
-	stop   func() error // ends the server; nil: none runs
-	reload func() error // has the server read its files again
+	shares []string     // key shares decrypted by weakenShareFile
+	stop   func() error // stops the server; nil if none is running
+	reload func() error // makes the server reload its configuration
 }
 
-// transcript is an output that several processes share.
+// syncBuffer is a text buffer that is safe for concurrent use.
 type transcript struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -58,8 +58,8 @@ type ensembleKey struct{}
 
 func ensembleOf(ts *testscript.TestScript) *ensemble { return ts.Value(ensembleKey{}).(*ensemble) }
 
-// hear keeps what a command has printed, if it must be discreet. Some show accounts to those whose
-// data they read.
+// recordOutput saves a command's output for checkNoLeaks. It skips plain, demo and doctor, which
+// may show accounts to the data's owner.
 func (e *ensemble) hear(args []string, texts ...string) {
 	if len(args) > 0 && slices.Contains([]string{"plain", "demo", "doctor"}, args[0]) {
 		return
@@ -67,23 +67,23 @@ func (e *ensemble) hear(args []string, texts ...string) {
 	fmt.Fprint(&e.said, strings.Join(texts, ""))
 }
 
-// patience is how long a script waits for a process that ends by itself, or that is asked to.
+// processTimeout limits how long a script waits for a process to respond or exit.
 const patience = 2 * time.Minute
 
-// program is the real main, as a process of its own in the script's folder.
+// program returns a command that runs riskprop with args in the script's directory.
 func program(ctx context.Context, ts *testscript.TestScript, args ...string) *exec.Cmd {
 	path, err := os.Executable()
 	ts.Check(err)
 	cmd := exec.CommandContext(ctx, path, args...)
-	cmd.Args[0] = "riskprop" // what makes the test binary the program, see TestMain
+	cmd.Args[0] = "riskprop" // makes the test binary act as riskprop; see TestMain
 	cmd.Dir = ts.MkAbs(".")
 	cmd.Env = append(os.Environ(), "TMPDIR="+ts.Getenv("TMPDIR"))
 	return cmd
 }
 
-// makeBanks: banks makes the files of alice, bob and charlie, of an operator and an auditor, and of
-// one server on a free port, SERVER, with the configurations that a consortium begins with.
-// SPARE_PORT is free too.
+// makeBanks implements the script command "banks". It creates identities and example configurations
+// for alice, bob, charlie, an operator and an auditor, and configures one server. It sets $SERVER
+// to the server's address and $SPARE_PORT to another free port.
 func makeBanks(ts *testscript.TestScript, _ bool, _ []string) {
 	start := time.Now()
 	free, err := linktest.FreePorts(2)
@@ -102,9 +102,9 @@ func makeBanks(ts *testscript.TestScript, _ bool, _ []string) {
 		text, err := os.ReadFile(filepath.Join(configsFolder, name+".yaml"))
 		ts.Check(err)
 		text = bytes.ReplaceAll(text, []byte(":4222"), []byte(":"+port))
-		text = bytes.ReplaceAll(text, []byte("monitor:"), []byte("# monitor:")) // the port is not the test's
+		text = bytes.ReplaceAll(text, []byte("monitor:"), []byte("# monitor:")) // monitoring is off in these tests
 
-		// The releases that TestCompat runs on these files refuse this key.
+		// TestCompat runs older releases on these files, and they reject hub_limit.
 		text = bytes.ReplaceAll(text, []byte("hub_limit:"), []byte("# hub_limit:"))
 		ts.Check(os.WriteFile(ts.MkAbs(name+".yaml"), text, 0o600))
 	}
@@ -114,7 +114,7 @@ func makeBanks(ts *testscript.TestScript, _ bool, _ []string) {
 	ensembleOf(ts).pace = time.Since(start)
 }
 
-// told is an output that passes on every text that it gets.
+// chanWriter buffers each write and also sends it on texts.
 type told struct {
 	all   bytes.Buffer
 	texts chan string
@@ -125,8 +125,8 @@ func (w *told) Write(p []byte) (int, error) {
 	return w.all.Write(p)
 }
 
-// serve: serve CONF runs a server, which is ready when the next command begins, and ends with the
-// script at the latest. ! serve ends it. Either way it must stop in order.
+// serve implements the script command "serve CONF". It starts a server and waits until it is ready.
+// The server runs until "! serve" or the end of the script, and must then shut down cleanly.
 func serve(ts *testscript.TestScript, neg bool, args []string) {
 	e := ensembleOf(ts)
 	switch {
@@ -177,7 +177,7 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 		if e.stop == nil {
 			return
 		}
-		if err := e.stop(); err != nil { // such as a crash or a data race
+		if err := e.stop(); err != nil { // catches a server crash or data race
 			e.t.Fatal(err)
 		}
 	})
@@ -193,13 +193,14 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 func setMaxStore(ts *testscript.TestScript, conf string) {
 	text, err := os.ReadFile(ts.MkAbs(conf))
 	if err != nil || bytes.Contains(text, []byte("max_file_store")) {
-		return // the server reports a file that it cannot read
+		return // if the file is unreadable, the server will report it
 	}
 	text = bytes.Replace(text, []byte("store_dir:"), []byte("max_file_store: "+clitest.MaxStore+"\nstore_dir:"), 1)
 	ts.Check(os.WriteFile(ts.MkAbs(conf), text, 0o600))
 }
 
-// reload has the server read its files again.
+// reload implements the script command "reload", which makes the server reload its configuration
+// and certificates.
 func reload(ts *testscript.TestScript, _ bool, _ []string) {
 	if ensembleOf(ts).reload == nil {
 		ts.Fatalf("no server runs")
@@ -207,9 +208,9 @@ func reload(ts *testscript.TestScript, _ bool, _ []string) {
 	ts.Check(ensembleOf(ts).reload())
 }
 
-// take: take STATUS SESSION MEMBER[=SESSION]... lets members take part in a session, at the same
-// time, until all have ended, and each with STATUS; what alice has printed is in alice.stdout and
-// alice.stderr. Each runs with --json, and logs all that can be logged.
+// runParties implements the script command "take STATUS SESSION MEMBER[=SESSION]...". It runs the
+// members' parties concurrently with --json and --verbose, and requires each to exit with STATUS.
+// Output is saved in MEMBER.stdout and MEMBER.stderr.
 func take(ts *testscript.TestScript, _ bool, args []string) {
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
@@ -254,14 +255,14 @@ func take(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// lastLine is where the error of a run is.
+// lastLine returns the last line of text, where a failed command prints its error.
 func lastLine(text string) string {
 	lines := strings.SplitAfter(strings.TrimSuffix(text, "\n"), "\n")
 	return lines[len(lines)-1]
 }
 
-// due: due SECONDS FILE gives a session's file a deadline so many seconds from now, and more on a
-// slow machine: the parties begin in time.
+// addDeadline implements the script command "due SECONDS FILE". It gives the session in FILE a
+// deadline SECONDS from now, plus a margin so that the parties start in time on slow machines.
 func due(ts *testscript.TestScript, _ bool, args []string) {
 	seconds, err := strconv.Atoi(args[0])
 	ts.Check(err)
@@ -269,8 +270,9 @@ func due(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(ts.ReadFile(args[1])+line), 0o600))
 }
 
-// quicken: quicken FILE makes a share's file one that is opened without the work that keeps off
-// those who guess: with the same passphrase, which is in the file of that name.
+// weakenShareFile implements the script command "quicken FILE". It re-encrypts the key share in
+// FILE with a low scrypt work factor so that it opens quickly. The passphrase, read from the file
+// "passphrase", is unchanged.
 func quicken(ts *testscript.TestScript, _ bool, args []string) {
 	passphrase, _, _ := strings.Cut(ts.ReadFile("passphrase"), "\n")
 	identity, err := age.NewScryptIdentity(passphrase)
@@ -293,9 +295,9 @@ func quicken(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), file.Bytes(), 0o600))
 }
 
-// discreet: discreet N checks that of N secrets of the banks or more none is in what the script's
-// commands have printed: seeds, account ids, scores as they came and as they went, passphrases,
-// shares of keys.
+// checkNoLeaks implements the script command "discreet N". It checks that the recorded output
+// contains no seeds, account IDs, initial or final scores, passphrases or key shares. There must be
+// at least N secrets to search for.
 func discreet(ts *testscript.TestScript, _ bool, args []string) {
 	least, err := strconv.Atoi(args[0])
 	ts.Check(err)
@@ -314,7 +316,7 @@ func discreet(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// found are the texts of the files of a pattern.
+// readGlob returns the contents of the files that match pattern, keyed by path.
 func found(ts *testscript.TestScript, pattern string) map[string]string {
 	paths, err := filepath.Glob(ts.MkAbs(pattern))
 	ts.Check(err)
@@ -325,7 +327,7 @@ func found(ts *testscript.TestScript, pattern string) map[string]string {
 	return texts
 }
 
-// seeds are those of all identities, and the passphrases.
+// seedsAndPassphrases returns the identity seeds and passphrases in the script's directory.
 func seeds(ts *testscript.TestScript) (secrets []string) {
 	for _, text := range found(ts, "*/identity.yaml") {
 		_, seed, _ := strings.Cut(text, "seed: ")
@@ -337,7 +339,7 @@ func seeds(ts *testscript.TestScript) (secrets []string) {
 	return secrets
 }
 
-// numbers are the accounts and their scores.
+// accountSecrets returns the banks' account IDs and their initial and final scores.
 func numbers(ts *testscript.TestScript) (secrets []string) {
 	for _, text := range found(ts, "data/*/accounts.csv") {
 		for _, line := range strings.Fields(text)[1:] {
@@ -348,7 +350,7 @@ func numbers(ts *testscript.TestScript) (secrets []string) {
 		scores, err := ledger.ParseScores(ledger.File{Name: path, Data: []byte(text)})
 		ts.Check(err)
 		for _, score := range scores {
-			secrets = append(secrets, fmt.Sprintf("%.12f", score.Final)[:10]) // however many digits are shown
+			secrets = append(secrets, fmt.Sprintf("%.12f", score.Final)[:10]) // also matches longer decimals
 		}
 	}
 	return secrets

@@ -16,7 +16,8 @@ const (
 	architecturePage = "docs/architecture.md"
 )
 
-// TestSecurityCitesRealTests checks that every test that the reviewer's pages name is declared.
+// TestSecurityCitesRealTests checks that every test cited in the security and architecture
+// documents exists.
 func TestSecurityCitesRealTests(t *testing.T) {
 	t.Parallel()
 	declared := map[string]bool{}
@@ -40,8 +41,9 @@ func TestSecurityCitesRealTests(t *testing.T) {
 	}
 }
 
-// TestSecurityLinksToDeclarations checks that a reference such as `Type.Method` (`file.go`) names the
-// file that declares it. References are no links, since a release archive has no source.
+// TestSecurityLinksToDeclarations checks that a reference such as `Type.Method` (`file.go`) names
+// the declaring file. These references are not hyperlinks because release archives contain no
+// source.
 func TestSecurityLinksToDeclarations(t *testing.T) {
 	t.Parallel()
 	link := regexp.MustCompile("`(?:(\\w+)\\.)?(\\w+)` \\(`([^`]+\\.go)`\\)")
@@ -63,7 +65,8 @@ func TestSecurityLinksToDeclarations(t *testing.T) {
 	}
 }
 
-// TestSecurityReadingOrderSizes checks that the sizes in the reading order are within 15 % of the code's.
+// TestSecurityReadingOrderSizes checks that the line counts under "Reading order" in
+// party/SECURITY.md are accurate to within 15 %.
 func TestSecurityReadingOrderSizes(t *testing.T) {
 	t.Parallel()
 	section := pageSection(t, securityPage, "## Reading order")

@@ -23,7 +23,8 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// submatch returns the first group of a pattern, which must occur in the file.
+// submatch returns the first capture group of pattern in the file at path. It fails the test if
+// there is no match.
 func submatch(t *testing.T, path, pattern string) string {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -34,10 +35,12 @@ func submatch(t *testing.T, path, pattern string) string {
 	return string(match[1])
 }
 
-// readingData is part of the warning that the party of lonelyParty prints while it reads its data.
+// readingData is part of a warning that the party from offlinePartyArgs prints while reading its
+// data.
 const readingData = "no usable transactions"
 
-// lonelyParty returns the command line of a party that waits for its server indefinitely.
+// offlinePartyArgs sets up a party whose server is down, so that it keeps waiting, and returns its
+// command line.
 func lonelyParty(t *testing.T) []string {
 	s := testbed.NewSite(t).Start(false)
 	s.Server.Shutdown()
@@ -66,21 +69,21 @@ func signalParty(t *testing.T, args []string, signal syscall.Signal) int {
 		t.Fatal(err)
 	}
 	_, _ = io.Copy(io.Discard, stderr)
-	_ = cmd.Wait() // the status is the result
+	_ = cmd.Wait() // the exit status is read below
 	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
 		return 128 + int(status.Signal())
 	}
 	return cmd.ProcessState.ExitCode()
 }
 
-// The shipped services restart after a crash, but not after a wrong command line.
+// The shipped services restart after a crash, but not after a usage error.
 func TestServicesRestartAfterACrash(t *testing.T) {
 	job := configsFolder + "/kubernetes/party.yaml"
 	final := map[string][]string{job: strings.Split(submatch(t, job, `operator: In, values: \[(.*)\]`), ", ")}
 	for _, unit := range glob(t, "systemd/*.service") {
 		final[unit] = strings.Fields(submatch(t, unit, `^RestartPreventExitStatus=(.*)`))
 	}
-	submatch(t, job, `^ +shareProcessNamespace: (true)`) // as process 1 it would ignore SIGABRT
+	submatch(t, job, `^ +shareProcessNamespace: (true)`) // as PID 1, riskprop would ignore SIGABRT
 	args := lonelyParty(t)
 	crash, usage := signalParty(t, args, syscall.SIGABRT), clitest.Run(t, append(args, "--typo")...).Status
 	for file, statuses := range final {
@@ -92,7 +95,7 @@ func TestServicesRestartAfterACrash(t *testing.T) {
 
 const heartbeatFile = "metrics/riskprop-charlie-propagate-run-running.prom"
 
-// A killed party leaves the series behind on which RiskpropPartyKilled fires.
+// A killed party leaves behind the heartbeat metrics that trigger the RiskpropPartyKilled alert.
 func TestKilledPartyLeavesItsHeartbeat(t *testing.T) {
 	args := lonelyParty(t)
 	for _, want := range []string{"0", "1", "1"} {
@@ -108,7 +111,7 @@ func TestKilledPartyLeavesItsHeartbeat(t *testing.T) {
 	}
 }
 
-// A party that cannot even load its identity reports an end without a result.
+// A party that cannot load its identity still records the failure in its metrics file.
 func TestFailedStartIsReported(t *testing.T) {
 	args := lonelyParty(t)
 	clitest.Check(t, os.WriteFile("charlie/identity.yaml", []byte(""), 0o600))
@@ -120,7 +123,7 @@ func TestFailedStartIsReported(t *testing.T) {
 	}
 }
 
-// onWrite passes everything that is written to a function.
+// onWrite adapts a function to io.Writer.
 type onWrite func(string)
 
 func (f onWrite) Write(p []byte) (int, error) {
@@ -128,7 +131,8 @@ func (f onWrite) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// While it reads its data, a party is alive, not ready, and not reported as cut off.
+// While a party reads its data, its liveness probe passes, its readiness probe fails, and its
+// metrics do not report a lost connection.
 func TestProbesWhileReadingData(t *testing.T) {
 	port, err := linktest.FreePorts(1)
 	if err != nil {
@@ -163,7 +167,8 @@ func TestProbesWhileReadingData(t *testing.T) {
 	}
 }
 
-// No server is ready before it has reached another, so every Service must lead to unready pods.
+// A server becomes ready only after reaching a peer, so every Service must also route to unready
+// pods.
 func TestKubernetesRoutes(t *testing.T) {
 	text, err := os.ReadFile(configsFolder + "/kubernetes/servers.yaml")
 	if err != nil {
@@ -181,10 +186,12 @@ func TestKubernetesRoutes(t *testing.T) {
 	}
 }
 
-// The store fits on its volume, and has room for three banks with the manual's quota.
+// The server's storage limit must fit its volume and cover three banks at the manual's recommended
+// quota.
 func TestKubernetesSizes(t *testing.T) {
 	number := func(file, pattern string) float64 {
-		n, _ := strconv.ParseFloat(submatch(t, filepath.Join(configsFolder, file), pattern), 64) // digits
+		// The patterns capture only digits, so parsing cannot fail.
+		n, _ := strconv.ParseFloat(submatch(t, filepath.Join(configsFolder, file), pattern), 64)
 		return n
 	}
 	quota := number("../docs/deployment.md", `(\d+) GB for a million accounts`) * 1e9

@@ -14,7 +14,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestSpoiledMonth repeats a month by hand, as the manual says, with the shipped templates.
+// TestSpoiledMonth follows the manual's steps for rerunning a month by hand, using the shipped
+// templates.
 func TestSpoiledMonth(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

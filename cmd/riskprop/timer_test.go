@@ -21,7 +21,7 @@ const (
 	serviceFile = configsFolder + "/systemd/riskprop-party@.service"
 )
 
-// The timer fires at boot, and on every day until the template's deadline.
+// The systemd timer fires at boot, and daily from the 5th until the session templates' deadline.
 func TestTimerFiresUntilTheDeadline(t *testing.T) {
 	t.Parallel()
 	submatch(t, timerFile, `^OnBootSec=(.+)`)
@@ -33,15 +33,16 @@ func TestTimerFiresUntilTheDeadline(t *testing.T) {
 	}
 }
 
-// unitCommand runs the shell command of a setting of the party's service as systemd expands it, at
-// a time of the clock, and reports whether it has succeeded.
+// unitCommand runs the shell command of a setting in serviceFile, such as ExecCondition, and
+// reports whether it succeeded. It expands the command as systemd would, and fakes date to return
+// now.
 func unitCommand(t *testing.T, dir, setting, instance, now, exitStatus string) bool {
 	t.Helper()
 	script := submatch(t, serviceFile, `^`+setting+`=-?/bin/sh -c '([^']*)'$`)
 	script = strings.NewReplacer("\\\n", " ", "%%", "%", "$$", "$", "%i", instance).Replace(script)
 	clock, err := time.Parse("2006-01-02 15:04", now)
 	clitest.Check(t, err)
-	// Only GNU date has -d, so a function substitutes the fields of the format.
+	// Only GNU date has -d, so fake it with a shell function that fills in the format.
 	date := `date() { echo "$1" | sed '` + clock.Format("s/^+//; s/%Y/2006/; s/%m/01/; s/%d/02/; s/%H/15/") + `'; }; `
 	cmd := exec.Command("/bin/sh", "-c", date+script)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "EXIT_STATUS="+exitStatus)
@@ -52,7 +53,8 @@ func unitCommand(t *testing.T, dir, setting, instance, now, exitStatus string) b
 	return err == nil
 }
 
-// The timer's instance starts until its session has ended, and then not before the next 5th.
+// The timer may restart the service until the month's session has ended. Starts are then skipped
+// until the 5th of the next month.
 func TestServiceStartsUntilTheSessionHasEnded(t *testing.T) {
 	t.Parallel()
 	monthly, dir := submatch(t, timerFile, `^Unit=riskprop-party@(.+)\.service$`), t.TempDir()
@@ -61,7 +63,7 @@ func TestServiceStartsUntilTheSessionHasEnded(t *testing.T) {
 	}{
 		{monthly, "2026-11-01 12:00", "", ""},
 		{monthly, "2026-11-05 03:59", "", ""},
-		{monthly, "2026-11-05 04:00", "2026-11-08 09:00", "1"}, // a shutdown
+		{monthly, "2026-11-05 04:00", "2026-11-08 09:00", "1"}, // interrupted by a shutdown
 		{monthly, "2026-11-08 09:05", "2026-11-09 08:00", "KILL"},
 		{monthly, "2026-11-09 08:01", "2026-11-10 12:00", "0"},
 		{monthly, "2026-11-11 04:00", "", ""},
@@ -69,7 +71,7 @@ func TestServiceStartsUntilTheSessionHasEnded(t *testing.T) {
 		{"monthly.yaml@2026-10", "2026-12-01 10:00", "2026-12-01 11:00", "0"},
 		{"keygen.yaml", "2026-12-02 10:00", "2026-12-02 11:00", "0"},
 		{"keygen.yaml", "2026-12-06 10:00", "2026-12-06 11:00", "0"},
-		{monthly, "2026-12-22 10:00", "2027-01-02 00:00", "3"}, // a later deadline than the template's
+		{monthly, "2026-12-22 10:00", "2027-01-02 00:00", "3"}, // runs past the template's deadline
 		{monthly, "2027-01-05 04:00", "2027-01-06 00:00", "3"},
 		{monthly, "2027-01-06 04:00", "", ""},
 	} {
@@ -84,8 +86,8 @@ func TestServiceStartsUntilTheSessionHasEnded(t *testing.T) {
 	}
 }
 
-// The service and the CronJob of monthly name the files that init and join write, and keep them
-// read-only. The service gives up after the same statuses as the Job.
+// The systemd service and the CronJob for riskprop monthly must make the files from init and join
+// read-only. Both must stop retrying on the same exit statuses.
 func TestMonthlyServicesFitAJoinedFolder(t *testing.T) {
 	t.Parallel()
 	const home = "/var/lib/riskprop/"
@@ -115,7 +117,7 @@ func TestMonthlyServicesFitAJoinedFolder(t *testing.T) {
 	}
 }
 
-// joinedBank returns the configuration of a bank that has run init and join.
+// joinedBank sets up a bank with init and join, and returns its configuration file's path.
 func joinedBank(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -24,8 +24,8 @@ import (
 
 var serverBinary = flag.String("nats-server", "", "binary for a terminal's nats-server, in place of that in go.mod")
 
-// terminal runs command lines as a user types them, in a folder outside the clone that has the
-// program and a stock nats-server.
+// terminal runs shell command lines in a temporary directory, with riskprop and a stock nats-server
+// on the PATH.
 type terminal struct {
 	*testing.T
 	dir string
@@ -43,14 +43,14 @@ func newTerminal(t *testing.T, env ...string) *terminal {
 	return &terminal{t, dir, append(env, "PATH="+dir+":"+os.Getenv("PATH"), "TMPDIR="+dir, "HOME="+dir)}
 }
 
-// command returns a process for a command line. It is killed at the end of the test.
+// command returns an unstarted command for line. The process is killed when the test ends.
 func (s *terminal) command(line string) *exec.Cmd {
 	ctx, cancel := context.WithTimeout(s.Context(), 4*time.Minute)
 	cmd := exec.CommandContext(ctx, "bash", "-c", "exec "+line)
 	cmd.Dir, cmd.Env = s.dir, s.env
 	s.Cleanup(func() {
 		cancel()
-		_ = cmd.Wait() // it may have ended, or never begun
+		_ = cmd.Wait() // fails harmlessly if already waited for or never started
 	})
 	return cmd
 }
@@ -62,7 +62,7 @@ func (s *terminal) start(line string) *exec.Cmd {
 	return cmd
 }
 
-// run returns the output of a command line that must succeed.
+// run runs line, which must succeed, and returns its combined output.
 func (s *terminal) run(line string) string {
 	s.Helper()
 	out, err := s.command(line).CombinedOutput()
@@ -106,7 +106,7 @@ func (s *terminal) wait(processes ...*exec.Cmd) {
 	}
 }
 
-// runReportCommand runs the first command that a report shows.
+// runReportCommand runs the first "riskprop request" command shown in an HTML report.
 func (s *terminal) runReportCommand(report string) {
 	s.Helper()
 	page, err := os.ReadFile(filepath.Join(s.dir, report))
@@ -118,8 +118,8 @@ func (s *terminal) runReportCommand(report string) {
 	s.run(html.UnescapeString(commands[0]))
 }
 
-// TestTrialOfTheReadme runs the README's lines on a stock server without a login. One bank is
-// killed, and goes on in another place.
+// TestTrialOfTheReadme runs the README's commands on a stock server without authentication. One
+// bank is killed and resumes from a different directory.
 func TestTrialOfTheReadme(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -154,7 +154,7 @@ func TestTrialOfTheReadme(t *testing.T) {
 		t.Errorf("the party has left the phases %q", phases)
 	}
 	s.wait(append(followers, bob, charlie)...)
-	const row = `(?m)^ *(\d+(?:-\d+)?  \S+ .*→.*)$` // a range such as 106-107 fills its column
+	const row = `(?m)^ *(\d+(?:-\d+)?  \S+ .*→.*)$` // a wide range such as 106-107 has no leading space
 	rows := captures(row, s.run("riskprop replay -c trial/bob"))
 	for i := range followed {
 		got := captures(row, followed[i].String())
@@ -184,7 +184,8 @@ func TestTrialOfTheReadme(t *testing.T) {
 	s.run("riskprop doctor -c second/operator")
 }
 
-// checkJointFind checks that a bank has a case about a launderer whom it ranks low alone.
+// checkJointDetection checks that the joint run gave bank a case for a launderer who ranks low on
+// the bank's own data.
 func checkJointFind(t *testing.T, bank, folder string) {
 	t.Helper()
 	r, err := analysis.Read(filepath.Join(folder, "data", bank), filepath.Join(folder, "scores", "trial"))
@@ -206,8 +207,8 @@ func TestCommandOfTheDemosReport(t *testing.T) {
 	s.runReportCommand("scores/bob/report.html")
 }
 
-// TestTrialOnACluster runs a trial on three stock servers with a password, and kills the one that
-// leads the log in the middle of the session.
+// TestTrialOnACluster runs a trial on three password-protected stock servers, and kills the log's
+// leader in the middle of the session.
 func TestTrialOnACluster(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

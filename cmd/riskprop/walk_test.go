@@ -15,14 +15,14 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestWalkthrough runs the commands of docs/data.md, and compares the scores with the page.
+// TestWalkthrough runs the commands in docs/data.md and checks the scores that the page shows.
 func TestWalkthrough(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const page = "docs/data.md"
 	work := filepath.Join(runPages(t, "", page), "trial")
 	top, err := os.ReadFile(filepath.Join(work, "top.csv"))
-	const row = `(?m)^(\w+,0\.\d+,0\.\d{4})\d*$` // an account and its scores, the final one to four decimals
+	const row = `(?m)^(\w+,0\.\d+,0\.\d{4})\d*$` // account ID, initial score, and final score to four decimals
 	rows := captures(row, string(top))
 	if err != nil || len(rows) != 7 || !slices.Equal(rows, captures(row, readPage(t, page))) {
 		t.Errorf("the highest scores are not those of the page: %v\n%s", err, top)
@@ -33,7 +33,7 @@ func TestWalkthrough(t *testing.T) {
 		if err := errors.Join(err, other); err != nil || len(got) != len(clean) {
 			t.Fatalf("%s: %d scores, %v", bank, len(got), err)
 		}
-		want := make(map[string]float64) // by the number in which both ids end
+		want := make(map[string]float64) // keyed by the ID's last four digits, which both data sets share
 		for _, s := range clean {
 			want[s.ID[len(s.ID)-4:]] = s.Final
 		}

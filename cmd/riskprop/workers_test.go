@@ -24,7 +24,8 @@ import (
 
 var workersAccounts = flag.Int("workers-accounts", 20_000, "accounts of all banks together in BenchmarkWorkers")
 
-// site is a consortium of processes with a key, and a network of 17 payments an account.
+// site is a multi-process test consortium with a generated key and synthetic data of 17 payments
+// per account.
 type site struct {
 	*cluster.Cluster
 	tb       testing.TB
@@ -56,7 +57,7 @@ func (s *site) run(args ...string) {
 	}
 }
 
-// start starts a process, and waits until it says something.
+// start runs riskprop with args and waits until it prints a line containing ready.
 func (s *site) start(name, ready string, args ...string) *cluster.Process {
 	said := make(chan struct{})
 	say := sync.OnceFunc(func() { close(said) })
@@ -75,7 +76,8 @@ func (s *site) start(name, ready string, args ...string) *cluster.Process {
 	return p
 }
 
-// startWorkers starts a server and two workers, in this order, and returns the section for a party.
+// startWorkers starts a server and two workers. It returns them in that order, along with the
+// "workers" section for a party's configuration.
 func (s *site) startWorkers(name string) (processes []*cluster.Process, section string) {
 	port, err := linktest.FreePorts(1)
 	if err != nil {
@@ -91,16 +93,16 @@ func (s *site) startWorkers(name string) (processes []*cluster.Process, section 
 	return processes, fmt.Sprintf("workers:\n  servers: [%s]\n  ca: %[2]s/ca.pem\n  credentials: %[2]s/party.nk\n", url, dir)
 }
 
-// propagation is what the parties of a session have used and found.
+// propagation holds the resource usage and results of one session.
 type propagation struct {
-	cpu     map[string]float64       // by bank
-	scoring map[string]float64       // by bank: of that, in the rounds that have jobs
-	jobs    map[string]riskprop.Jobs // by bank
-	scores  []byte                   // the files of all banks
+	cpu     map[string]float64       // total CPU seconds by bank
+	scoring map[string]float64       // CPU seconds in the rounds that workers can help with, by bank
+	jobs    map[string]riskprop.Jobs // job counts by bank
+	scores  []byte                   // all banks' score files, concatenated
 }
 
-// propagate runs three iterations, with more configuration for some banks. It tells complete of
-// each round that alice has completed.
+// propagate runs a three-iteration session. extraConfig maps banks to text appended to their
+// configuration, and onRound is called after each round that alice completes.
 func (s *site) propagate(more map[string]string, complete func(round string)) propagation {
 	s.sessions++
 	var mu sync.Mutex
@@ -158,9 +160,9 @@ func cpuOf(processes ...*cluster.Process) (sum float64) {
 	return sum
 }
 
-// BenchmarkWorkers gives one of three equal banks a server and two workers, each bank in turn, and
-// compares it with the other two. They are in the same session, since this machine's speed may
-// change more between two sessions than workers cost.
+// BenchmarkWorkers gives each of three equally sized banks in turn a server and two workers, and
+// compares its CPU time with the other two. It compares within one session because machine speed
+// can vary between sessions by more than the workers' overhead.
 func BenchmarkWorkers(b *testing.B) {
 	s := newSite(b, 2048, *workersAccounts)
 	var shares, growths, kept []float64

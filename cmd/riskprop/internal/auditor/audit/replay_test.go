@@ -32,7 +32,7 @@ const (
 	finished = root + "party/audit/testdata/finished.rplog"
 )
 
-// lines returns the events of replay --json, and its last line.
+// parseReplay decodes the output of replay --json into its events and final verdict.
 func lines(t *testing.T, stdout string) (events []audit.Event, verdict audit.Report) {
 	t.Helper()
 	all := slices.Collect(strings.Lines(stdout))
@@ -45,7 +45,8 @@ func lines(t *testing.T, stdout string) (events []audit.Event, verdict audit.Rep
 	return events, verdict
 }
 
-// Every view ends with the verdict and the status of the audit, also for files of other releases.
+// Every replay view gives the same verdict and exit status as audit, even for files from earlier
+// releases.
 func TestReplayHasTheVerdictOfTheAudit(t *testing.T) {
 	data, err := os.ReadFile(finished)
 	clitest.Check(t, err)
@@ -75,7 +76,7 @@ func TestReplayHasTheVerdictOfTheAudit(t *testing.T) {
 	}
 }
 
-// Every text view of a session without a result begins with who ended it, in which round, and why.
+// For a failed session, every text view begins by saying who ended it, in which round, and why.
 func TestFailureComesFirst(t *testing.T) {
 	for name, want := range map[string]string{
 		"aborted": `bob aborted the session in round 2 (candidates) with the reason "the deadline has passed`,
@@ -157,13 +158,13 @@ func TestReplayRefuses(t *testing.T) {
 	}
 }
 
-// A file is replayed by itself, whatever configuration the environment names.
+// Replaying an evidence file ignores RISKPROP_CONFIG.
 func TestReplayOfAFileIgnoresTheConfiguration(t *testing.T) {
 	t.Setenv("RISKPROP_CONFIG", "missing.yaml")
 	clitest.MustRun(t, "replay", finished)
 }
 
-// describer is a view that fails for whatever has no description.
+// descriptionChecker is a replay view that fails the test if an event or stage has no description.
 type describer struct {
 	*testing.T
 	kinds map[string]bool
@@ -185,8 +186,8 @@ func (d describer) Stage(s audit.Stage) {
 	}
 }
 
-// TestEveryRoundDescribesItself replays sessions of protocols 4 to 6 that have every kind of round.
-// A new type of round fails the test until it is listed here, and so occurs in one of them.
+// TestEveryRoundDescribesItself replays sessions of protocols 4 to 6 that together cover every kind
+// of round. A new round type must be added to roundsByType and occur in one of the sessions.
 func TestEveryRoundDescribesItself(t *testing.T) {
 	long.Gate(t)
 	roundsByType := map[string]string{
@@ -231,7 +232,7 @@ func TestEveryRoundDescribesItself(t *testing.T) {
 	}
 }
 
-// roundTypes returns the types with a method Plan in some packages.
+// roundTypes returns the names of the types in folders that have a Plan method.
 func roundTypes(t *testing.T, folders ...string) (names []string) {
 	for _, folder := range folders {
 		paths, err := filepath.Glob(root + folder + "/*.go")
@@ -263,6 +264,6 @@ func auditAtTerminal(t *testing.T, file string) string {
 	u.SetLive(true)
 	u.Quiet(true)
 	options := auditcmd.Options{Evidence: []string{file}}
-	_ = options.Run(t.Context(), u, zerolog.Nop()) // a failed verification has a report too
+	_ = options.Run(t.Context(), u, zerolog.Nop()) // a report is printed even if verification fails
 	return screen.String()
 }

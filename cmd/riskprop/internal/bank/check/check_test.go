@@ -12,8 +12,8 @@ import (
 	"riskprop/party/config"
 )
 
-// TestPeriodsThatDoNotCount: income from outside in a later period is no reason against a session
-// that ignores it.
+// TestOutsideIncomeInLaterPeriod checks that a payment from a non-member bank after the session's
+// last period is accepted with "outside: ignore" but not with "outside: income".
 func TestPeriodsThatDoNotCount(t *testing.T) {
 	t.Chdir(t.TempDir())
 	session := "version: 1\nkind: propagate\nsession: run\n" +
@@ -68,7 +68,7 @@ func TestStandInIsNoMember(t *testing.T) {
 	}
 }
 
-// TestProgress: on a terminal, somebody who waits for a large folder sees what is going on.
+// TestProgress checks that a terminal shows a progress message while the data is being read.
 func TestProgress(t *testing.T) {
 	stdout := new(bytes.Buffer)
 	u := ui.New(stdout, io.Discard, nil)

@@ -18,7 +18,7 @@ import (
 	"riskprop/schema"
 )
 
-// TestWritten compares the estimate with what the banks write in a session.
+// TestWriteEstimate compares the estimated and actual bytes written in a session.
 func TestWritten(t *testing.T) {
 	long.Test(t)
 	p := config.Parameters{KeyBits: 512, Delta: []float64{0.5, 0.5}}
@@ -69,7 +69,7 @@ func TestWritten(t *testing.T) {
 	}
 }
 
-// writes adds up the bytes that the parties log for their rounds, by phase.
+// byteCounter parses the parties' log lines and totals the bytes written in each phase.
 type writes struct {
 	sync.Mutex
 	bytes map[string]float64
@@ -84,7 +84,8 @@ func (w *writes) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// TestWrittenWithAlerts compares the estimate with a session of protocol 6 among five banks.
+// TestWriteEstimateWithAlerts compares the estimated and actual bytes written in a five-bank
+// protocol 6 session.
 func TestWrittenWithAlerts(t *testing.T) {
 	long.Test(t)
 	const banks = 5
@@ -118,6 +119,7 @@ func TestWrittenWithAlerts(t *testing.T) {
 		t.Fatal(err)
 	}
 	batch := float64(manifest.Keygen().Batch)
+	// The key search has a random length, so scale its estimate by the candidates actually tried.
 	luck := (float64(done[0].Key.Stats.Candidates) + batch) / (float64(form.Expected) + 1.5*batch)
 	var key, rest, measured float64
 	for _, l := range in.Ledgers {
@@ -136,7 +138,7 @@ func TestWrittenWithAlerts(t *testing.T) {
 	}
 }
 
-// Many banks are warned of their traffic, which grows with the threshold.
+// Large consortiums get a warning about their traffic, which grows with the threshold.
 func TestImpracticalTraffic(t *testing.T) {
 	for _, c := range []struct {
 		banks, threshold, accounts, warnings int

@@ -9,8 +9,9 @@ import (
 	"riskprop/schema"
 )
 
-// nationalBank returns the facts of the first of some banks in a country with 30 million accounts
-// and 500 million payments, each between another two random accounts.
+// nationalBank returns the statistics of the first bank in a country whose banks have the given
+// market shares. The country has 30 million accounts and 500 million payments, each between a
+// distinct random pair.
 func nationalBank(shares []float64) *facts {
 	const accounts, payments = 30e6, 500e6
 	own := shares[0]
@@ -26,8 +27,8 @@ func nationalBank(shares []float64) *facts {
 	return f
 }
 
-// A country fits the defaults of a session file, the limits of the records, and the formula and the
-// quotas in docs/deployment.md.
+// A national-scale run must fit the default session limits, the record size limits and the quotas
+// in docs/deployment.md. Its estimated traffic must match that page's formula.
 func TestNationalCaseFitsTheLimits(t *testing.T) {
 	session, err := config.ParseSession("run.yaml",
 		[]byte("version: 2\nkind: propagate\nsession: s\nkey_session: k\nperiods: 1\niterations: 3\ndelta: 0.8\n"))
@@ -61,7 +62,7 @@ func TestNationalCaseFitsTheLimits(t *testing.T) {
 			within("max_edges", p.Edges, int(manifest.MaxEdges))
 			shared += p.Edges
 		}
-		const tags, ciphertext = 32, 1024 // bytes, with the longest key
+		const tags, ciphertext = 32, 1024 // sizes in bytes, for the largest key
 		tagParts, scoreParts := schema.Parts(1+shared, tags), schema.Parts(f.Accounts, ciphertext)
 		within("max_accounts", f.Accounts, schema.MaxAccounts)
 		within("parts of a message", max(tagParts, scoreParts), schema.MaxPart+1)

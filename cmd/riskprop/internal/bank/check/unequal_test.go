@@ -25,8 +25,9 @@ import (
 	"riskprop/schema"
 )
 
-// unequalBanks returns banks with 60, 30 and 10 % of 1,000 accounts. Most accounts pay a hub at the
-// smallest bank, and a hub at the second pays many. All have cash, and money from a non-member.
+// unequalBanks returns the ledgers of three banks holding 60, 30 and 10 % of 1,000 accounts. Most
+// accounts pay a hub account at the smallest bank, and a hub at the second bank pays many. Every
+// account has own funds and income from a non-member.
 func unequalBanks(t *testing.T, rules ledger.Rules, periods int) []*ledger.Ledger {
 	const accounts, provider, agency = 1000, 9, 8
 	var data []exampledata.Folder
@@ -61,11 +62,12 @@ func unequalBanks(t *testing.T, rules ledger.Rules, periods int) []*ledger.Ledge
 	return in.Ledgers
 }
 
-// traffic has the bytes of the parts that each bank has written, and of those addressed to it.
+// traffic holds, for each bank, the total size of the message parts written by it and addressed to
+// it.
 type traffic struct{ written, read map[string]float64 }
 
-// measureTraffic runs a session, and returns its traffic apart from that for its key. It leaves out
-// the heads and the exchange of sealing keys, which do not grow with the data.
+// measureTraffic runs a session and returns the propagation and key generation traffic separately.
+// It omits heads and the propagation's sealing key exchange, which do not grow with the data.
 func measureTraffic(t *testing.T, p config.Parameters, m schema.PropagateManifest,
 	ledgers []*ledger.Ledger) (run, key traffic) {
 	var banks []string
@@ -135,7 +137,8 @@ func measureTraffic(t *testing.T, p config.Parameters, m schema.PropagateManifes
 	return run, key
 }
 
-// Each bank estimates its traffic from its own data, although the banks differ in size.
+// Each bank's traffic estimate, made from its own data, is accurate even when the banks differ in
+// size.
 func TestTrafficOfUnequalBanks(t *testing.T) {
 	long.NoRace(t)
 	delta := []float64{0.5, 0.5}
@@ -181,7 +184,7 @@ func TestTrafficOfUnequalBanks(t *testing.T) {
 	}
 }
 
-// A party holds all scores that it receives in a round, however few it sends.
+// The memory estimate must cover all scores that a party receives in a round, even if it sends few.
 func TestMemoryOfASmallBankWithAHub(t *testing.T) {
 	m, err := config.Parameters{}.Propagate(1)
 	if err != nil {
@@ -189,7 +192,7 @@ func TestMemoryOfASmallBankWithAHub(t *testing.T) {
 	}
 	small := unequalBanks(t, propagate.Rules(m), 1)[2]
 	f := factsOf(small, terms{PropagateManifest: m, members: exampledata.BankNames(3)})
-	const payers, ciphertext = 600, 512 // of the hub at other banks, at least
+	const payers, ciphertext = 600, 512 // at least 600 accounts at other banks pay the hub
 	if got := f.Cost.Memory - cost.Party(0, 0, 0, 0, config.DefaultKeyBits); got < payers*ciphertext {
 		t.Errorf("%d bytes do not hold the scores of the hub's payers", got)
 	}
@@ -223,7 +226,8 @@ func TestAssumedAccounts(t *testing.T) {
 	}
 }
 
-// A bank that lacks a second peer, as in an empty month, does not take its own ceiling for one.
+// If a peer is unknown, as in a month without payments, it is assumed to have this bank's account
+// count, not this bank's ceiling.
 func TestUnknownMembersCountAsEqual(t *testing.T) {
 	f := &facts{Bank: "b", Accounts: 100}
 	terms := terms{members: []string{"a", "b"}, session: config.Session{Ceilings: map[string]int{"a": 70, "b": 900}}}

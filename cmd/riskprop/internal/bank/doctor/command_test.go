@@ -16,7 +16,7 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// TestDoctorCommand checks the exit status, and what is written as text and as JSON.
+// TestDoctorCommand checks the exit status and the text and JSON output.
 func TestDoctorCommand(t *testing.T) {
 	c := testbed.NewSite(t).Start(true)
 	c.Configure("alice")
@@ -40,8 +40,8 @@ func TestDoctorCommand(t *testing.T) {
 	}
 }
 
-// TestDoctorTellsNoSecret checks that neither a seed nor an account nor a passphrase is in what doctor
-// writes, logs or sends.
+// TestDoctorLeaksNoSecrets checks that doctor does not print, log or publish seeds, account data or
+// passphrases.
 func TestDoctorTellsNoSecret(t *testing.T) {
 	c := testbed.NewSite(t).Start(true)
 	c.Write("passphrase", "a long passphrase\n")

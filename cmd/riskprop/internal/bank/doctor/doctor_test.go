@@ -26,12 +26,12 @@ import (
 	"riskprop/schema"
 )
 
-// site is a consortium whose parties are checked.
+// site is a test consortium on which to run doctor.
 type site struct {
 	*testbed.Site
 	now     func() time.Time
 	timeout time.Duration
-	free    int64 // on every disk
+	free    int64 // free bytes reported for every disk
 }
 
 func newSite(t *testing.T) *site {
@@ -39,14 +39,14 @@ func newSite(t *testing.T) *site {
 	return &site{Site: testbed.NewSite(t), now: time.Now, timeout: 30 * time.Second, free: 1 << 40}
 }
 
-// start starts the server. With log, it creates the log.
+// start starts the server and, if log is true, creates the log.
 func (s *site) start(log bool) *site {
 	s.T.Helper()
 	s.Site.Start(log)
 	return s
 }
 
-// check runs the checks of a party. It also returns what was written.
+// check runs doctor for the named party and returns the checker and its output.
 func (s *site) check(name string) (*checker, string) {
 	s.T.Helper()
 	stdout := new(bytes.Buffer)
@@ -59,9 +59,9 @@ func (s *site) check(name string) (*checker, string) {
 	return c, stdout.String()
 }
 
-// expect runs the checks of a party and compares the findings with lines such as "tls FAILED has
-// expired": a check, its verdict and a part of the detail. All other findings must be ok or
-// unknown.
+// expect runs doctor for the named party and checks its findings. Each entry in want has a check
+// name, a verdict and a substring of the detail, as in "tls FAILED has expired". All other findings
+// must be ok or unknown.
 func (s *site) expect(name string, want ...string) {
 	s.T.Helper()
 	c, text := s.check(name)
@@ -89,8 +89,8 @@ func (s *site) expect(name string, want ...string) {
 	}
 }
 
-// TestHealthy checks that every role finds everything in order, that members see one another, and
-// that each run of a member writes two records.
+// TestHealthy checks that doctor passes for every role, that members see one another, and that each
+// invocation by a member writes two records.
 func TestHealthy(t *testing.T) {
 	s := newSite(t).start(true)
 	for name := range s.IDs {
@@ -123,7 +123,8 @@ func TestHealthy(t *testing.T) {
 	}
 }
 
-// TestOtherConsortium checks that members see from the log that another one has another file.
+// TestConsortiumMismatch checks that members detect from the log that a peer uses a different
+// consortium file.
 func TestOtherConsortium(t *testing.T) {
 	s := newSite(t).start(true)
 	next, err := config.NewIdentity("bob", config.Member, strings.NewReader(strings.Repeat("another seed", 3)))
@@ -151,7 +152,8 @@ func TestOtherConsortium(t *testing.T) {
 	s.expect("charlie", "peers warning alice has a different consortium fingerprint", "peers warning bob wrote to the log with consortium members or keys that differ from other.yaml")
 }
 
-// TestLogWithoutReader: an auditor who has joined since the log was created cannot read it yet.
+// TestAuditorAddedLater checks that doctor suggests "log create" to an auditor who joined after the
+// log was created and cannot read it yet.
 func TestLogWithoutReader(t *testing.T) {
 	s := newSite(t).start(true)
 	s.timeout = 2 * time.Second
@@ -166,7 +168,7 @@ func TestLogWithoutReader(t *testing.T) {
 	}
 }
 
-// TestRecord checks that the record of a run is a valid abort in a session of its own.
+// TestProbeRecord checks that doctor's probe is a validly signed note with a fresh session ID.
 func TestRecord(t *testing.T) {
 	ids, consortium := testbed.KnownIdentities(t)
 	c := &checker{consortium: consortium, roster: consortium.Roster(), id: ids[0]}
@@ -273,11 +275,11 @@ func TestFiles(t *testing.T) {
 	s.expect("alice", "clock FAILED 1970", "config FAILED alice.yaml")
 }
 
-// TestServer checks the findings about the way to a server. Whatever else can be checked must be in
-// order.
+// TestServer checks the findings for problems connecting to a server. Unrelated checks must still
+// pass.
 func TestServer(t *testing.T) {
 	const day, year = 24 * time.Hour, 365 * 24 * time.Hour
-	valid := func(valid time.Duration, log bool) func(*site) { // valid from now on
+	valid := func(valid time.Duration, log bool) func(*site) { // issues the certificate at this offset from now
 		return func(s *site) {
 			s.Born = time.Now().Add(valid)
 			s.start(log).Configure("alice")
@@ -339,8 +341,8 @@ func TestServer(t *testing.T) {
 	}
 }
 
-// TestGreetings checks the findings about a server whose first line, or TLS, is not as it should
-// be.
+// TestGreetings checks the findings for a server with an invalid greeting or an outdated TLS
+// version.
 func TestGreetings(t *testing.T) {
 	s := newSite(t).start(false)
 	certificate, err := tls.LoadX509KeyPair("cert.pem", "key.pem")
@@ -368,7 +370,7 @@ func TestGreetings(t *testing.T) {
 			if _, err := io.WriteString(connection, greeting); err != nil || greeting == "" {
 				return
 			}
-			// An error of the handshake is what the client sees as well.
+			// Handshake errors are ignored here because the client sees them too.
 			c := &tls.Config{Certificates: []tls.Certificate{certificate}, MaxVersion: tls.VersionTLS12}
 			_ = tls.Server(connection, c).Handshake()
 			_, _ = bufio.NewReader(connection).ReadByte()
@@ -381,8 +383,8 @@ func TestGreetings(t *testing.T) {
 	}
 }
 
-// TestPermissions checks the findings about a server that lets a member write and read what is
-// another's.
+// TestPermissions checks the findings for a server that lets a member write and read other members'
+// subjects.
 func TestPermissions(t *testing.T) {
 	s := newSite(t)
 	s.Edit = func(text string) string {
@@ -417,7 +419,7 @@ func TestSkew(t *testing.T) {
 	}
 }
 
-// TestOperator checks that the operator is told of missing streams and wrong settings.
+// TestOperator checks that doctor reports missing and misconfigured streams to the operator.
 func TestOperator(t *testing.T) {
 	s := newSite(t).start(false)
 	s.Configure("oscar")
@@ -443,7 +445,8 @@ func TestOperator(t *testing.T) {
 	s.expect("oscar", "log FAILED MaxAge is 3600000000000, want 0")
 }
 
-// monitored starts the server with its monitoring, which the operator's configuration names.
+// startMonitored starts the server with a monitoring port and adds it to the operator's
+// configuration.
 func (s *site) monitored() *site {
 	s.T.Helper()
 	port, err := linktest.FreePorts(1)
@@ -456,7 +459,8 @@ func (s *site) monitored() *site {
 	return s
 }
 
-// TestMonitors checks the findings about the monitoring of a real server, and about other answers.
+// TestMonitors checks the findings for a real server's monitoring endpoint and for mocked
+// responses.
 func TestMonitors(t *testing.T) {
 	s := newSite(t).monitored()
 	s.expect("oscar", "sync ok acknowledges writes only after syncing them to disk", "room ok 0 B of")
@@ -486,8 +490,8 @@ func TestMonitors(t *testing.T) {
 	s.expect("oscar", "sync warning refused")
 }
 
-// TestRoom: a disk that is too small for the results of a run, or for the quotas of the log, is
-// found before it is full.
+// TestDiskSpace checks that doctor warns if free disk space is too low for a run's results or the
+// log's quotas.
 func TestRoom(t *testing.T) {
 	s := newSite(t).monitored()
 	s.Configure("alice")

@@ -16,8 +16,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// The heads take longer to download than any fixed timeout of the checks, and timing a part stores
-// nothing.
+// The checks must pass even if downloading the heads takes longer than their timeout. The upload
+// speed test must not store a record.
 func TestLongDownload(t *testing.T) {
 	long.Gate(t)
 	const heads, mbit = 80, 8

@@ -17,13 +17,13 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// permitted are rights to write and to read everything, or nothing.
+// fakeRights grants or denies write and read access regardless of the subject.
 type permitted struct{ write, read bool }
 
 func (p permitted) MayWrite(string) bool { return p.write }
 func (p permitted) MayRead(string) bool  { return p.read }
 
-// breaking returns a hook that breaks some steps.
+// failSteps returns a hook that fails each log operation for which breaks returns true.
 func breaking(breaks func(mem.Step) bool) mem.Hook {
 	return func(step mem.Step) error {
 		if breaks(step) {
@@ -33,8 +33,8 @@ func breaking(breaks func(mem.Step) bool) mem.Hook {
 	}
 }
 
-// TestLog checks which findings there are when a step on the log fails. They are listed by check,
-// with a mark: ! for a warning, !! for a failure, ? if unknown.
+// TestLog checks the findings when a log operation fails. want lists the check names, suffixed with
+// ! for a warning, !! for a failure or ? for unknown.
 func TestLog(t *testing.T) {
 	ids, consortium := testbed.KnownIdentities(t)
 	own := func(step mem.Step, op mem.Op, phase mem.Phase) bool {
@@ -114,8 +114,8 @@ func TestServerGone(t *testing.T) {
 	}
 }
 
-// TestReplicas: an operator who restarts one server after another learns that one still copies the
-// log.
+// TestReplicas checks that doctor warns when a replica is still catching up, as during a rolling
+// restart.
 func TestReplicas(t *testing.T) {
 	c := &checker{ui: ui.New(io.Discard, io.Discard, nil)}
 	c.checkReplicas([]jet.StreamState{{Replicas: 3}, {Replicas: 3}})

@@ -10,7 +10,8 @@ import (
 	"riskprop/party/learn"
 )
 
-// The sampler takes no seed, so each bound is more than eight standard errors wide.
+// The noise sampler cannot be seeded, so the tolerances exceed eight standard errors to avoid
+// flakiness.
 func TestAddNoise(t *testing.T) {
 	const sum, sensitivity = 5_000_000, 280_000
 	sigma := noise.SigmaForGaussian(1, sensitivity, learn.Epsilon, learn.Delta)

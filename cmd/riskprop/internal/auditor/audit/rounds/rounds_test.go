@@ -13,7 +13,7 @@ import (
 	_ "riskprop/party/partytest/hermetic"
 )
 
-// Text that a bank or a server has chosen cannot control the terminal, or begin a line of its own.
+// Untrusted text from a bank or server cannot inject terminal control sequences or line breaks.
 func TestHostileText(t *testing.T) {
 	const hostile = "\x1b[2J\nIt holds\u202e"
 	e := audit.Event{Kind: "abort", Bytes: 1, Subject: hostile, Note: hostile,
@@ -34,7 +34,7 @@ func TestHostileText(t *testing.T) {
 	}
 }
 
-// A flood of records that do not count does not push the fault off the screen.
+// A flood of ignored records does not push a fault off the screen.
 func TestOverviewLimitsNotes(t *testing.T) {
 	var out bytes.Buffer
 	view := NewOverview(ui.New(&out, &out, nil))
@@ -48,7 +48,7 @@ func TestOverviewLimitsNotes(t *testing.T) {
 	}
 }
 
-// On a terminal, a session that stands still leaves one line, and nothing clears the screen.
+// On a terminal, a stalled session is reported in a single line, and the screen is not cleared.
 func TestFollowNamesAStallOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
