@@ -20,7 +20,8 @@ import (
 	"riskprop/schema"
 )
 
-// session6 is a session of protocol 6 with one period, two iterations of 0.5 and a key of 512 bits.
+// session6 is a protocol 6 test session. It defaults to one period, a 512-bit key and, for the flow
+// method, two iterations with δ = 0.5.
 type session6 struct {
 	*consortium
 	t       *testing.T
@@ -56,14 +57,15 @@ func newSession6(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.Pro
 	return s
 }
 
-// reader starts a member on a log, or an auditor for -1.
+// reader starts member on log. If member is -1, it starts an auditor.
 func (s *session6) reader(log *partytest.Log, member int, alter alteration) *partytest.Reader {
 	r := partytest.NewReader(log, s.altered(s.t, member, s.configs[max(member, 0)], alter))
 	s.t.Cleanup(r.Close)
 	return r
 }
 
-// readers starts the members, the first of them with alterations, and then an auditor.
+// readers starts every member, followed by an auditor. If given, alter[i] modifies member i's
+// messages.
 func (s *session6) readers(log *partytest.Log, alter ...alteration) (readers []*partytest.Reader) {
 	alter = append(alter, make([]alteration, len(s.configs))...)
 	for member := range s.configs {
@@ -72,8 +74,8 @@ func (s *session6) readers(log *partytest.Log, alter ...alteration) (readers []*
 	return append(readers, s.reader(log, -1, nil))
 }
 
-// until returns a log on which all rounds before one are complete. Whatever follows it is
-// deterministic, if the seals are.
+// until runs the session up to the start of round and returns its log. Once the log contains the
+// randomized sealing secrets, the rest of the session is deterministic.
 func (s *session6) until(round string) *partytest.Log {
 	log := s.log(s.t)
 	forward(s.t, round, s.readers(log)...)
@@ -90,7 +92,7 @@ func (s *session6) copyOf(log *partytest.Log) *partytest.Log {
 	return copied
 }
 
-// finish runs readers to their results.
+// finish runs readers to completion and returns their results.
 func (s *session6) finish(readers ...*partytest.Reader) (done []*propagate.Done) {
 	s.t.Helper()
 	forward(s.t, "done", readers...)
@@ -100,8 +102,8 @@ func (s *session6) finish(readers ...*partytest.Reader) (done []*propagate.Done)
 	return done
 }
 
-// drawBanks returns ledgers with random scores and payments. Every tenth account is reported, and
-// every other one of these privately. Bank number i has 10·i more accounts than the first.
+// randomLedgers returns ledgers with random scores and payments. Every tenth account is marked as
+// reported, alternately in risk_score and private_score. Bank i has accounts + 10·i accounts.
 func drawBanks(t *testing.T, banks, accounts int, neighbourhood bool) []*ledger.Ledger {
 	random := rand.New(rand.NewPCG(uint64(banks), 6))
 	names, scores, rows := make([]string, banks), make([]string, banks), make([]string, banks)
@@ -141,7 +143,7 @@ func drawBanks(t *testing.T, banks, accounts int, neighbourhood bool) []*ledger.
 	return ledgers
 }
 
-// equalsPlain compares the banks' results with those in the clear.
+// checkAgainstPlain checks that the banks' results match the unencrypted computation.
 func (s *session6) equalsPlain(done []*propagate.Done) {
 	s.t.Helper()
 	share := float64(s.configs[0].Manifest.AlertShare) / schema.ShareUnit
@@ -168,14 +170,14 @@ func TestAlertsEqualPlain(t *testing.T) {
 		share            uint32
 	}{
 		{3, 1, false, 100_000}, {4, 1, true, 20_000}, {5, 2, true, 100_000}, {5, 1, false, schema.ShareUnit},
-		{3, 1, true, 0}, // opens as protocol 5 does
+		{3, 1, true, 0}, // without alert_share, scores are decrypted as in protocol 5
 	} {
 		if long.Sampled() && test.banks > 4 {
 			continue
 		}
 		s := newSession6(t, drawBanks(t, test.banks, 45, test.neighbourhood), func(m *schema.PropagateManifest) {
 			m.Threshold, m.AlertShare = uint32(test.threshold), test.share
-			if !long.Enabled() && !test.neighbourhood { // neighbourhood has longer scores
+			if !long.Enabled() && !test.neighbourhood { // the neighbourhood method needs more bits per score
 				m.KeyBits = 256
 			}
 		})
@@ -197,8 +199,8 @@ func TestAlertsEqualPlain(t *testing.T) {
 	}
 }
 
-// The bound on alert values must hold whatever the books say: the hub's bank books 10^14 where the
-// payers' bank books a cent. Charlie has no account at all.
+// The bound on alert values must hold even if the ledgers disagree wildly: the hub's bank records
+// 10^14 for each payment, and the payers' bank one cent. Charlie has no accounts.
 func TestAlertOfTheLargestHub(t *testing.T) {
 	long.NoRace(t)
 	banks := [3]books{{accounts: "h,0.9\nk,0.5\nl,0.4\n"}}
@@ -227,7 +229,8 @@ func TestWithheldAccountsAreNoAlerts(t *testing.T) {
 	}
 }
 
-// A session repeated on an empty log, with the same identities and data, has another key.
+// Repeating a session on an empty log must generate a new key, even with the same identities and
+// data.
 func TestEveryRunHasItsOwnKey(t *testing.T) {
 	long.NoRace(t)
 	s := newSession6(t, drawBanks(t, 3, 2, false),
@@ -257,9 +260,9 @@ func TestMismatchEndsTheSessionBeforeTheKey(t *testing.T) {
 	}
 }
 
-// Bob is killed once in every round, after some of his operations, while alice runs as two copies
-// from the beginning. A second session from the same seals must write the same bytes undisturbed.
-// Without slow tests he is killed in every fifth round.
+// Bob is repeatedly killed mid-round and restarted, while two copies of alice run throughout. A
+// fault-free session with the same sealing secrets must write identical parts. Bob is killed about
+// every fifth round, or up to once per round if slow tests are enabled.
 func TestKillsAndTwinsWithAlerts(t *testing.T) {
 	long.Gate(t)
 	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
@@ -301,8 +304,9 @@ func TestKillsAndTwinsWithAlerts(t *testing.T) {
 	}
 }
 
-// Two of five banks stop in the round that gives the first scores. The others finish, and so do the
-// two when they read the log later. Before that round the others wait, and nobody has a score.
+// Two of five banks stop in the release round, the first to reveal scores. The others finish, and
+// the two get their results from the log later. If a bank stops earlier, the others wait and nobody
+// gets a score.
 func TestMajorityOpensAlerts(t *testing.T) {
 	long.Test(t)
 	s := newSession6(t, drawBanks(t, 5, 12, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
@@ -320,7 +324,7 @@ func TestMajorityOpensAlerts(t *testing.T) {
 	s.equalsPlain(slices.Concat(s.finish(s.reader(log, 0, nil), s.reader(log, 1, nil)), done))
 }
 
-// Seven equal accounts compete for the two places that a higher one leaves.
+// The top account takes one of three alerts, and seven accounts tie for the other two.
 func TestTiedAlertsAreCounted(t *testing.T) {
 	long.NoRace(t)
 	banks := [3]books{{accounts: "top,0.9\nlow,0.1\nlower,0.05\n"}}

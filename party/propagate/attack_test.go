@@ -20,7 +20,7 @@ import (
 	"riskprop/schema"
 )
 
-// runErrors steps the readers until none can go on, and returns the error of each.
+// runErrors steps the readers until none can make progress, and returns each reader's error.
 func runErrors(readers ...*partytest.Reader) []error {
 	errs := make([]error, len(readers))
 	for moved := true; moved; {
@@ -37,8 +37,8 @@ func runErrors(readers ...*partytest.Reader) []error {
 	return errs
 }
 
-// TestLateCheatDoesNotCount sends a wrong message of charlie after alice and bob have voted to go
-// on without him. It must be ignored, and alice must get the same result after a restart.
+// TestLateCheatIsIgnored has charlie send an invalid message after alice and bob have voted to
+// exclude him. The message must be ignored, even when alice restarts.
 func TestLateCheatDoesNotCount(t *testing.T) {
 	for _, what := range []string{"shifted", "no part on the log"} {
 		names := []string{"alice", "bob", "charlie"}
@@ -47,12 +47,12 @@ func TestLateCheatDoesNotCount(t *testing.T) {
 		log := c.log(t)
 		readers := c.untilOpen(t, log, configs)
 		alice, bob := readers[0], readers[1]
-		// charlie is restarted as a cheat
+		// Restart charlie as a malicious party.
 		cheat := partytest.NewReader(log, c.cheating(t, 2, configs[2], what == "shifted"))
 		run(t, alice, bob)
 		number := bob.Machine.Number()
 		part := schema.Slot{Session: "run", Proto: schema.Propagate, Round: number, To: "charlie", From: "charlie"}
-		for log.Records[part.Subject()] == nil { // no further, since he would read on after his head
+		for log.Records[part.Subject()] == nil { // stop before his head, after which he would resume reading
 			if _, err := cheat.Step(); err != nil {
 				t.Fatal(err)
 			}
@@ -75,8 +75,8 @@ func TestLateCheatDoesNotCount(t *testing.T) {
 	}
 }
 
-// TestPlantedParts writes a part in alice's slot before she does, sealed by bob, to whom it is
-// addressed. He needs the help of whoever runs the log. Alice, after a restart, must not sign it.
+// TestPlantedParts has bob, helped by the log's operator, forge a sealed part from alice to himself
+// and write it to her slot first. Alice must not sign it after a restart.
 func TestPlantedParts(t *testing.T) {
 	names := []string{"alice", "bob", "charlie", "dave"}
 	c := newConsortium(t, names, 512)
@@ -88,7 +88,7 @@ func TestPlantedParts(t *testing.T) {
 	}
 	forward(t, "scores.0.0", readers...)
 	number := readers[0].Machine.Number()
-	// The transcript before that round.
+	// Recompute the transcript hash as of the start of this round.
 	transcript := schema.InitialTranscript(schema.Propagate, "run", c.roster)
 	for round := range number {
 		digests := make([][32]byte, 4)
@@ -137,9 +137,9 @@ func digestOf(log *partytest.Log, round int, name string) [32]byte {
 	return sha256.Sum256(log.Records[slot.Subject()])
 }
 
-// randomnessOf runs a session and returns the ciphertexts that members send to others, by their
-// value modulo N: (1+N)^m·r^N ≡ r^N (mod N). Two ciphertexts with the same value were made with the
-// same randomness, and their quotient reveals the difference of the plaintexts.
+// randomnessOf runs a session and returns the ciphertexts that members send each other, keyed by
+// their value modulo N. Since (1+N)^m·r^N ≡ r^N (mod N), ciphertexts that agree modulo N share
+// their randomness, and their quotient reveals the difference of the plaintexts.
 func randomnessOf(t *testing.T, c *consortium, log *partytest.Log, configs []propagate.Config) map[string]string {
 	t.Helper()
 	found := make(map[string]string)
@@ -162,7 +162,7 @@ func randomnessOf(t *testing.T, c *consortium, log *partytest.Log, configs []pro
 				for k := range v.Len() {
 					r := new(big.Int).Mod(v.At(k), config.Key.N).String()
 					text := v.At(k).String()
-					if round == "final" { // each of them is another ciphertext
+					if round == "final" { // each residue represents a distinct ciphertext
 						text = fmt.Sprint(name, k)
 					}
 					if other, there := found[r]; there && other != text {
@@ -182,8 +182,8 @@ func randomnessOf(t *testing.T, c *consortium, log *partytest.Log, configs []pro
 	return found
 }
 
-// TestNoRandomnessTwice checks that no two ciphertexts have the same randomness, neither within a
-// session nor in two sessions with the same id and other data.
+// TestRandomnessIsNotReused checks that no two ciphertexts share their randomness, either within a
+// session or across sessions with the same ID but different data.
 func TestNoRandomnessTwice(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
@@ -198,8 +198,7 @@ func TestNoRandomnessTwice(t *testing.T) {
 				own.transactions, other.transactions = own.transactions+line, other.transactions+line
 				banks[name], banks[next] = own, other
 			}
-			// Only the third bank needs the score of one account, which is re-randomized when it is
-			// sent.
+			// Account w's score goes only to the third bank, and is re-randomized when sent.
 			third := names[(i+2)%3]
 			line := "w," + name + ",w," + third + ",1,0\n"
 			own, other := banks[name], banks[third]

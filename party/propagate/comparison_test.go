@@ -16,8 +16,8 @@ import (
 	"riskprop/schema"
 )
 
-// manyTags returns compact ledgers in which alice and bob have two parts of tags for each other, and
-// list some pairs differently.
+// manyTags returns compact ledgers large enough that the tag messages between alice and bob span
+// two parts. The two banks disagree about some edges.
 func manyTags(t *testing.T) []*ledger.Ledger {
 	const accounts = 135
 	random := rand.New(rand.NewPCG(27, 4))
@@ -78,7 +78,8 @@ func TestTagsInSeveralParts(t *testing.T) {
 	}
 }
 
-// Each of bob's parts is in order, but the second begins with the last tag of the first.
+// Bob repeats the last tag of his first part at the start of his second. Alice must blame him,
+// although each part is sorted.
 func TestTagRepeatedAcrossParts(t *testing.T) {
 	var last []byte
 	r := try(t, manyTags(t), roomForTags, func(round string, chunk party.Chunk) party.Chunk {
@@ -93,8 +94,8 @@ func TestTagRepeatedAcrossParts(t *testing.T) {
 	}
 }
 
-// Equal amounts cannot all be rounded up. Which of them are must not depend on the tags, which each
-// session has anew.
+// When payments have equal amounts, only some of their weights can be rounded up. The choice must
+// not depend on the tags, which change with each session.
 func TestSessionsRoundAlike(t *testing.T) {
 	var scores, payments strings.Builder
 	for i := range 7 {

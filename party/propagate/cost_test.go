@@ -12,8 +12,8 @@ import (
 	"riskprop/schema"
 )
 
-// BenchmarkMethods reports the time of three parties, and the size of their log, relative to the
-// default session. The network is that of gen --labelled, and the key has 2048 bits.
+// BenchmarkMethods reports each method's running time and log size relative to the default
+// settings. It uses three parties, a 2048-bit key and the network from gen --labelled.
 func BenchmarkMethods(b *testing.B) {
 	network, err := exampledata.Worlds()[0].Generate(exampledata.Size{Banks: 3, Accounts: 2000, Seed: 1})
 	if err != nil {
@@ -38,7 +38,7 @@ func BenchmarkMethods(b *testing.B) {
 				m.WeightBits, m.Delta = 32, slices.Repeat([]uint64{fixed.Delta(0.8, 32)}, 3)
 			}
 		})
-		log, start := partytest.NewLog(c.roster), time.Now() // no replay: it measures
+		log, start := partytest.NewLog(c.roster), time.Now() // no replay: this benchmark measures running time
 		if _, err := c.run(b, log, configs); err != nil {
 			b.Fatal(err)
 		}

@@ -9,7 +9,8 @@ import (
 	"riskprop/crypto/sample"
 )
 
-// newTestDecryption returns the state before open for n members with lists of the given lengths.
+// newTestDecryption returns the initial state of the open round for n members, where member i has
+// lengths[i] ciphertexts.
 func newTestDecryption(n, threshold int, lengths []int) *decryption {
 	key, _ := pailliertest.Deal(sample.Stream([32]byte{}), 128, n, threshold)
 	o := newDecryption(&agreed{setup: &setup{n: n, Config: Config{Key: key}}}, [32]byte{})
@@ -25,8 +26,8 @@ func drawDecryption(t *rapid.T) *decryption {
 	return newTestDecryption(n, threshold, rapid.SliceOfN(rapid.IntRange(0, 40), n, n).Draw(t, "lengths"))
 }
 
-// TestWorkIsSpread checks that exactly t members beside the owner decrypt every ciphertext. Each
-// member has about the same share of an owner's list, up to one ciphertext for each block.
+// TestWorkIsSpread checks that each ciphertext is assigned to exactly t members besides its owner,
+// and that the work is divided evenly, to within one ciphertext per block.
 func TestWorkIsSpread(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := drawDecryption(t)
@@ -63,10 +64,10 @@ func TestWorkIsSpread(t *testing.T) {
 	})
 }
 
-// TestStandIns excludes members at random, round by round, as long as t+1 are present. In the end
-// every ciphertext, also those of excluded members, must have t partial decryptions. Nobody makes
-// one twice, nothing is assigned to an excluded member, and a round is repeated only if a block was
-// assigned to a member that is excluded in it.
+// TestStandIns excludes random members in each round, keeping at least t+1. Every ciphertext must
+// end up with t partial decryptions, even if its owner is excluded. No block may be assigned to an
+// excluded member or twice to the same one. Another round may follow only if a newly excluded
+// member had been assigned a block.
 func TestStandIns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := drawDecryption(t)

@@ -48,8 +48,9 @@ func (c *consortium) reference(t *testing.T, configs []propagate.Config) *partyt
 	return ref
 }
 
-// crashes is AllCrashes. Without slow tests, only every 11th moment gets a session of its own: the
-// stride is odd, so that moments before and after an operation take turns.
+// checkCrashes calls ref.AllCrashes if slow tests are enabled. Otherwise it runs the same checks
+// with only every 11th crash point. The odd stride alternates between crashing before and after an
+// operation.
 func crashes(ref *partytest.Reference, member int) (runs, starts int, err error) {
 	if long.Enabled() {
 		return ref.AllCrashes(member)
@@ -70,8 +71,8 @@ func TestCrashEverywhere(t *testing.T) {
 	t.Logf("%d crashes of bob, %d starts in one session", runs, starts)
 }
 
-// TestTakeOver stops a party before and after every record that it writes, while a second copy of
-// it goes on.
+// TestTakeOver stops a party before and after each record it writes, and checks that a second copy
+// takes over.
 func TestTakeOver(t *testing.T) {
 	long.Test(t)
 	runs, err := runRing(t).TakeOver(1)
@@ -81,16 +82,16 @@ func TestTakeOver(t *testing.T) {
 	t.Logf("bob's first copy was stopped %d times", runs)
 }
 
-// TestTwins runs two copies of every party in random orders. The kept seeds come first, then new
-// ones; add a new one that fails to partytest/seeds.csv.
+// TestTwins runs two copies of every party with random scheduling. It tries the regression seeds in
+// partytest/seeds.csv, then new ones. Add any failing seed to that file.
 func TestTwins(t *testing.T) {
 	if err := partytest.TryKept("propagate twins", long.Count(30), rand.Uint64, runRing(t).Twins); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// TestSchedules runs the session in random orders, with delays and crashes. The seeds are as in
-// TestTwins.
+// TestSchedules runs the session with random scheduling, delays and crashes. It chooses seeds as
+// TestTwins does.
 func TestSchedules(t *testing.T) {
 	long.NoRace(t)
 	if err := partytest.TryKept("propagate schedule", long.Count(100), rand.Uint64, runRing(t).Schedule); err != nil {

@@ -9,7 +9,7 @@ import (
 	"riskprop/party"
 )
 
-// Previous returns a weak pointer to the scores that a round has from the one before.
+// Previous returns a weak pointer to the scores that r inherited from the previous round.
 func Previous(r party.Round) weak.Pointer[encrypted] {
 	switch r := r.(type) {
 	case *scores:
@@ -20,12 +20,12 @@ func Previous(r party.Round) weak.Pointer[encrypted] {
 	return weak.Pointer[encrypted]{}
 }
 
-// RerandomizeWith re-randomizes as the manifest says, with the given streams.
+// RerandomizeWith re-randomizes v with the manifest's randomizer, using stream(i) for element i.
 func RerandomizeWith(c Config, stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	return c.rerandomize(stream, v)
 }
 
-// NonceStream is the randomness of the proof that a member's replay makes with a share of the key.
+// NonceStream returns the randomness for a partial decryption proof made with the given key share.
 func NonceStream(s *party.Secrets, share *big.Int, statement [32]byte) io.Reader {
 	return nonceStream(s, share, statement)
 }

@@ -14,7 +14,7 @@ import (
 	"riskprop/party/propagate"
 )
 
-// capture runs a session and returns every chunk that a member sends, by member.
+// capture runs a session and returns the machines and the chunks they sent, both indexed by member.
 func (c *consortium) capture(t *testing.T, configs []propagate.Config, alter map[int]alteration) ([]*party.Machine, [][]captured) {
 	t.Helper()
 	sent := make([][]captured, len(configs))
@@ -40,16 +40,16 @@ type captured struct {
 	data  []byte
 }
 
-// TestNobodyElseGetsFinalCiphertexts checks that the packed scores c of a bank are sent to nobody
-// but the bank itself, in no round and in no form: the roots that an opening reveals are worth
-// nothing without c.
+// TestNobodyElseGetsFinalCiphertexts checks that a bank never sends the ciphertext c of its packed
+// final scores to another bank. The N-th roots revealed by threshold decryption are useless without
+// c.
 func TestNobodyElseGetsFinalCiphertexts(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 2, 0.5, 0.25)
 	_, sent := c.capture(t, configs, nil)
 	key := configs[0].Key
-	finals := make(map[string]bool) // c mod N
+	finals := make(map[string]bool) // set of final ciphertexts, reduced modulo N
 	for member, list := range sent {
 		for _, one := range list {
 			if one.round == "final" && one.to == member {
@@ -84,10 +84,9 @@ func TestNobodyElseGetsFinalCiphertexts(t *testing.T) {
 	}
 }
 
-// TestCopyOfAnothersScores plays a bank that publishes what another one has published in final,
-// times a random N-th power, in order to have the other's scores opened for itself. It gets the
-// N-th root, as every owner does. But it lacks the ciphertext, and what it has does not fit the
-// root.
+// TestCopiedResiduesDoNotDecrypt has bob try to decrypt alice's scores by publishing her final
+// residue, multiplied by a random N-th power, as his own. He obtains its N-th root, but decryption
+// fails: he does not have her ciphertext, and his own does not match the root.
 func TestCopyOfAnothersScores(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)

@@ -14,7 +14,8 @@ import (
 	"riskprop/schema"
 )
 
-// The banks have different limits, and exchange them in a restart before they read their alerts.
+// Each bank restarts with a different hub limit just before its alerts are released. The results
+// must still use the original limits.
 func TestAlertsKeepTheirHubLimits(t *testing.T) {
 	long.NoRace(t)
 	ledgers := drawBanks(t, 3, 20, true)
@@ -30,7 +31,8 @@ func TestAlertsKeepTheirHubLimits(t *testing.T) {
 	s.equalsPlain(s.finish(s.readers(log)...))
 }
 
-// A second copy with another limit has not seen the first one's part when it writes its own.
+// A second copy of a party, with a different hub limit, writes its part before seeing the first
+// copy's. It must resolve the conflict by adopting the existing part.
 func TestTwinAdoptsTheHubLimit(t *testing.T) {
 	s := newSession6(t, drawBanks(t, 3, 5, true), nil)
 	ownPart := func(m *party.Machine) party.Effect {

@@ -11,8 +11,9 @@ import (
 	"riskprop/party/partytest"
 )
 
-// TestFirstOwnMessage checks what bob sends himself in the first round of scores of protocol 5. A
-// lie there changes nobody's scores, and a replay of his side finds a wrong length.
+// TestFirstOwnMessage checks bob's message to himself in the first scores round of protocol 5.
+// Tampering with it must not change any score, and replaying the session as bob must detect a wrong
+// length.
 func TestFirstOwnMessage(t *testing.T) {
 	pay := pays("a", 100, "") + "y,bob,b,alice,1,0,\n"
 	ledgers := readBooks(t, protocol5(), [3]books{{"a,0.5\nb,0\n", pay, ""}, {"x,0.25\ny,1\n", pay, ""}})

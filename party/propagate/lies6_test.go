@@ -22,7 +22,8 @@ import (
 	"riskprop/schema"
 )
 
-// lie alters a copy of the messages to one recipient in one round.
+// tamper returns an alteration that applies change to a copy of each chunk for the given round and
+// recipient.
 func lie(round string, to int, change func([]byte) []byte) alteration {
 	return func(name string, chunk party.Chunk) party.Chunk {
 		if name == round && chunk.To == to {
@@ -45,8 +46,8 @@ func flipped(data []byte) []byte {
 	return data
 }
 
-// The second bank lies in each new message of protocol 6. The first ends as listed, and no reader
-// blames another bank than the liar.
+// The second bank corrupts each kind of message introduced in protocol 6. The listed reader must
+// reach the expected verdict, and no honest reader may blame an honest bank.
 func TestLiesInProtocol6(t *testing.T) {
 	long.NoRace(t)
 	const all, liar = party.Everybody, "bank01"
@@ -58,12 +59,12 @@ func TestLiesInProtocol6(t *testing.T) {
 		to      int
 		change  func([]byte) []byte
 		verdict party.Verdict
-		reader  int // who ends so
+		reader  int // index of the reader expected to reach verdict; 3 is the auditor
 	}{
 		{empty, "seal-keys", all, filled(0xff), party.VerdictBlame, 3},
 		{empty, "seal-keys", all, twice, party.VerdictBlame, 3},
 		{empty, "seal-secrets", 0, twice, party.VerdictBlame, 0},
-		{empty, "seal-secrets", 0, flipped, party.VerdictBlame, 0}, // its tags do not open
+		{empty, "seal-secrets", 0, flipped, party.VerdictBlame, 0}, // the sender's tags then fail to decrypt
 		{empty, "match", 0, twice, party.VerdictBlame, 0},
 		{beforeMask, "mask", all, filled(0), party.VerdictBlame, 3},
 		{beforeMask, "mask", all, filled(0xff), party.VerdictBlame, 3},
@@ -77,12 +78,14 @@ func TestLiesInProtocol6(t *testing.T) {
 		{beforeMask, "flags.1", all, flipped, party.VerdictUnfit, 3},
 		{beforeMask, "flags.2", all, twice, party.VerdictBlame, 3},
 		{beforeMask, "release", all, flipped, party.VerdictUnfit, 0},
-		{beforeMask, "release", all, twice, party.VerdictDone, 0}, // the others go on without it
+		{beforeMask, "release", all, twice, party.VerdictDone, 0}, // the others finish without the sender
 	} {
 		readers := s.readers(s.copyOf(test.log), nil, lie(test.round, test.to, test.change))
 		errs := runErrors(readers...)
 		errs[1] = nil
-		if err := errs[test.reader]; party.VerdictOf(err) != test.verdict || (err == nil && !readers[0].Machine.Done()) {
+		err := errs[test.reader]
+		stalled := err == nil && !readers[0].Machine.Done()
+		if party.VerdictOf(err) != test.verdict || stalled {
 			t.Errorf("%s to %d: %s: %v", test.round, test.to, readers[test.reader].Machine.Name(), err)
 		}
 		for _, err := range slices.Concat(errs, readers[3].Machine.Left()) {
@@ -93,8 +96,9 @@ func TestLiesInProtocol6(t *testing.T) {
 	}
 }
 
-// The second bank makes the third abort after its last products. If the first went on, nothing would
-// check the liar's shares of the flags, and the liar could have every bit of every slot opened.
+// The malicious second bank makes the third abort after the last multiplication round. The first
+// must stop too. Otherwise the attacker's flag shares would go unchecked, and it could have every
+// bit of every slot revealed.
 func TestNoFlagsWithoutAnHonestBank(t *testing.T) {
 	long.NoRace(t)
 	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
@@ -113,7 +117,8 @@ func TestNoFlagsWithoutAnHonestBank(t *testing.T) {
 	}
 }
 
-// Whoever breaks X25519 has a party's keys of protocol 5. They open nothing in protocol 6.
+// An attacker who breaks X25519 obtains a party's protocol 5 keys. In protocol 6, these must
+// decrypt only the parts that carry ML-KEM ciphertexts.
 func TestSealsAreHybrid(t *testing.T) {
 	s := newSession6(t, drawBanks(t, 3, 8, false), nil)
 	log := s.until("accept")
@@ -140,12 +145,14 @@ func TestSealsAreHybrid(t *testing.T) {
 			opened = append(opened, fmt.Sprint(event.Slot.Round, event.Slot.From))
 		}
 	}
-	if want := []string{"2bank01", "2bank02"}; sealed != 6 || !slices.Equal(opened, want) { // the ML-KEM ciphertexts
+	// Round 2 carries the ML-KEM ciphertexts.
+	if want := []string{"2bank01", "2bank02"}; sealed != 6 || !slices.Equal(opened, want) {
 		t.Errorf("of %d sealed parts they open %v", sealed, opened)
 	}
 }
 
-// keyed returns a log up to the first scores, and the key that the session has generated on it.
+// untilScores runs the session up to the first scores round, and returns the log and the generated
+// key.
 func (s *session6) keyed() (*partytest.Log, *paillier.Key) {
 	log := s.until("scores.0.0")
 	return log, s.finish(s.readers(s.copyOf(log))...)[0].Key.Key
@@ -159,7 +166,8 @@ func mustDecode(t *testing.T, ring *modular.Ring, data []byte) *modular.Vector {
 	return v
 }
 
-// In protocol 5 every ciphertext of an honest bank has the Jacobi symbol 1, unless a mark is in it.
+// Protocol 6 must randomize the Jacobi symbols of ciphertexts. In protocol 5 they are 1 by default,
+// so an attacker can trace a ciphertext marked with -1.
 func TestJacobiSymbolsAreRandom(t *testing.T) {
 	long.Test(t)
 	s := newSession6(t, drawBanks(t, 3, 120, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
@@ -181,13 +189,15 @@ func TestJacobiSymbolsAreRandom(t *testing.T) {
 		return chunk
 	})...)
 	for _, round := range []string{"scores.0.0", "scores.0.1", "final", "mask"} {
-		if count := symbols[round]; count[1] == 0 || count[-1] == 0 { // of 60 or more, so by chance below 2^-58
+		// With 60 or more samples, the probability of failing by chance is below 2^-58.
+		if count := symbols[round]; count[1] == 0 || count[-1] == 0 {
 			t.Errorf("%s: %v", round, count)
 		}
 	}
 }
 
-// Bob sends a value that makes alice's result impossible. She votes like everybody, and tells no one.
+// Bob sends a value that puts alice's result out of range. She must vote as usual, without
+// revealing the error to the others.
 func TestRangeErrorStaysLocal(t *testing.T) {
 	long.Test(t)
 	banks := [3]books{{"a,0.7\n", paid("a", "5"), ""}, {"x,0\n", paid("a", "5"), ""}}
@@ -207,8 +217,8 @@ func TestRangeErrorStaysLocal(t *testing.T) {
 	}
 }
 
-// beforePacking returns a session with an alert_share of 2 %, its log up to the first scores, its
-// key, and the number of slots in a ciphertext.
+// packingSession returns a session with an alert_share of 2 %, its log up to the first scores
+// round, its key, and the number of slots per ciphertext.
 func beforePacking(t *testing.T, banks [3]books) (*session6, *partytest.Log, *paillier.Key, int) {
 	t.Helper()
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.AlertShare = 20_000 })
@@ -220,8 +230,8 @@ func beforePacking(t *testing.T, banks [3]books) (*session6, *partytest.Log, *pa
 	return s, log, key, per
 }
 
-// This is TestOneOpeningRevealsManyScores in protocol 6. Bob announces as many accounts as he gets
-// scores from alice, and packs these scores in place of his own.
+// This test repeats the attack of TestOneOpeningRevealsManyScores against protocol 6. Bob announces
+// one account per score received from alice, and packs her scores instead of his own.
 func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 	long.Test(t)
 	const count, budget, slotBits = 100, 2, 24 + 2*28 + 2
@@ -234,7 +244,7 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 	banks[1] = books{banks[1].accounts[len("z000,0\n"):] + "x,0\n", banks[0].transactions, ""}
 	s, log, key, per := beforePacking(t, banks)
 	var packed *modular.Vector
-	fromAlice := lie("scores.0.0", 1, func(data []byte) []byte { // only records what bob reads
+	fromAlice := lie("scores.0.0", 1, func(data []byte) []byte { // captures bob's input without changing it
 		packed = mustDecode(t, key.Ring(), data).Exp(big.NewInt(1<<56)).Horner(per, slotBits)
 		return data
 	})
@@ -248,7 +258,7 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 	}
 	done := s.finish(s.readers(log, fromAlice, fromBob)...)
 
-	// He reads as many scores as his budget has: the highest.
+	// Bob learns only the highest scores, up to his alert budget.
 	var read []int
 	for _, score := range done[1].Scores {
 		if !score.Local {
@@ -259,8 +269,8 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 	if !slices.Equal(read, []int{98, 99}) {
 		t.Errorf("bob reads %v", read)
 	}
-	// The auditor sees that, and the step of twelve scores from 0.875 on. Of these bob has ranges, and of
-	// all others only that they are lower.
+	// The auditor sees how many scores were released, and that twelve are at least 0.875. Bob
+	// learns a range for each of the twelve, and only that the rest are lower.
 	want := propagate.AlertCount{Bank: "bob", Accounts: count, Budget: budget, Released: budget, Crowded: 12}
 	if done[3].Report.Alerts[1] != want {
 		t.Errorf("the auditor counts %+v", done[3].Report.Alerts[1])
@@ -276,13 +286,13 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 	}
 }
 
-// Bob packs each score that he gets from alice into ten slots, each time shifted by one more bit. The
-// first flags then spell out five times as many scores as his budget has.
+// Bob packs each score from alice into ten slots, shifting it one bit further each time. The first
+// round of flags then reveals, bit by bit, five times as many scores as his budget allows.
 func TestWhatIsLeftOfReadingFlags(t *testing.T) {
 	long.Test(t)
 	const count, bits, slotBits = 20, 10, 24 + 2*28 + 2
 	var banks [3]books
-	var want []int // in units of 2^-bits
+	var want []int // alice's scores, in units of 2^-bits
 	for i := range count {
 		want = append(want, (i*389+17)%1000)
 		banks[0].accounts += fmt.Sprintf("a%03d,%v\n", i, math.Ldexp(float64(want[i]), -bits))
@@ -295,7 +305,7 @@ func TestWhatIsLeftOfReadingFlags(t *testing.T) {
 	s, log, key, per := beforePacking(t, banks)
 	var packed *modular.Vector
 	shares := make([][]byte, 3)
-	fromAlice := func(round string, chunk party.Chunk) party.Chunk { // only records what bob reads
+	fromAlice := func(round string, chunk party.Chunk) party.Chunk { // captures bob's input without changing it
 		if round == "flags.1" {
 			shares[0] = chunk.Data
 		}
@@ -336,8 +346,8 @@ func TestWhatIsLeftOfReadingFlags(t *testing.T) {
 	}
 }
 
-// Bob, who is alice's helper, adds 0.5 to the first slot of each of his masks. Alice gets alerts that
-// she should not have, with wrong scores, and nobody notices.
+// Bob, who masks alice's ciphertexts, adds 0.5 to the first slot of each mask. Alice gets false
+// alerts with wrong scores, and the attack goes undetected.
 func TestFalseMaskSpoilsAlerts(t *testing.T) {
 	long.Test(t)
 	banks := [3]books{{accounts: "risky,0.4\n"}}
@@ -366,8 +376,8 @@ func TestFalseMaskSpoilsAlerts(t *testing.T) {
 	}
 }
 
-// Bob deals false products that set the flags of the rung 0.875 for two of alice's positions. The
-// shares fit together, but the values that are released to her are lower.
+// Bob sends forged product shares that flag two of alice's values as at least 0.875. The shares are
+// consistent, but the released values are lower, so alice must reject the result.
 func TestReleasedValuesMustFitTheirFlags(t *testing.T) {
 	long.NoRace(t)
 	banks := [3]books{{accounts: "risky,0.8\n"}}
@@ -380,7 +390,7 @@ func TestReleasedValuesMustFitTheirFlags(t *testing.T) {
 			return chunk
 		}
 		chunk.Data = slices.Clone(chunk.Data)
-		product := len(chunk.Data) / 8 // two planes of four products; the last one is the flag
+		product := len(chunk.Data) / 8 // four products with two bit planes each; the last product is the flag
 		chunk.Data[7*product] ^= 0b11
 		if chunk.To == 2 {
 			chunk.Data[3*product] ^= 0b11
@@ -395,8 +405,9 @@ func TestReleasedValuesMustFitTheirFlags(t *testing.T) {
 	}
 }
 
-// Bob sends the largest value in range for his payee at alice. Her descent then ends far above all
-// honest values, unless she has reported the payee, even privately.
+// Bob sends the largest valid value to his payee at alice's bank. Her alert search then visibly
+// stops at a threshold far above all honest values, unless she has reported the payee. This leaks
+// even a private report.
 func TestMarkedScoreShowsAReport(t *testing.T) {
 	long.Test(t)
 	for whole, want := range map[string]bool{"0.1": true, "1": false} {
@@ -414,18 +425,19 @@ func TestMarkedScoreShowsAReport(t *testing.T) {
 		mark := lie("scores.0.1", 0, func([]byte) []byte {
 			return key.Embed([]*big.Int{new(big.Int).Lsh(big.NewInt(1), 44+40)}).Append(nil)
 		})
-		candidates := make(map[string]int) // by the size of a broadcast, which everybody sees
+		candidates := make(map[string]int) // message size per round, which publicly reflects the number of candidates
 		s.finish(s.readers(log, nil, mark, func(round string, chunk party.Chunk) party.Chunk {
 			candidates[round] = len(chunk.Data)
 			return chunk
 		})...)
-		if ended := candidates["flags.22"] < candidates["flags.1"]; ended != want { // flags.22 is the rung 1
+		if ended := candidates["flags.22"] < candidates["flags.1"]; ended != want { // flags.22 tests the threshold 1
 			t.Errorf("private score %s: alice's descent has ended above 1: %t", whole, ended)
 		}
 	}
 }
 
-// Half of alice's accounts are risky. The public flags show how many, at other positions than theirs.
+// Half of alice's accounts are risky. The public flags must reveal their number but not their
+// original positions.
 func TestPositionsAreShuffled(t *testing.T) {
 	long.NoRace(t)
 	var banks [3]books
@@ -435,7 +447,7 @@ func TestPositionsAreShuffled(t *testing.T) {
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	shares := make([][]byte, 3)
 	record := func(member int) alteration {
-		return lie("flags.3", party.Everybody, func(data []byte) []byte { // the rung 0.875
+		return lie("flags.3", party.Everybody, func(data []byte) []byte { // flags.3 tests the threshold 0.875
 			shares[member] = data
 			return data
 		})

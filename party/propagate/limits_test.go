@@ -15,8 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// The tests in this file show limits of the protocol that SECURITY.md states. When a later protocol
-// removes one, the document changes with the test.
+// The tests in this file demonstrate protocol limitations documented in SECURITY.md. If a later
+// protocol removes one, update both the test and the document.
 
 // alteredRun runs three banks, each with its own alteration, and returns their machines and errors.
 func (c *consortium) alteredRun(t *testing.T, configs []propagate.Config,
@@ -31,7 +31,8 @@ func (c *consortium) alteredRun(t *testing.T, configs []propagate.Config,
 	return machines, runErrors(readers...)
 }
 
-// mustFinish is alteredRun for a session in which no bank notices anything. It returns bob's result.
+// mustFinish is like alteredRun, but fails the test if any bank reports an error. It returns bob's
+// result.
 func (c *consortium) mustFinish(t *testing.T, configs []propagate.Config, alter [3]alteration) *propagate.Done {
 	t.Helper()
 	machines, errs := c.alteredRun(t, configs, alter)
@@ -51,12 +52,13 @@ func (c *consortium) decode(t *testing.T, data []byte) *modular.Vector {
 	return v
 }
 
-// repeated returns a vector with its one element so many times.
+// repeated returns a vector of count copies of v's first element.
 func repeated(v *modular.Vector, count int) *modular.Vector { return v.Select(make([]int, count)) }
 
-// Bob pays alice's accounts a, and is paid by her accounts b. His ciphertexts hold the right scores,
-// but have the Jacobi symbol -1. It comes back only if an a pays a b inside alice's bank. With the
-// full randomizer, the symbol is random in both cases.
+// Bob pays alice's "a" accounts and is paid by her "b" accounts. He marks otherwise correct
+// ciphertexts with Jacobi symbol -1. The mark returns to him only if an "a" account pays a "b"
+// account, which reveals alice's internal payments. The full randomizer makes the symbol random
+// either way.
 func TestJacobiSymbolShowsInternalPayments(t *testing.T) {
 	const count = 40
 	var banks [3]books
@@ -114,8 +116,9 @@ func TestJacobiSymbolShowsInternalPayments(t *testing.T) {
 	}
 }
 
-// Alice's account is paid by bob's and pays nobody, so its score is never sent. Bob sends a value
-// with which the result is out of range only if that score is above 0.7. The others finish anyway.
+// Alice's account only receives money, so its score is never sent. Bob sends a value that puts her
+// result out of range only if that score exceeds 0.7, so her abort leaks one bit. The other banks
+// still finish.
 func TestRangeErrorShowsOneBit(t *testing.T) {
 	c := newConsortium(t, three(), 512)
 	value := c.keys[0].Key.Embed([]*big.Int{big.NewInt(33 << 32 / 10)}) // (score + 3.3)/2 > 2 if score > 0.7
@@ -127,7 +130,7 @@ func TestRangeErrorShowsOneBit(t *testing.T) {
 	}
 	for score, want := range map[string]bool{"0.69": false, "0.71": true} {
 		banks := [3]books{{"a," + score + "\n", paid("a", "5"), ""}, {"x,0\n", paid("a", "5"), ""}}
-		configs := c.changed(readBooks(t, protocol5(), banks), noise(50_000), 0.5) // the range is -1 to 2
+		configs := c.changed(readBooks(t, protocol5(), banks), noise(50_000), 0.5) // valid results range from -1 to 2
 		machines, errs := c.alteredRun(t, configs, [3]alteration{1: fromBob})
 		if _, aborts := machines[0].AbortFor(errs[0]); aborts != want {
 			t.Errorf("score %s: alice aborts: %t, after %v", score, aborts, errs[0])
@@ -138,7 +141,8 @@ func TestRangeErrorShowsOneBit(t *testing.T) {
 	}
 }
 
-// stalledRun returns the scores that alice sends bob in a session in which he then falls silent.
+// stalledRun runs a session that bob abandons in the first scores round, and returns the
+// ciphertexts that alice sent him.
 func (c *consortium) stalledRun(t *testing.T, configs []propagate.Config) (sent *modular.Vector) {
 	log := c.log(t)
 	alice := partytest.NewReader(log, c.altered(t, 0, configs[0], func(round string, chunk party.Chunk) party.Chunk {
@@ -154,8 +158,9 @@ func (c *consortium) stalledRun(t *testing.T, configs []propagate.Config) (sent 
 	return sent
 }
 
-// Bob keeps what he is sent in sessions that end before final, and in which his own messages are
-// honest. In a later session under the same key he opens their mean, which has less noise.
+// Bob collects encrypted scores from several sessions, which he abandons before the final round
+// without sending anything invalid. In a later session with the same key he decrypts their mean,
+// which has less noise.
 func TestLaterSessionOpensEarlierScores(t *testing.T) {
 	long.Gate(t)
 	const accounts, sessions, score = 20, 16, 0.7

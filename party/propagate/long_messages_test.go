@@ -15,8 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// longMessages returns a session of protocol 4 in which all of alice's messages of scores have two
-// parts. Most accounts go to both bob and charlie, at different positions.
+// longMessages returns a protocol 4 session in which each of alice's score messages spans two
+// parts. Most scores go to both bob and charlie, at different offsets.
 func longMessages(t *testing.T) (*consortium, []propagate.Config) {
 	c := newConsortium(t, three(), 512)
 	accounts := schema.PerPart(c.keys[0].Key.Ring().Width()) + 100
@@ -43,17 +43,18 @@ func longMessages(t *testing.T) (*consortium, []propagate.Config) {
 		configs[i].Manifest.MaxAccounts = uint32(accounts)
 	}
 	for i := range configs {
-		configs[i].Manifest.KeySession = "keys" // as in the session whose digest is pinned
+		configs[i].Manifest.KeySession = "keys" // the digest in checkLongMessages depends on this name
 	}
 	return c, configs
 }
 
-// checkLongMessages compares the log of that session with the one that version 0.1.0 writes.
+// checkLongMessages checks that the log of a longMessages session matches the one written by
+// version 0.1.0.
 func checkLongMessages(t *testing.T, log *partytest.Log) {
 	t.Helper()
 	h := sha256.New()
 	for _, subject := range slices.Sorted(maps.Keys(log.Records)) {
-		if !strings.HasSuffix(subject, ".head") { // they name the software
+		if !strings.HasSuffix(subject, ".head") { // heads contain the software version
 			fmt.Fprintf(h, "%s %x\n", subject, sha256.Sum256(log.Records[subject]))
 		}
 	}
@@ -62,8 +63,8 @@ func checkLongMessages(t *testing.T, log *partytest.Log) {
 	}
 }
 
-// TestLongMessages stops alice between the two parts for bob, so that what charlie gets is partly
-// restored and partly computed.
+// TestLongMessages restarts alice between her two parts for bob, so that her message to charlie
+// mixes restored and newly computed ciphertexts.
 func TestLongMessages(t *testing.T) {
 	long.Gate(t)
 	c, configs := longMessages(t)

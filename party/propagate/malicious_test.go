@@ -15,9 +15,11 @@ import (
 	"riskprop/schema"
 )
 
-// The tests in this file pin what SECURITY.md says that a malicious bank gains, and what it does not.
+// The tests in this file verify the claims in SECURITY.md about what a malicious bank can and
+// cannot achieve.
 
-// Bob edits his books to read the score 0.7 of alice's account a, in spite of min_sources: 3.
+// Bob edits his ledger to try to learn the score (0.7) of alice's account a, despite min_sources:
+// 3.
 func TestEditedAmounts(t *testing.T) {
 	const huge = 1_000_000_000
 	rows := func(amounts ...int) (text string) {
@@ -29,7 +31,7 @@ func TestEditedAmounts(t *testing.T) {
 	for name, c := range map[string]struct {
 		alice, margin, bob string
 		isolated           bool
-		differ             int // as reported to alice
+		differ             int // number of mismatched amounts reported to alice
 	}{
 		"the others shrunk":           {rows(900, 900, 900), "", rows(900, 1, 1), false, 2},
 		"the target inflated":         {rows(9, 9, 9), "", rows(huge, 9, 9), false, 1},
@@ -45,7 +47,7 @@ func TestEditedAmounts(t *testing.T) {
 			r := try(t, ledgers, func(m *schema.PropagateManifest) {
 				m.MinSources, m.Delta = 3, []uint64{m.Delta[0], m.Delta[0]}
 			}, nil)
-			for i, weight := range []float64{0.75, 0.25} { // of a in x, and in y behind it
+			for i, weight := range []float64{0.75, 0.25} { // weight of a's score in x, and in x's payee y
 				if !c.isolated {
 					weight = 0
 				}
@@ -66,7 +68,7 @@ func TestLyingTags(t *testing.T) {
 	for name, c := range map[string]struct {
 		lie     func(tags []byte) []byte
 		sent    int
-		verdict party.Verdict // at alice; done also while she waits
+		verdict party.Verdict // alice's verdict; VerdictDone also covers waiting without an error
 	}{
 		"another amount": {func(tags []byte) []byte { tags[20] ^= 1; return tags }, 1, party.VerdictDone},
 		"another pair":   {func(tags []byte) []byte { tags[0] ^= 1; return tags }, 0, party.VerdictRefused},
@@ -90,7 +92,7 @@ func TestLyingTags(t *testing.T) {
 	}
 }
 
-// Bob signs something else than an empty head of protocol 5 in accept.
+// In the accept round, bob sends something other than the required empty protocol 5 head.
 func TestLyingInAccept(t *testing.T) {
 	c := newConsortium(t, three(), 512)
 	configs := c.configs(readBooks(t, protocol5(), [3]books{}), 1, 0.5)
@@ -119,8 +121,8 @@ func TestLyingInAccept(t *testing.T) {
 	}
 }
 
-// Bob has one account. In place of its final score he has the others open a ciphertext into which
-// he has packed the first-round scores of its payers: 15 with this key, 62 with one of 2048 bits.
+// Bob has one account. Instead of its final score, he submits the packed first-round scores of its
+// payers for decryption. One ciphertext reveals 15 scores with this key, or 62 with a 2048-bit key.
 func TestOneOpeningRevealsManyScores(t *testing.T) {
 	const bits, count = 33, 511 / 33
 	var accounts, rows string
@@ -141,7 +143,8 @@ func TestOneOpeningRevealsManyScores(t *testing.T) {
 		return v
 	}
 	var packed, help *modular.Vector
-	alice := c.altered(t, 0, configs[0], func(round string, chunk party.Chunk) party.Chunk { // records what bob reads
+	// Capture the messages that bob receives from alice.
+	alice := c.altered(t, 0, configs[0], func(round string, chunk party.Chunk) party.Chunk {
 		if round == "scores.0.0" && chunk.To == 1 {
 			packed = decode(key.Ring(), chunk.Data).Horner(count, bits)
 		} else if round == "open" && chunk.To == party.Everybody && help == nil {

@@ -20,14 +20,15 @@ import (
 
 func three() []string { return []string{"alice", "bob", "charlie"} }
 
-// books are the rows of a bank's files. Payments end in amount, period and kind.
+// books holds the CSV rows of a bank's input files. Payment rows end with the amount, period and
+// kind.
 type books struct{ accounts, transactions, margin string }
 
 func protocol5() ledger.Rules {
 	return ledger.Rules{OwnFunds: true, Outside: true, LeaveOut: []string{"wages"}, Reconcile: true}
 }
 
-// readBooks reads the books of alice, bob and charlie.
+// readBooks parses banks into ledgers for alice, bob and charlie.
 func readBooks(t tb, rules ledger.Rules, banks [3]books) []*ledger.Ledger {
 	t.Helper()
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,period,kind\n"
@@ -46,19 +47,20 @@ func readBooks(t tb, rules ledger.Rules, banks [3]books) []*ledger.Ledger {
 	return ledgers
 }
 
-// pays is a row in which an account of alice pays bob's account x.
+// paymentToBob returns a CSV row in which alice's account payer pays bob's account x.
 func pays(payer string, amount int, kind string) string {
 	return fmt.Sprintf("%s,alice,x,bob,%d,0,%s\n", payer, amount, kind)
 }
 
-// trial is a finished or failed session of three banks with one iteration and δ = 0.5.
+// trial is the outcome of a three-bank session, which defaults to one iteration with δ = 0.5.
 type trial struct {
 	machines []*party.Machine
 	errs     []error
-	sent     int // ciphertexts of scores that alice and charlie have sent to others
+	sent     int // number of encrypted scores that alice and charlie sent to other banks
 }
 
-// try runs a trial. Both change and lie, which alters bob's messages, may be nil.
+// runTrial runs a three-bank session. If non-nil, change modifies the manifest and lie modifies
+// bob's messages.
 func try(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.PropagateManifest), lie alteration) *trial {
 	t.Helper()
 	c, r := newConsortium(t, three(), 512), new(trial)
@@ -93,15 +95,16 @@ func (r *trial) done(t *testing.T, bank int) *propagate.Done {
 	return done
 }
 
-// Bob's x gets 100 from an account with a score of 0.2, and what each case lists from one with 1.
+// Bob's account x receives 100 from account b (score 0.2). Each case varies how the two banks
+// record further payments from account a (score 1).
 func TestMatchingRules(t *testing.T) {
 	pay, wages := pays("a", 100, ""), pays("a", 700, "wages")
 	const counted, ignored, unconfirmed = 0.3, 0.1, 0.05
 	for name, c := range map[string]struct {
 		payer, payerMargin, payee, payeeMargin string
 		score, protocol4                       float64
-		sent                                   int     // beside the score of the other payer
-		edges, money                           float64 // unmatched at bob
+		sent                                   int     // number of scores sent in addition to account b's
+		edges, money                           float64 // fractions of edges and money that bob finds unmatched
 	}{
 		"agreed":                   {pay, "", pay, "", counted, counted, 1, 0, 0},
 		"fee":                      {pays("a", 115, ""), "", pay, "", counted, ignored, 1, 0, 0},
@@ -143,7 +146,8 @@ func TestMatchingRules(t *testing.T) {
 	}
 }
 
-// randomBooks draws payments in two periods. Unless the banks agree, each books them in its own way.
+// randomBooks generates random payments in two periods. If agree is false, the two banks may record
+// a payment differently.
 func randomBooks(t *rapid.T, agree bool) (banks [3]books) {
 	for i := range banks {
 		banks[i] = books{accounts: "a,0.9\nC,0.6\nb,0.3\n", transactions: fmt.Sprintf("a,%s,b,%[1]s,5,1,\n", three()[i])}
@@ -196,8 +200,8 @@ func limit(share uint32) func(*schema.PropagateManifest) {
 	return func(m *schema.PropagateManifest) { m.LimitUnmatched, m.MaxUnmatched = true, share }
 }
 
-// Half of the edges between alice and bob are unmatched, and three quarters of the money at bob.
-// Charlie sees nothing of it, and must not send a score either.
+// Half of the edges between alice and bob are unmatched, which is three quarters of the money in
+// bob's view. If either bank refuses, charlie must not send scores, although his own edges match.
 func TestMaxUnmatched(t *testing.T) {
 	const third = "p,charlie,x,bob,1,0,\n"
 	ledgers := readBooks(t, protocol5(), [3]books{{"a,1\n", pays("a", 10, ""), ""},

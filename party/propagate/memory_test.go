@@ -32,17 +32,17 @@ func network(b *testing.B, names []string, accounts int) []*ledger.Ledger {
 	return ledgers
 }
 
-// BenchmarkMemory reports the highest memory in use by the three parties together after any
-// operation, in ciphertexts per own account. It includes everything except the log, and reports the
-// rounds that need much. Here other banks send about one ciphertext for each account.
+// BenchmarkMemory reports the three parties' combined peak heap usage in the most memory-intensive
+// rounds, in ciphertexts per account. Usage is sampled after log operations and excludes the log
+// itself. In this network a bank receives about one ciphertext per account.
 func BenchmarkMemory(b *testing.B) {
-	const accounts = 24000 // several parts for each bank
+	const accounts = 24000 // enough that each bank sends several parts
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(b, names, 1024)
 	configs := c.configs(network(b, names, accounts), 1, 0.5, 0.5)
 	width := c.keys[0].Key.Ring().Width()
 	for b.Loop() {
-		log := partytest.NewLog(c.roster) // no replay: it measures
+		log := partytest.NewLog(c.roster) // no replay: this benchmark measures memory use
 		before, highest := bytesInUse(log), make(map[string]int64)
 		var readers []*partytest.Reader
 		for i := range configs {
@@ -57,7 +57,8 @@ func BenchmarkMemory(b *testing.B) {
 			}
 			readers = append(readers, r)
 		}
-		configs = c.configs(network(b, names, accounts), 1, 0.5, 0.5) // so that the machines' ledgers can be freed
+		// Drop our references to the machines' ledgers so that they can be freed.
+		configs = c.configs(network(b, names, accounts), 1, 0.5, 0.5)
 		if err := partytest.RunReaders(readers...); err != nil {
 			b.Fatal(err)
 		}
@@ -67,12 +68,12 @@ func BenchmarkMemory(b *testing.B) {
 	}
 }
 
-// TestReleaseFreesScores checks that nothing refers to the scores of the round before, once a party
-// has sent its messages.
+// TestReleaseFreesScores checks that the previous round's scores can be garbage collected once a
+// party has sent its messages.
 func TestReleaseFreesScores(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
-	log := partytest.NewLog(c.roster) // no replay: it measures
+	log := partytest.NewLog(c.roster) // no replay: this test checks memory use
 	var readers []*partytest.Reader
 	for i, config := range c.configs(circle(t, names), 1, 0.5, 0.5) {
 		readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))
@@ -97,7 +98,7 @@ func TestReleaseFreesScores(t *testing.T) {
 	}
 }
 
-// bytesInUse returns the size of the heap in use, without the records on the log.
+// bytesInUse returns the live heap size, excluding the log's records.
 func bytesInUse(log *partytest.Log) int64 {
 	var stats runtime.MemStats
 	runtime.GC()

@@ -21,13 +21,13 @@ import (
 	"riskprop/schema"
 )
 
-// neighbourhood returns the rules of that method, with a minimum in whole units of money.
+// neighbourhood returns rules for the neighbourhood method. minAmount is in whole currency units.
 func neighbourhood(minAmount uint64) ledger.Rules {
 	return ledger.Rules{LeaveOut: []string{"wages"}, Reconcile: true, Neighbourhood: true,
 		MinAmount: fixed.Units(10_000 * minAmount)}
 }
 
-// paid is a row in which bob's account x pays an account of alice.
+// paymentFromBob returns a CSV row in which bob's account x pays alice's account payee.
 func paid(payee, amount string) string { return fmt.Sprintf("x,bob,%s,alice,%s,0,\n", payee, amount) }
 
 // inOnePeriod returns books with all payments in period 0.
@@ -47,8 +47,8 @@ func TestNeighbourhoodOfRandomBooks(t *testing.T) {
 	})
 }
 
-// Bob's x pays alice's a, whose score is 1 and who has no other edge. The score travels against the
-// money, by the same rules as with it.
+// Bob's account x pays alice's account a, whose score is 1. The same matching rules must apply when
+// a score propagates backwards, from payee to payer.
 func TestMatchingRulesBackwards(t *testing.T) {
 	pay, wages := paid("a", "100"), "x,bob,a,alice,100,0,wages\n"
 	for name, c := range map[string]struct {
@@ -56,7 +56,7 @@ func TestMatchingRulesBackwards(t *testing.T) {
 		g                                  float64
 	}{
 		"agreed":             {pay, "", pay, "", 1},
-		"fee":                {paid("a", "6.25"), "", pay, "", 2}, // the fourth root of the ratio of the amounts
+		"fee":                {paid("a", "6.25"), "", pay, "", 2}, // g = (100/6.25)^(1/4)
 		"another case":       {pay, "", paid("A", "100"), "", 1},
 		"only the payer":     {"", "", pay, "", 0},
 		"only the payee":     {pay, "", "", "", 0},
@@ -73,13 +73,14 @@ func TestMatchingRulesBackwards(t *testing.T) {
 	}
 }
 
-// Bob pays alice's account a from a fresh one, to learn its score 0.7. Her other edge weighs 30.
+// Bob probes the score (0.7) of alice's account a by paying it from a new account. The only other
+// edge of a has weight 30.
 func TestProbe(t *testing.T) {
 	const other = "a,alice,b,alice,900,0,\n"
 	for name, c := range map[string]struct {
 		minAmount          uint64
 		alice, margin, bob string
-		weight             float64 // of the probe; 0 if it fails
+		weight             float64 // weight of the probing edge, or 0 if the probe fails
 	}{
 		"a cent":                  {0, paid("a", "0.01"), "", paid("a", "0.01"), 0.1},
 		"a cent, with a minimum":  {100, paid("a", "0.01"), "", paid("a", "0.01"), 0},
@@ -97,7 +98,8 @@ func TestProbe(t *testing.T) {
 	}
 }
 
-// Bob's tags claim that his cent is no small edge. Alice goes by her own books.
+// Bob's tags claim that his one-cent payment meets min_amount. Alice must still exclude it, based
+// on her own ledger.
 func TestSenderEnforcesTheMinimum(t *testing.T) {
 	ledgers := readBooks(t, neighbourhood(100), [3]books{{"a,0.7\n", paid("a", "0.01"), ""}, {"x,0\n", paid("a", "0.01"), ""}})
 	r := try(t, ledgers, nil, func(round string, chunk party.Chunk) party.Chunk {
@@ -116,7 +118,7 @@ func TestMinSourcesCountsPayees(t *testing.T) {
 	ledgers := readBooks(t, neighbourhood(0),
 		[3]books{{"a,0.7\nb,0.1\n", rows, ""}, {"x,0\ny,0\nz,0\n", rows + "z,bob,y,bob,1,0,\n", ""}})
 	scores := try(t, ledgers, func(m *schema.PropagateManifest) { m.MinSources = 2 }, nil).done(t, 1).Scores
-	for i, withheld := range []bool{false, true, true} { // z depends on a alone, through y
+	for i, withheld := range []bool{false, true, true} { // z's only foreign source is a, via y
 		if s := scores[i]; s.Withheld != withheld || (s.G == 0) != withheld {
 			t.Errorf("%+v", s)
 		}
@@ -147,7 +149,8 @@ func propagateWith(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.P
 	return done[:len(ledgers)]
 }
 
-// changed returns the configurations of a session of one period and any size.
+// configsWith returns the configurations for a one-period session, with the size limits lifted and
+// change applied to each manifest.
 func (c *consortium) changed(ledgers []*ledger.Ledger, change func(*schema.PropagateManifest),
 	deltas ...float64) []propagate.Config {
 	configs := c.configs(ledgers, 1, deltas...)
@@ -200,7 +203,8 @@ func TestOpenShare(t *testing.T) {
 	}
 }
 
-// With this key a ciphertext holds 3 scores, so bob may open 4 for the 11 of his 42 accounts.
+// Bob may decrypt 11 of his 42 scores. At 3 scores per ciphertext that allows 4 ciphertexts, so he
+// must be blamed for a fifth.
 func TestOpeningMoreThanTheShare(t *testing.T) {
 	c := newConsortium(t, three(), 512)
 	configs := c.changed(readBooks(t, neighbourhood(0), star(42)), openShare)

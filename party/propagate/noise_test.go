@@ -18,8 +18,8 @@ import (
 	"riskprop/schema"
 )
 
-// pairs returns books in which each account of alice, with one score, pays an account at each of
-// the other banks and one of her own.
+// pairs returns books in which alice has count payers with the given score. Each pays one account
+// at every bank, including hers.
 func pairs(count int, score float64) (banks [3]books) {
 	for i := range count {
 		banks[0].accounts += fmt.Sprintf("a%04d,%v\nb%04[1]d,0\n", i, score)
@@ -37,7 +37,7 @@ func noise(sigma uint32) func(*schema.PropagateManifest) {
 	return func(m *schema.PropagateManifest) { m.Noise = sigma }
 }
 
-// moments returns the mean and the standard deviation of how some scores differ from others.
+// moments returns the mean and standard deviation of the differences between got and exact.
 func moments(got, exact []ledger.Score) (mean, deviation float64) {
 	squares := 0.0
 	for i, s := range got {
@@ -50,9 +50,9 @@ func moments(got, exact []ledger.Score) (mean, deviation float64) {
 	return mean, math.Sqrt(squares - mean*mean)
 }
 
-// The deviations tell a common draw with fresh ones from either alone: with two steps of δ = 0.5,
-// the payer's noise enters with the weights 1/4 and 1/2. Under neighbourhood, alice's account
-// passes on the noise of two payees, and adds its own.
+// Noise is the sum of a per-session and a per-step sample, and omitting either would change the
+// standard deviation. With two steps of δ = 0.5, the payer's noise has weights 1/4 and 1/2. With
+// the neighbourhood method, alice's account forwards the noise of two payees and adds its own.
 func TestNoiseHasItsDeviation(t *testing.T) {
 	long.Test(t)
 	const count, sigma = 600, 0.05
@@ -68,7 +68,7 @@ func TestNoiseHasItsDeviation(t *testing.T) {
 		done := propagateWith(t, ledgers, noise(50_000), 0.5, 0.5)
 		simulated := plain.Join(ledgers).Run(plain.Options{Delta: []float64{0.5, 0.5}, Periods: 1, Noise: sigma})
 		for how, scores := range map[string][]ledger.Score{"encrypted": done[1].Scores, "plain": simulated[1].Scores} {
-			// The key is new in each run, and so is the noise. The limits are six standard errors.
+			// The key, and hence the noise, differs between test runs. Allow six standard errors.
 			if mean, deviation := moments(scores, exact[1].Scores); !(math.Abs(mean) <= 0.25*c.want) || !(math.Abs(deviation/c.want-1) <= 0.17) {
 				t.Errorf("%s, %s: mean %v, deviation %v, want %v", name, how, mean, deviation, c.want)
 			}
@@ -82,7 +82,8 @@ func TestNoiseHasItsDeviation(t *testing.T) {
 	}
 }
 
-// The largest noise takes values far out of their range. Each slot still opens by itself.
+// Maximum noise pushes values far outside their normal range, but must not overflow into
+// neighbouring slots.
 func TestLargestNoiseFitsTheSlots(t *testing.T) {
 	for _, rules := range []ledger.Rules{protocol5(), neighbourhood(0)} {
 		banks := pairs(60, 1)
@@ -101,7 +102,7 @@ func TestLargestNoiseFitsTheSlots(t *testing.T) {
 	}
 }
 
-// Noise of a coarser scale would leave the low bits of a score in the clear.
+// Noise must have full precision, or it would leave a score's low-order bits exposed.
 func TestNoiseFillsTheLowBits(t *testing.T) {
 	c := newConsortium(t, three(), 512)
 	for _, rules := range []ledger.Rules{protocol5(), neighbourhood(0)} {
@@ -117,7 +118,7 @@ func TestNoiseFillsTheLowBits(t *testing.T) {
 			t.Fatal(len(sent), err)
 		}
 		for round, data := range sent {
-			var seen [2]uint64 // the bits that were 0, and those that were 1
+			var seen [2]uint64 // seen[b] marks the bit positions observed with value b
 			for _, m := range c.decrypt(t, configs[0], data) {
 				if m.BitLen() > 400 {
 					m.Sub(configs[0].Key.N, m)
@@ -131,7 +132,7 @@ func TestNoiseFillsTheLowBits(t *testing.T) {
 	}
 }
 
-// decrypt decrypts a message with the shares of two members.
+// decrypt decrypts data with the first two members' key shares.
 func (c *consortium) decrypt(t *testing.T, config propagate.Config, data []byte) []*big.Int {
 	t.Helper()
 	key := config.Key
@@ -148,7 +149,8 @@ func (c *consortium) decrypt(t *testing.T, config propagate.Config, data []byte)
 	return plaintexts
 }
 
-// Bob sends a value that no noise explains. Alice gets an error, never a wrong score.
+// Bob sends a value too far out of range to be caused by noise. Alice must get an error rather than
+// a wrong score.
 func TestValueBeyondTheNoise(t *testing.T) {
 	ledgers := readBooks(t, neighbourhood(0), [3]books{{"a,0.7\n", paid("a", "5"), ""}, {"x,0\n", paid("a", "5"), ""}})
 	key := newConsortium(t, three(), 512).keys[0].Key

@@ -13,7 +13,7 @@ import (
 	"riskprop/schema"
 )
 
-// listener is a round that shows the secrets with which a party sends its messages.
+// listener is a stub round that passes the party's secrets to onSend.
 type listener struct {
 	party.Ended
 	hear func(*party.Secrets)
@@ -26,9 +26,9 @@ func (l listener) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(func(party.Chunk, error) bool) {}
 }
 
-// TestNonceNeedsTheShare checks that the secrets of a session, which a party grants to its
-// auditors, do not give the randomness of its proofs. Otherwise they could compute its share of the
-// key from a proof.
+// TestNonceNeedsTheShare checks that proof nonces cannot be derived from the session secrets alone.
+// Otherwise an auditor who is granted those secrets could recover the party's key share from a
+// proof.
 func TestNonceNeedsTheShare(t *testing.T) {
 	roster, ids, err := partytest.Identities("alice", "bob", "charlie")
 	if err != nil {

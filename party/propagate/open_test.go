@@ -14,7 +14,8 @@ import (
 	"riskprop/party/propagate"
 )
 
-// circle returns ledgers of banks with one account each, which receives money from the bank before.
+// circle returns ledgers for a ring of banks, each with one account that pays the next bank's
+// account.
 func circle(t *testing.T, names []string) []*ledger.Ledger {
 	t.Helper()
 	banks := map[string]bank{}
@@ -28,8 +29,8 @@ func circle(t *testing.T, names []string) []*ledger.Ledger {
 	return read(t, banks, names)
 }
 
-// cheating returns the machine of a member. If it cheats, it doubles one of its partial
-// decryptions.
+// cheating returns member's machine. If cheats is true, the machine multiplies its first partial
+// decryption by two.
 func (c *consortium) cheating(t *testing.T, member int, config propagate.Config, cheats bool) *party.Machine {
 	t.Helper()
 	if !cheats {
@@ -38,12 +39,13 @@ func (c *consortium) cheating(t *testing.T, member int, config propagate.Config,
 	return c.altered(t, member, config, doubled(config, "open", 0))
 }
 
-// doubled doubles the partial decryption with this number in what a member broadcasts in a round.
+// doubled returns an alteration that multiplies the partial decryption at index by two in the
+// broadcast for targetRound.
 func doubled(config propagate.Config, where string, at int) alteration {
 	width, done := config.Key.ResidueRing().Width(), false
 	return func(round string, chunk party.Chunk) party.Chunk {
 		if round == where && chunk.To == party.Everybody && !done {
-			done = true // the proof comes in a chunk of its own
+			done = true // leave the proof, which follows in a separate chunk, unchanged
 			data := slices.Clone(chunk.Data)
 			value := new(big.Int).SetBytes(data[at*width : (at+1)*width])
 			value.Mod(value.Lsh(value, 1), config.Key.N).FillBytes(data[at*width : (at+1)*width])
@@ -53,12 +55,12 @@ func doubled(config propagate.Config, where string, at int) alteration {
 	}
 }
 
-// TestWrongPartialDecryption checks that as many members as may collude cannot change a score, or
-// keep anybody from getting one, by wrong partial decryptions: everybody, an auditor included,
-// finds out who they are, and goes on without them.
+// TestWrongPartialDecryption checks that up to t colluding members cannot change or block anyone's
+// scores by sending wrong partial decryptions. Every honest member and the auditor must identify
+// them and continue without them.
 func TestWrongPartialDecryption(t *testing.T) {
 	all := []string{"alice", "bob", "charlie", "dave", "erin"}
-	results := make(map[int][]*propagate.Done) // without cheats, by the number of members
+	results := make(map[int][]*propagate.Done) // results of honest sessions, keyed by number of members
 	for _, x := range []struct {
 		members int
 		cheats  []int
@@ -107,7 +109,7 @@ func TestWrongPartialDecryption(t *testing.T) {
 	}
 }
 
-// TestWrongFolder checks that a party does not start with the data of another one.
+// TestWrongFolder checks that a party refuses to start with another party's data.
 func TestWrongFolder(t *testing.T) {
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
 	ledgers := small(t)
@@ -123,8 +125,7 @@ func TestWrongFolder(t *testing.T) {
 	}
 }
 
-// TestTooMuchData checks that data beyond the limits of the manifest are refused before the
-// session.
+// TestTooMuchData checks that Start rejects a ledger that exceeds the manifest's limits.
 func TestTooMuchData(t *testing.T) {
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
 	for want, change := range map[string]func(*propagate.Config){

@@ -6,7 +6,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// TestCompareShortMessage: a party with a changed program may have sent itself too little.
+// TestCompareShortMessage checks that CompareEdges tolerates a truncated message, which a party
+// running modified software could have sent itself.
 func TestCompareShortMessage(t *testing.T) {
 	for size := range tagWidth {
 		if change, _ := CompareEdges(&ledger.Ledger{}, make([]byte, tagWidth), make([]byte, size)); change != Unchanged {

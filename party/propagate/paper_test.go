@@ -10,17 +10,17 @@ import (
 	"riskprop/party/plain"
 )
 
-// The tests of this file check properties of the scores in whole encrypted sessions; PROTOCOL.md,
-// section 3, after [vE24, section 3]. Package plain has the same tests for many random networks
-// without encryption. Here a few networks show that encryption, packing and the order of the agreed
-// edges change nothing. The results differ from exact arithmetic by no more than the error bound of
-// package fixed.
+// The tests in this file check properties of the scores in complete encrypted sessions; see
+// PROTOCOL.md, section 3, which follows [vE24, section 3]. Package plain runs the same tests on
+// many random networks without encryption. Here a few networks show that encryption, packing and
+// the order of the agreed edges do not affect the results, which stay within package fixed's error
+// bound.
 
-// world is a network: accounts, each at a bank, and flows between them.
+// world is a test network of bank accounts and the payments between them.
 type world struct {
 	scores []float64
-	home   []int    // index of the account's bank
-	names  []string // of the accounts
+	home   []int    // each account's bank, as an index into banks
+	names  []string // account IDs
 	flows  []flow
 	delta  []float64
 	banks  []string
@@ -54,7 +54,7 @@ func (w world) clone() world {
 	return w
 }
 
-// files returns the files of the banks.
+// files returns each bank's input files, keyed by bank name.
 func (w world) files() map[string]bank {
 	files := map[string]bank{}
 	for i, name := range w.names {
@@ -102,9 +102,9 @@ func (w world) final(t *testing.T) []float64 {
 	return list
 }
 
-// near compares scores up to twice the error bound. With 4 iterations, at most 20 incomes and 40
-// weight bits that is 2·4·(1/2 + 20/4)·2^-40 = 4·10^-11. The rounding to 32 score bits is the same
-// on both sides.
+// checkNear checks that got and want differ by at most twice the error bound. With 4 iterations, at
+// most 20 incoming edges and 40 weight bits, that is 2·4·(1/2 + 20/4)·2^-40 = 4·10^-11. Rounding to
+// 32 score bits affects both equally.
 func near(t *testing.T, what string, got, want []float64) {
 	t.Helper()
 	for i := range want {
@@ -144,8 +144,7 @@ func TestScoresOfEncryptedRuns(t *testing.T) {
 		}
 		near(t, "all accounts at one bank", w.final(t), want)
 
-		// Parts of a transaction are added up before anything is computed, so the scores are
-		// exactly equal.
+		// Split payments are summed before propagation, so the scores must be exactly equal.
 		w = base.clone()
 		w.flows = nil
 		for k, f := range base.flows {
@@ -156,14 +155,14 @@ func TestScoresOfEncryptedRuns(t *testing.T) {
 			t.Errorf("split transactions: %v, want %v", got, want)
 		}
 
-		// No weight is negative, so a higher initial score lowers no final score, not even by
-		// rounding.
+		// Weights are non-negative, so raising an initial score cannot lower any final score, even
+		// through rounding.
 		for _, i := range []int{0, 4} {
 			w = base.clone()
 			w.scores[i] = (w.scores[i] + 1) / 2
 			for k, x := range w.final(t) {
-				// δ is below 1, so an account keeps a part of its own score, and its final score
-				// rises.
+				// Since δ < 1, account i retains part of its initial score, so its final score must
+				// rise.
 				if x < want[k] || (k == i && x == want[k]) {
 					t.Errorf("account %d riskier: account %d goes from %v to %v", i, k, want[k], x)
 				}
@@ -172,12 +171,12 @@ func TestScoresOfEncryptedRuns(t *testing.T) {
 	}
 }
 
-// TestExtremesOfEncryptedRuns checks extreme networks: one account in all, one edge, scores of 1,
-// which fill their slots, and amounts of 0.0001 and 2^63 in one account with many incomes.
+// TestExtremesOfEncryptedRuns checks edge cases: a single account, a single edge, scores of 1
+// (which fill their slots), and an account that receives many payments of 0.0001 and 2^63.
 func TestExtremesOfEncryptedRuns(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	edge := "x,bob,a,alice,0.0001,0\n"
-	// Three equal incomes: the weights are rounded, and must still add up to 1.
+	// The rounded weights of three equal payments must still add up to 1.
 	three := edge + "y,bob,a,alice,0.0001,0\nz,bob,a,alice,0.0001,0\n"
 	circle := "x,bob,x,bob,9223372036854775808,0\nx,bob,y,bob,7,0\nx,bob,z,bob,7,0\n"
 	var sources, incomes string

@@ -8,8 +8,8 @@ import (
 	"riskprop/schema"
 )
 
-// TestParts restores the beginning of messages with elements of several sizes. The rest must be
-// computed, nothing else, and the parts must make up the whole message.
+// TestParts checks that, given a restored prefix of a message, computeParts computes only the
+// missing parts and yields the whole message. It tries several element sizes.
 func TestParts(t *testing.T) {
 	for _, width := range []int{1, 32, 64, 512} {
 		step := schema.PerPart(width)

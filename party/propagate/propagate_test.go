@@ -55,7 +55,7 @@ func TestKnownAnswer(t *testing.T) {
 	}
 }
 
-// compare runs the protocol and compares the scores with those of package plain.
+// compareWithPlain runs the protocol and checks that the results match those of package plain.
 func compare(t tb, ledgers []*ledger.Ledger, periods int, deltas []float64) {
 	t.Helper()
 	done := propagated(t, ledgers, periods, deltas...)
@@ -104,7 +104,7 @@ func TestRandomNetworks(t *testing.T) {
 
 func addTransaction(t *rapid.T, banks map[string]bank, names []string, accounts, periods int) {
 	from, to := rapid.SampledFrom(names).Draw(t, "from"), rapid.SampledFrom(names).Draw(t, "to")
-	source := rapid.IntRange(0, accounts).Draw(t, "source") // the last one has no score
+	source := rapid.IntRange(0, accounts).Draw(t, "source") // the highest ID has no score
 	line := fmt.Sprintf("%d,%s,%d,%s,", source, from, rapid.IntRange(0, accounts-1).Draw(t, "destination"), to)
 	amount := func() string {
 		return fmt.Sprintf("%d.%04d", rapid.IntRange(0, 99).Draw(t, "units"), rapid.IntRange(1, 9999).Draw(t, "cents"))
@@ -147,7 +147,7 @@ func TestSevenBanks(t *testing.T) {
 	compareFolders(t, folders, 2, 0.75, 0.5)
 }
 
-// compareFolders is like compare for the files of the banks.
+// compareFolders is like compareWithPlain, but reads the ledgers from folders.
 func compareFolders(t *testing.T, folders []exampledata.Folder, periods int, deltas ...float64) {
 	t.Helper()
 	var names []string
@@ -166,9 +166,9 @@ func compareFolders(t *testing.T, folders []exampledata.Folder, periods int, del
 	compare(t, ledgers, periods, deltas)
 }
 
-// small returns a network in which bob lists one transaction that charlie does not, charlie one
-// that bob does not, and both one with different amounts. Alice's account a has income only from
-// bob's account x.
+// smallNetwork returns ledgers in which bob and charlie each list a transaction that the other does
+// not, and disagree on the amount of a third. Alice's account a has income only from bob's account
+// x.
 func small(t *testing.T) []*ledger.Ledger {
 	agreed := "x,bob,a,alice,5,0\n"
 	return read(t, map[string]bank{
@@ -197,8 +197,7 @@ func TestReport(t *testing.T) {
 	}
 }
 
-// TestPolicies checks that the small network is refused with a stricter manifest, and what the
-// error says.
+// TestPolicies checks that stricter manifests reject smallNetwork with the expected errors.
 func TestPolicies(t *testing.T) {
 	for name, c := range map[string]struct {
 		change       func(*schema.PropagateManifest)
@@ -234,8 +233,8 @@ func TestPolicies(t *testing.T) {
 	}
 }
 
-// TestChangedInput checks that a party that is restarted with other data refuses to go on and
-// blames nobody, and that it can go on with the old data.
+// TestChangedInput checks that a party restarted with different data stops without blaming anyone,
+// and can resume with the original data.
 func TestChangedInput(t *testing.T) {
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
 	ledgers := small(t)
@@ -260,14 +259,14 @@ func TestChangedInput(t *testing.T) {
 	}
 }
 
-// TestNoIDs checks that no account id is on the log in the clear.
+// TestNoIDs checks that no account ID appears in a message or on the log.
 func TestNoIDs(t *testing.T) {
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
 	line := "SECRET-X,bob,SECRET-A,alice,4711.0815,0\n"
 	ledgers := read(t, map[string]bank{"alice": {"SECRET-A,0.5\n", line}, "bob": {"SECRET-X,0.5\n", line}},
 		[]string{"alice", "bob", "charlie"})
 	sealed := 0
-	inspect := func(round string, chunk party.Chunk) party.Chunk { // before it is sealed
+	inspect := func(round string, chunk party.Chunk) party.Chunk { // sees each chunk before it is encrypted
 		if chunk.To != party.Everybody {
 			sealed += len(chunk.Data)
 		}
@@ -316,7 +315,7 @@ func TestStartRefuses(t *testing.T) {
 	}
 }
 
-// bigger returns a roster with one more member.
+// largerRoster returns a roster with one more member.
 func bigger(t *testing.T, roster *schema.Roster) *schema.Roster {
 	other, _, err := partytest.Identities(append(roster.Names(), "zoe")...)
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 	"riskprop/schema"
 )
 
-// TestRestoredPartsAreNotRecomputed stops bob when only his head of a round is missing on the log.
-// He is restarted with another re-randomizer. He must add his head and nothing else, which shows
-// that he has computed none of his ciphertexts again.
+// TestRestoredPartsAreNotRecomputed crashes bob just before he writes a round's head, and restarts
+// him with a different randomizer. He must write only the head, which shows that he did not
+// recompute his ciphertexts.
 func TestRestoredPartsAreNotRecomputed(t *testing.T) {
 	ledgers := small(t)
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
@@ -63,18 +63,18 @@ func TestRestoredPartsAreNotRecomputed(t *testing.T) {
 	}
 }
 
-// errCrash is the error of a reader whose process crashes.
+// errCrash is injected into a reader to simulate a process crash.
 var errCrash = errors.New("crash")
 
-// hasHead reports whether a member's head of a round is on the log.
+// hasHead reports whether log contains the named member's head for round.
 func hasHead(log *partytest.Log, round int, name string) bool {
 	slot := schema.Slot{Session: "run", Proto: schema.Propagate, Round: round, To: schema.All,
 		From: name, Part: schema.HeadPart}
 	return log.Records[slot.Subject()] != nil
 }
 
-// otherRandomness returns bob's machine with the input digest that he began with, and a key that
-// re-randomizes ciphertexts in another way.
+// otherRandomness returns a machine for bob with the given input digest and a different randomizer
+// base, so that any recomputed ciphertext would differ.
 func (c *consortium) otherRandomness(t *testing.T, config propagate.Config, input [32]byte) *party.Machine {
 	t.Helper()
 	params := config.Key.Params
@@ -96,9 +96,9 @@ func (c *consortium) otherRandomness(t *testing.T, config propagate.Config, inpu
 	return m
 }
 
-// TestOpenWithoutBanks stops banks before the round open. If a majority is left, the others
-// must get the same scores as in an undisturbed session, and report who was missing. If one more
-// stops, they cannot go on.
+// TestOpenWithoutBanks stops some banks before the open round. A remaining majority must get the
+// same scores as in a fault-free session and report the missing banks. Without a majority, the
+// session must not continue.
 func TestOpenWithoutBanks(t *testing.T) {
 	for _, names := range [][]string{{"alice", "bob", "charlie"}, {"alice", "bob", "charlie", "dave"},
 		{"alice", "bob", "charlie", "dave", "erin"}} {
@@ -112,7 +112,7 @@ func TestOpenWithoutBanks(t *testing.T) {
 		for _, missing := range []int{1, most, most + 1} {
 			log := c.log(t)
 			readers := c.untilOpen(t, log, configs)
-			present := readers[missing:] // the first ones stop
+			present := readers[missing:] // the banks at the start of the roster stop
 			run(t, present...)
 			if missing > most {
 				if present[0].Machine.Enough() {
@@ -142,8 +142,8 @@ func TestOpenWithoutBanks(t *testing.T) {
 	}
 }
 
-// forward runs readers until all are in the round with this name, before any of them has sent
-// anything there. If they wait for somebody, they vote to go on.
+// advanceTo steps readers until all have entered the named round but sent nothing in it. If they
+// stall, they vote to continue without the missing members.
 func forward(t *testing.T, name string, readers ...*partytest.Reader) {
 	t.Helper()
 	for {
@@ -170,7 +170,7 @@ func forward(t *testing.T, name string, readers ...*partytest.Reader) {
 	}
 }
 
-// sendHead steps a member until its head of a round is on the log.
+// sendHead steps r until its head for round is on the log.
 func sendHead(t *testing.T, log *partytest.Log, r *partytest.Reader, round int) {
 	t.Helper()
 	for !hasHead(log, round, r.Machine.Self()) {
@@ -180,7 +180,7 @@ func sendHead(t *testing.T, log *partytest.Log, r *partytest.Reader, round int) 
 	}
 }
 
-// settle lets readers vote to go on without the members that are missing.
+// settle makes readers vote to continue without the missing members.
 func settle(t *testing.T, readers ...*partytest.Reader) {
 	t.Helper()
 	for _, r := range readers {
@@ -190,7 +190,7 @@ func settle(t *testing.T, readers ...*partytest.Reader) {
 	}
 }
 
-// untilOpen runs all members up to the beginning of the round open.
+// untilOpen runs all members up to the start of the open round.
 func (c *consortium) untilOpen(t *testing.T, log *partytest.Log, configs []propagate.Config) []*partytest.Reader {
 	t.Helper()
 	var readers []*partytest.Reader

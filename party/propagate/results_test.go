@@ -10,10 +10,10 @@ import (
 	"riskprop/schema"
 )
 
-// TestOneBankTakesAllResults has charlie alone keep alice and bob from their scores, from open on,
-// unblamed. One ciphertext of his makes alice's scores unreadable, so she aborts in place of
-// voting. Bob had read all messages and voted, so he held his result. Charlie votes after alice's
-// abort, which drops her partial decryptions, and says nothing in stand-in.1.
+// TestOneBankCannotBlockAllResults has charlie try to deny both other banks their scores without
+// being blamed. He sends a ciphertext that corrupts alice's scores, so she aborts instead of
+// voting. He votes after her abort, which discards her partial decryptions, and then stays silent
+// in stand-in.1. Bob, who had already read all messages and voted, must keep his result.
 func TestOneBankTakesAllResults(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
@@ -24,7 +24,7 @@ func TestOneBankTakesAllResults(t *testing.T) {
 			chunk.Data = slices.Clone(chunk.Data)
 			width := configs[0].Key.Ring().Width()
 			clear(chunk.Data[:width])
-			chunk.Data[width-1] = 2 // a unit, and so a ciphertext of an unknown plaintext
+			chunk.Data[width-1] = 2 // 2 is invertible, so it is a valid ciphertext of an unknown plaintext
 		}
 		return chunk
 	}
@@ -37,15 +37,15 @@ func TestOneBankTakesAllResults(t *testing.T) {
 		sendHead(t, log, r, number)
 	}
 	charlie.Close()
-	run(t, bob) // he reads everything and votes
+	run(t, bob) // bob reads all messages and votes
 	restarted := partytest.NewReader(log, c.machine(t, 1, configs[1]))
 	run(t, restarted)
 	if !restarted.Machine.Hold() {
 		t.Fatal("bob holds no result after his vote")
 	}
-	run(t, alice) // she refuses her scores, and aborts
+	run(t, alice) // alice rejects her scores and aborts
 	run(t, bob)
-	sendHead(t, log, charlie, number+1) // his vote; then he stops
+	sendHead(t, log, charlie, number+1) // charlie votes and then stops
 	for _, bob := range []*partytest.Reader{bob, partytest.NewReader(log, c.machine(t, 1, configs[1]))} {
 		run(t, bob)
 		if _, done := bob.Machine.Round().(*propagate.Done); !done && !bob.Machine.Hold() {
@@ -55,10 +55,9 @@ func TestOneBankTakesAllResults(t *testing.T) {
 	}
 }
 
-// TestAbortTakesResultFromOfflineBank has all banks send their messages in open. Bob is offline
-// then. Alice votes, holds her result and ends. Now charlie aborts. When bob comes back, all that
-// he needs is on the log, but charlie's partial decryptions do not count any more, and alice is
-// gone.
+// TestOfflineBankGetsResultDespiteAbort takes bob offline after all banks have sent their messages
+// in the open round. Alice votes and exits with her result. Charlie then aborts, which discards his
+// partial decryptions. Bob must still recover his result from the log, without alice's help.
 func TestAbortTakesResultFromOfflineBank(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
@@ -70,7 +69,7 @@ func TestAbortTakesResultFromOfflineBank(t *testing.T) {
 		sendHead(t, log, r, bob.Machine.Number())
 	}
 	bob.Close()
-	run(t, alice) // she votes
+	run(t, alice) // alice votes
 	if !alice.Machine.Hold() {
 		t.Fatal("alice holds no result")
 	}
@@ -78,7 +77,7 @@ func TestAbortTakesResultFromOfflineBank(t *testing.T) {
 	if err := log.Append(abort); err != nil {
 		t.Fatal(err)
 	}
-	for _, i := range []int{1, 0} { // bob, and alice if she is started again
+	for _, i := range []int{1, 0} { // restart bob, then alice
 		r := partytest.NewReader(log, c.machine(t, i, configs[i]))
 		run(t, r)
 		if _, done := r.Machine.Round().(*propagate.Done); !done && !r.Machine.Hold() {
@@ -87,9 +86,9 @@ func TestAbortTakesResultFromOfflineBank(t *testing.T) {
 	}
 }
 
-// TestSlowBankAndSilentBank has bob slower than alice's grace in open. Charlie votes against him
-// with her, and then says nothing any more. Bob's messages come a moment later. Alice and bob
-// follow the protocol, and are a majority, but neither must be left without scores.
+// TestSlowBankAndSilentBank has bob miss alice's grace period in the open round. Alice and charlie
+// vote to exclude him just before his messages arrive, and charlie then goes silent. Alice and bob
+// are an honest majority, so both must get their scores.
 func TestSlowBankAndSilentBank(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
@@ -99,7 +98,7 @@ func TestSlowBankAndSilentBank(t *testing.T) {
 	alice, bob, charlie := readers[0], readers[1], readers[2]
 	number := bob.Machine.Number()
 	own := schema.Slot{Session: "run", Proto: schema.Propagate, Round: number, To: "bob", From: "bob"}
-	for log.Records[own.Subject()] == nil { // he is still computing the rest, and reads nothing meanwhile
+	for log.Records[own.Subject()] == nil { // pause bob partway through sending, before he reads any messages
 		if _, err := bob.Step(); err != nil {
 			t.Fatal(err)
 		}
@@ -112,7 +111,7 @@ func TestSlowBankAndSilentBank(t *testing.T) {
 	run(t, alice)
 	sendHead(t, log, bob, number)
 	run(t, alice, bob)
-	settle(t, alice, bob) // charlie keeps them waiting in stand-in.1, and they go on without him
+	settle(t, alice, bob) // charlie is silent in stand-in.1, so they continue without him
 	run(t, alice, bob)
 	for _, r := range []*partytest.Reader{alice, bob} {
 		if _, done := r.Machine.Round().(*propagate.Done); !done && !r.Machine.Hold() {

@@ -13,8 +13,8 @@ import (
 	"riskprop/party/partytest"
 )
 
-// TestRules compares random networks with package plain under all rules: with own funds, income
-// from outside, and wages, which both banks know as such, or only one.
+// TestRules compares random networks with package plain under random combinations of rules: own
+// funds, outside income and excluded wages. A payment may be labelled as wages by one bank or both.
 func TestRules(t *testing.T) {
 	checkSessions(t, func(t *rapid.T) {
 		names := []string{"alice", "bob", "charlie"}
@@ -51,8 +51,8 @@ func TestRules(t *testing.T) {
 	})
 }
 
-// TestLeftOutEdgesAreCountedApart checks that both sides know which edges the rules leave out, even
-// if only one of them has the kind, or only one has the transaction.
+// TestExcludedEdgesAreCountedSeparately checks that both banks count an edge as excluded by the
+// rules, even if only one labels it as wages or lists it at all.
 func TestLeftOutEdgesAreCountedApart(t *testing.T) {
 	pay := func(id, kind string) string { return fmt.Sprintf("%s,alice,%s,bob,5,0,%s\n", id, id, kind) }
 	done := propagated(t, readWith(t, ledger.Rules{LeaveOut: []string{"wages"}}, ",kind", map[string]bank{
@@ -67,8 +67,8 @@ func TestLeftOutEdgesAreCountedApart(t *testing.T) {
 	}
 }
 
-// TestLeavesOutWithoutARule: bob says that the rules leave a transaction out, and there is no such
-// rule. That would get around mismatch: fail.
+// TestExclusionWithoutRuleIsBlamed has bob mark a transaction as excluded although the session has
+// no exclusion rule. If accepted, this would bypass "mismatch: fail".
 func TestLeavesOutWithoutARule(t *testing.T) {
 	const line = "x,bob,a,alice,5,0\n"
 	names := []string{"alice", "bob", "charlie"}
@@ -79,7 +79,7 @@ func TestLeavesOutWithoutARule(t *testing.T) {
 	}
 	bob := c.altered(t, 1, configs[1], func(round string, chunk party.Chunk) party.Chunk {
 		if round == "agree" && chunk.To == 0 {
-			clear(chunk.Data[16:32]) // the tag of the amount
+			clear(chunk.Data[16:32]) // a zero amount tag marks the edge as excluded
 		}
 		return chunk
 	})
@@ -89,8 +89,8 @@ func TestLeavesOutWithoutARule(t *testing.T) {
 	}
 }
 
-// TestMinSources checks that scores that depend on one or two foreign accounts stay closed if three
-// are needed, also if the money came through another account, and that the others are right.
+// TestMinSources checks that min_sources: 3 withholds scores that depend, directly or indirectly,
+// on just one or two foreign accounts, and that the other scores are correct.
 func TestMinSources(t *testing.T) {
 	var lines strings.Builder
 	scores := "none,0.5\n"
@@ -110,7 +110,7 @@ func TestMinSources(t *testing.T) {
 	configs := c.configs(ledgers, 2, 0.5)
 	for i := range configs {
 		configs[i].Manifest.MinSources = 3
-		configs[i].Manifest.LimitDisclosure = true // a score that stays closed reveals no single source
+		configs[i].Manifest.LimitDisclosure = true // withheld scores must not count as single-source disclosures
 	}
 	done, err := c.run(t, c.log(t), configs)
 	if err != nil {

@@ -19,15 +19,15 @@ import (
 	"riskprop/schema"
 )
 
-// tb is what tests and property tests have in common.
+// tb is the subset of testing.TB that these helpers need and *rapid.T also implements.
 type tb interface {
 	replaytest.TB
 	Helper()
 	Fatal(...any)
 }
 
-// checkSessions is rapid.Check for a property that runs a session. It tries long.Count of the cases,
-// and is not for parallel tests.
+// checkSessions is like rapid.Check, but scales the number of cases with long.Count because
+// sessions are slow. It changes a global flag, so parallel tests must not use it.
 func checkSessions(t *testing.T, property func(*rapid.T)) {
 	t.Helper()
 	checks := flag.Lookup("rapid.checks").Value
@@ -42,13 +42,13 @@ func checkSessions(t *testing.T, property func(*rapid.T)) {
 // bank holds the two files of a bank, without their header lines.
 type bank struct{ accounts, transactions string }
 
-// read returns the ledgers of the banks, in the order of the names.
+// read parses banks into ledgers, in the order given by names.
 func read(t tb, banks map[string]bank, names []string) []*ledger.Ledger {
 	t.Helper()
 	return readWith(t, ledger.Rules{}, "", banks, names)
 }
 
-// readWith is like read for files with more columns.
+// readWith is like read, but applies rules and appends extraColumns to the transactions header.
 func readWith(t tb, rules ledger.Rules, more string, banks map[string]bank, names []string) []*ledger.Ledger {
 	t.Helper()
 	var ledgers []*ledger.Ledger
@@ -65,19 +65,18 @@ func readWith(t tb, rules ledger.Rules, more string, banks map[string]bank, name
 	return ledgers
 }
 
-// consortium is a roster with a key.
+// consortium holds a test roster with its members' identities and key shares.
 type consortium struct {
 	roster *schema.Roster
 	ids    []*party.Identity
 	keys   []*keygen.Done
-	keygen []*partytest.Log // on which the keys were generated; none in protocol 6
+	keygen []*partytest.Log // key generation logs; empty in protocol 6
 }
 
 // log returns an empty log, which is replayed and audited when the test is over.
 func (c *consortium) log(t tb) *partytest.Log { return replaytest.NewLog(t, c.roster, c.keygen...) }
 
-// consortia keeps the consortia that were made, by names and key size, since generating a key takes
-// time.
+// consortia caches consortia by member names and key size, because key generation is slow.
 var consortia = struct {
 	sync.Mutex
 	made map[string]*consortium
@@ -109,7 +108,7 @@ func newConsortium(t tb, names []string, bits int) *consortium {
 		}
 		machines = append(machines, m)
 	}
-	log := partytest.NewLog(roster) // no replay: undisturbed
+	log := partytest.NewLog(roster) // no replay: no faults are injected
 	if err := partytest.Run(log, machines...); err != nil {
 		t.Fatal(err)
 	}
@@ -148,13 +147,13 @@ func (c *consortium) configs(ledgers []*ledger.Ledger, periods int, deltas ...fl
 // alteration changes what a member sends in a round.
 type alteration func(round string, chunk party.Chunk) party.Chunk
 
-// machine returns the machine of a member, or that of an auditor for -1.
+// machine returns member's state machine, or an auditor's if member is -1.
 func (c *consortium) machine(t tb, member int, config propagate.Config) *party.Machine {
 	t.Helper()
 	return c.altered(t, member, config, nil)
 }
 
-// altered returns the machine of a member whose messages are altered, unless alter is nil.
+// altered is like machine, but passes outgoing messages through alter if it is non-nil.
 func (c *consortium) altered(t tb, member int, config propagate.Config, alter alteration) *party.Machine {
 	t.Helper()
 	var id *party.Identity
@@ -178,7 +177,7 @@ func (c *consortium) altered(t tb, member int, config propagate.Config, alter al
 	return m
 }
 
-// run propagates. The last result is an auditor's.
+// run runs a session and returns each member's result, followed by an auditor's.
 func (c *consortium) run(t tb, log *partytest.Log, configs []propagate.Config) ([]*propagate.Done, error) {
 	t.Helper()
 	var machines []*party.Machine
@@ -196,7 +195,7 @@ func (c *consortium) run(t tb, log *partytest.Log, configs []propagate.Config) (
 	return done, nil
 }
 
-// propagated propagates with a key of 512 bits, and returns the results of the banks.
+// mustPropagate runs a session with a 512-bit key and returns the banks' results.
 func propagated(t tb, ledgers []*ledger.Ledger, periods int, deltas ...float64) []*propagate.Done {
 	t.Helper()
 	var names []string
@@ -204,7 +203,7 @@ func propagated(t tb, ledgers []*ledger.Ledger, periods int, deltas ...float64) 
 		names = append(names, l.Bank)
 	}
 	c := newConsortium(t, names, 512)
-	done, err := c.run(t, partytest.NewLog(c.roster), c.configs(ledgers, periods, deltas...)) // no replay: undisturbed
+	done, err := c.run(t, partytest.NewLog(c.roster), c.configs(ledgers, periods, deltas...)) // no replay: fault-free
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,8 +16,8 @@ import (
 	"riskprop/schema"
 )
 
-// largeCircle returns ledgers of banks in a circle, with so many accounts that each bank has
-// several packed ciphertexts, and no two banks equally many.
+// largeCircle returns ledgers for a ring of banks. Each bank has a different number of accounts,
+// enough to fill several packed ciphertexts.
 func largeCircle(t *testing.T, names []string) []*ledger.Ledger {
 	t.Helper()
 	banks := map[string]bank{}
@@ -34,9 +34,9 @@ func largeCircle(t *testing.T, names []string) []*ledger.Ledger {
 	return read(t, banks, names)
 }
 
-// TestBanksStopInAnyRound stops banks in the rounds from open on, in some cases several one after
-// the other. The remaining banks must get the same scores as in an undisturbed session. So must
-// those that stopped, when they read the log later.
+// TestBanksStopInAnyRound stops one or more banks during or after the open round. The remaining
+// banks must get the same scores as in a fault-free session, as must the stopped banks when they
+// read the log later.
 func TestBanksStopInAnyRound(t *testing.T) {
 	long.Gate(t)
 	names := []string{"alice", "bob", "charlie", "dave", "erin"}
@@ -52,7 +52,7 @@ func TestBanksStopInAnyRound(t *testing.T) {
 		log := c.log(t)
 		present := c.untilOpen(t, log, configs)
 		for _, stop := range plan {
-			name, sent := strings.CutSuffix(stop, "+") // with a plus it stops after it has sent its head
+			name, sent := strings.CutSuffix(stop, "+") // "+" means that the bank sends its head before stopping
 			forward(t, name, present...)
 			stopped := present[1]
 			present = slices.Delete(slices.Clone(present), 1, 2)
@@ -73,7 +73,8 @@ func TestBanksStopInAnyRound(t *testing.T) {
 	}
 }
 
-// decryptedCount returns how many residues of others a member has decrypted partially in a round.
+// decryptedCount returns the number of partial decryptions that the named member broadcast in
+// round.
 func decryptedCount(t *testing.T, c *consortium, log *partytest.Log, key *paillier.Key, round int, name string) int {
 	t.Helper()
 	slot := schema.Slot{Session: "run", Proto: schema.Propagate, Round: round, To: schema.All,
@@ -88,12 +89,11 @@ func decryptedCount(t *testing.T, c *consortium, log *partytest.Log, key *pailli
 	}
 	width := key.ResidueRing().Width()
 	proof := (key.ProofSize() + width - 1) / width
-	return bytes/width - proof // everything else in a part is smaller than a residue
+	return bytes/width - proof // the encoding overhead is less than one residue, so the division drops it
 }
 
-// TestDecryptionIsShared checks how much each bank decrypts in open. Of three banks each decrypts
-// half of the residues of every other bank. If one is excluded, the remaining ones decrypt its half
-// for each other.
+// TestDecryptionIsShared checks how decryption work is divided. Each of three banks decrypts half
+// of each peer's residues. If one is excluded, the other two take over its work.
 func TestDecryptionIsShared(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
@@ -107,7 +107,7 @@ func TestDecryptionIsShared(t *testing.T) {
 	if !readers[0].Machine.Done() {
 		t.Fatalf("alice is in round %s", readers[0].Machine.Name())
 	}
-	// The banks have 5, 6 and 7 packed ciphertexts, with five accounts each.
+	// The banks have 5, 6 and 7 packed ciphertexts, each holding up to five scores.
 	for name, want := range map[string][2]int{"alice": {3 + 3, 3}, "bob": {2 + 4, 3}} {
 		first := decryptedCount(t, c, log, configs[0].Key, number, name)
 		second := decryptedCount(t, c, log, configs[0].Key, number+1+len(names), name)
@@ -117,7 +117,7 @@ func TestDecryptionIsShared(t *testing.T) {
 	}
 }
 
-// TestEveryShareIsChecked doubles single partial decryptions. Each of them must be found, and its
+// TestEveryShareIsChecked corrupts one partial decryption at a time. Each must be detected and its
 // sender excluded.
 func TestEveryShareIsChecked(t *testing.T) {
 	long.Gate(t)

@@ -16,7 +16,7 @@ import (
 	"riskprop/schema"
 )
 
-// nearby computes jobs in this process.
+// localWorkers computes worker jobs in the test process.
 type nearby struct {
 	job.Computer
 	jobs atomic.Int64
@@ -55,7 +55,7 @@ func TestLongMessagesWithWorkers(t *testing.T) {
 	checkLongMessages(t, log)
 }
 
-// TestWorkersKeepTheLog compares the logs of protocol 5 with and without workers.
+// TestWorkersDoNotChangeLog checks that protocol 5 writes the same log with and without workers.
 func TestWorkersKeepTheLog(t *testing.T) {
 	pay := pays("a", 100, "") + pays("b", 7, "") + "y,bob,b,alice,1,0,\n"
 	c, neighbourhood := newConsortium(t, three(), 512), protocol5()
@@ -78,7 +78,8 @@ func TestWorkersKeepTheLog(t *testing.T) {
 	}
 }
 
-// TestLiesWithWorkers checks that a party with workers blames as one without does.
+// TestLiesWithWorkers checks that an invalid ciphertext produces the same blame error with and
+// without workers.
 func TestLiesWithWorkers(t *testing.T) {
 	long.Gate(t)
 	c, configs := longMessages(t)
@@ -106,7 +107,7 @@ func TestLiesWithWorkers(t *testing.T) {
 	}
 }
 
-// recording is a worker that keeps the results of all jobs.
+// recordingWorkers wraps localWorkers and records the result of every job.
 type recording struct {
 	nearby
 	mu      sync.Mutex
@@ -123,8 +124,9 @@ func (w *recording) Run(n int, encode func(int, []byte) []byte) []*modular.Vecto
 	return results
 }
 
-// With the final ciphertext and the log, one more share of the key would open a bank's scores. So
-// the ciphertext must be neither a result of the bank's workers nor the product of two.
+// An attacker with a bank's final ciphertext and the log needs just one more key share to decrypt
+// its scores. Workers must therefore not learn that ciphertext, either as a job result or as the
+// product of two results.
 func TestWorkersLackTheFinalCiphertext(t *testing.T) {
 	c := newConsortium(t, three(), 512)
 	ring := c.keys[0].Key.Ring()
@@ -141,7 +143,8 @@ func TestWorkersLackTheFinalCiphertext(t *testing.T) {
 			}
 			return chunk
 		}})
-		if final.Sign() == 0 || len(workers.results) < 4 { // 1, a randomizer, a sum and a pack
+		// Expect at least the initial 1, a randomizer, a sum and a packed ciphertext.
+		if final.Sign() == 0 || len(workers.results) < 4 {
 			t.Fatalf("full: %t: the ciphertext is %v after %d results", full, final, len(workers.results))
 		}
 		for i, a := range workers.results {
