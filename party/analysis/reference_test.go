@@ -17,7 +17,8 @@ var (
 	requestedAccount = regexp.MustCompile(`(\w+),(` + home + `|there),`)
 )
 
-// rebuilt returns the path of a result's cases.csv, and the cases as the page's commands name them.
+// renderCases writes r's cases.csv. It returns the file's path and the --case arguments shown in
+// the HTML report.
 func rebuilt(t *testing.T, r *analysis.Result) (path string, pasted []string) {
 	t.Helper()
 	files := requestTexts(t, r.ReportFiles(""))
@@ -27,9 +28,9 @@ func rebuilt(t *testing.T, r *analysis.Result) (path string, pasted []string) {
 	return requestFile(t, analysis.CasesFile, files[analysis.CasesFile]), pasted
 }
 
-// While outcomes come and go and the limits change, a command of any earlier page works exactly if a
-// case still has its alerts, and names no other customer. A reference and a set of alerts always
-// mean each other.
+// As outcomes and limits change, a command copied from an earlier report must work if and only if a
+// case has the same alerts and still has accounts to ask about. It must disclose no other customer.
+// Case references and alert sets must correspond one to one.
 func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -42,7 +43,7 @@ func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 			r := b.alone(t)
 			r.Limits = analysis.Limits{Alerts: 6 + random.IntN(3), Ask: 5 + random.IntN(4)}
 			path, pasted := rebuilt(t, r)
-			today := make(map[string]bool) // the alerts of the cases that ask
+			today := make(map[string]bool) // alert sets of current cases with accounts to ask about
 			for _, c := range r.Cases() {
 				set := make(map[string]bool)
 				for _, a := range c.Alerts {
@@ -87,7 +88,7 @@ func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 	}
 }
 
-// chains has a case of a and c, and one of b. Some names need escapes in a CSV file.
+// twoCaseBooks returns bank data with two cases: {a, c} and {=b}. Some names need escaping in CSV.
 func chains() *books {
 	b := newBooks()
 	b.scores = map[string]float64{"a": 1, "=b": 0.9, "c": 0.5}

@@ -14,11 +14,11 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// sample is a result with two cases, and an account whose score is withheld. Text stands
-// where text from outside can stand.
+// sample returns a result with two cases and one withheld score. It embeds text in account ids and
+// a label to simulate untrusted input.
 func sample(t *testing.T, text string) *Result {
 	t.Helper()
-	text = strings.Map(func(c rune) rune { // an id has no control characters, and a bank a short name
+	text = strings.Map(func(c rune) rune { // ids cannot contain control characters
 		if c < ' ' {
 			return -1
 		}
@@ -39,7 +39,7 @@ func sample(t *testing.T, text string) *Result {
 	return r
 }
 
-// TestJudgeWithoutReported: accounts that the bank has reported are neither found nor false alarms.
+// Accounts that the bank has already reported are neither true nor false positives.
 func TestJudgeWithoutReported(t *testing.T) {
 	scores := []ledger.Score{{ID: "a", Final: 0.8}, {ID: "b", Final: 0.1}, {ID: "c", Final: 0.2}}
 	q := Judge(scores, map[string]string{"a": ledger.Reported, "b": "layer"})
@@ -48,7 +48,8 @@ func TestJudgeWithoutReported(t *testing.T) {
 	}
 }
 
-// Alone, b ranks 3rd behind c. That it is 2nd where the score of c is withheld is no gain.
+// Account b moves from 3rd to 2nd because c's joint score is withheld. This must not be presented
+// as a benefit of the joint run.
 func TestWithheldScoresAreNoGain(t *testing.T) {
 	r := sample(t, "")
 	if b, _ := r.Find("b"); b.Rank != 2 || b.RankAlone != 3 || r.placeAlone(b) != 2 || r.Story() != "" {
@@ -56,7 +57,7 @@ func TestWithheldScoresAreNoGain(t *testing.T) {
 	}
 }
 
-// TestReport checks what the page says, and that everybody can read it.
+// TestReport checks the HTML report's text and accessibility.
 func TestReport(t *testing.T) {
 	text := pagetest.Read(t, sample(t, "").html()).Text
 	for _, want := range []string{
@@ -86,8 +87,8 @@ func TestReport(t *testing.T) {
 	pagetest.Check(t, newResult(Run{Delta: []float64{0.5}, Periods: 1}, l, nil).html()) // a bank without accounts
 }
 
-// TestReasonThroughOwnBank: what came from other banks may have come through an account of one's
-// own.
+// The explanation must cover risk from other banks that arrives indirectly, through another of the
+// bank's customers.
 func TestReasonThroughOwnBank(t *testing.T) {
 	r := sample(t, "")
 	a := Account{Score: ledger.Score{ID: "c", Final: 0.5}, Rank: 1, OtherBanks: 0.5, Income: 10, List: New}
@@ -106,7 +107,7 @@ func TestArithmeticHasAllParts(t *testing.T) {
 	}
 }
 
-// TestOutsideIsLeftOutOrCounts: what counts by the rules is not listed as left out.
+// Payments from non-member banks must be listed as excluded only if Rules.Outside is false.
 func TestOutsideIsLeftOutOrCounts(t *testing.T) {
 	for counts, want := range map[bool]int{true: 0, false: 1} {
 		l := read(t, ledger.Rules{Outside: counts}, "a,0.5,\n", "x,elsewhere,a,here,10,0,\n")
@@ -117,8 +118,8 @@ func TestOutsideIsLeftOutOrCounts(t *testing.T) {
 	}
 }
 
-// TestReportHostile checks that text from outside is shown, and changes nothing else, also in a
-// browser.
+// Untrusted text must be displayed literally, even in a real browser, and must not alter the
+// report's HTML structure.
 func TestReportHostile(t *testing.T) {
 	harmless, hostile := sample(t, strings.Repeat("x", 90)).html(), sample(t, pagetest.Hostile).html()
 	if !slices.Equal(pagetest.Read(t, harmless).Elements, pagetest.Read(t, hostile).Elements) || bytes.Contains(hostile, []byte("\u202e")) {
@@ -129,7 +130,7 @@ func TestReportHostile(t *testing.T) {
 	}
 }
 
-// TestSize: the files of a result fit into what is said of their size, which is not much more.
+// Size must return between one and two times the actual size of the result files.
 func TestSize(t *testing.T) {
 	long.Gate(t)
 	const many = 30_000
@@ -151,7 +152,8 @@ func TestSize(t *testing.T) {
 	}
 }
 
-// thirty is a result with 30 accounts, of which another bank has paid the last.
+// thirtyAccounts returns a result with 30 accounts, the last of which received a payment from
+// another bank.
 func thirty(t *testing.T, score func(i int) ledger.Score) *Result {
 	t.Helper()
 	var accounts strings.Builder
@@ -166,8 +168,8 @@ func thirty(t *testing.T, score func(i int) ledger.Score) *Result {
 	return newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
 }
 
-// TestUnseenAmongZeros: where few accounts have a score, all others share a high rank, and the bank
-// sees none of them.
+// When most scores are zero, those accounts tie at a high rank. If one gains a score in the joint
+// run, it must still count as a joint-only alert.
 func TestUnseenAmongZeros(t *testing.T) {
 	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{0: {Initial: 1, Final: 1}, 29: {Final: 0.5}}[i] })
 	if jointOnly(r) != 1 || r.Story() != "a29 rises from last to 2nd of 30 when the banks work together" {
@@ -175,7 +177,8 @@ func TestUnseenAmongZeros(t *testing.T) {
 	}
 }
 
-// TestUnseenBehindWithheld: an account that moves up because others are withheld is no find.
+// An account that moves up only because other scores are withheld must not count as a joint-only
+// alert.
 func TestUnseenBehindWithheld(t *testing.T) {
 	r := thirty(t, func(i int) ledger.Score {
 		x := float64(30-i) / 100
@@ -203,7 +206,7 @@ func content(t *testing.T, file disk.File) []byte {
 	return text.Bytes()
 }
 
-// A program may reorder or shorten Accounts, which is an exported field.
+// Find must still work after a caller reorders or shortens the exported Accounts field.
 func TestFindSearchesTheAccounts(t *testing.T) {
 	r := sample(t, "")
 	r.Cases()

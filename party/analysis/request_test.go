@@ -24,7 +24,8 @@ const (
 	requestHeader = "id_source,bank_source,id_destination,bank_destination,amount,currency,count,when,asked_bank\n"
 	requestCases  = "case,role,id,bank,ask\n"
 
-	// H1 and H2 are one case, H3 is another, and H4 is a customer who deals with the same accounts.
+	// H1 and H2 form one case and H3 another. H4 is not an alert, but receives payments from H1 and
+	// T1.
 	requestScores   = "H1,0.9137\nH2,0.8241\nH3,0.7353\nH4,0.0179\n"
 	requestPayments = `H1,here,T1,there,20.25,2026-11-09
 T1,there,H1,here,9000.50,2026-11-02
@@ -60,7 +61,8 @@ H1,here,T1,there,20.2500,,1,2026-11-09,there
 	requestY1 = "H1,here,Y1,yonder,8800.0000,,1,2026-11-06,yonder\n"
 )
 
-// requestResult returns the result of a bank, given the lines of its files.
+// requestResult computes bank's result from accounts and payments, which are CSV rows without
+// headers.
 func requestResult(t *testing.T, p config.Parameters, bank, accounts, payments string) *analysis.Result {
 	t.Helper()
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,date\n"
@@ -85,7 +87,7 @@ func requestSample(t *testing.T) *analysis.Result {
 	return requestResult(t, config.Parameters{}, "here", requestScores, requestPayments)
 }
 
-// requestFile writes a text to a new folder, and returns its path.
+// requestFile writes text to a temporary file and returns its path.
 func requestFile(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
@@ -96,7 +98,7 @@ func requestFile(t *testing.T, name, text string) string {
 	return path
 }
 
-// requestTexts returns the contents of files by path.
+// requestTexts returns the contents of files, keyed by path.
 func requestTexts(t *testing.T, files []disk.File) map[string]string {
 	t.Helper()
 	texts := make(map[string]string)
@@ -113,7 +115,8 @@ func requestTexts(t *testing.T, files []disk.File) map[string]string {
 	return texts
 }
 
-// requestsOf returns the requests for some cases of a cases.csv.
+// requestsOf returns the request files for the given case numbers, keyed by path. cases is the
+// content of cases.csv.
 func requestsOf(t *testing.T, r *analysis.Result, cases string, all bool, numbers ...int) map[string]string {
 	t.Helper()
 	files, err := r.Requests(requestFile(t, analysis.CasesFile, cases), numbers, all)
@@ -131,12 +134,12 @@ func TestRequestHasTheChosenPayments(t *testing.T) {
 		all      bool
 		outcomes map[string]string
 		edit     []string
-		want     map[string]string // the rows by bank
+		want     map[string]string // CSV rows, keyed by recipient bank
 	}{
 		"one case":     {numbers: []int{71}, want: both},
 		"named twice":  {numbers: []int{71, 71}, want: both},
 		"another case": {numbers: []int{72}, want: map[string]string{"there": requestT3}},
-		// Only case 71 asks about T1, so its payment with H3 stays out.
+		// Only case 71 asks about T1, so the payment from H3 (case 72) to T1 is omitted.
 		"two cases": {numbers: []int{72, 71},
 			want: map[string]string{"there": requestT1 + requestT3, "yonder": requestY1}},
 		"all": {numbers: []int{71}, all: true,
@@ -170,7 +173,8 @@ func TestRequestHasTheChosenPayments(t *testing.T) {
 	}
 }
 
-// All ids and figures have a digit. Outside its style, the page has only those of its payments.
+// The HTML request must reveal only the selected payments. Every id and figure contains a digit, so
+// the test finds leaks by searching for digits outside the stylesheet.
 func TestRequestPageHasNothingElse(t *testing.T) {
 	t.Parallel()
 	r := requestSample(t)
@@ -192,7 +196,7 @@ func TestRequestPageHasNothingElse(t *testing.T) {
 	if word := regexp.MustCompile(`(?i)yonder|score|rank|alert|\bcase|reported|cleared`).FindString(page); word != "" {
 		t.Errorf("the page has %q", word)
 	}
-	// The first column of amounts is what the asked account paid, and the second what it got.
+	// The two amount columns show money sent and received by the queried account, in that order.
 	cells := regexp.MustCompile(`</td>`).ReplaceAllString(page, "|")
 	cells = regexp.MustCompile(`<[^>]*>`).ReplaceAllString(cells, "")
 	for _, row := range []string{"2026-11-02|H1|9,000.50||1|", "2026-11-09|H1||20.25|1|"} {
@@ -202,7 +206,8 @@ func TestRequestPageHasNothingElse(t *testing.T) {
 	}
 }
 
-// Scores, ranks, labels, case numbers, the method and the other payments change no byte.
+// A request must be byte-identical regardless of scores, ranks, labels, case numbers, scoring
+// method and unrelated payments.
 func TestRequestDependsOnTheChoiceAlone(t *testing.T) {
 	t.Parallel()
 	first := requestSample(t)
@@ -226,7 +231,8 @@ func TestRequestDependsOnTheChoiceAlone(t *testing.T) {
 	}
 }
 
-// With the cases.csv that a result writes, each case asks about the accounts that its page names.
+// With an unedited cases.csv, a case's requests must ask about exactly the accounts in its Ask
+// field.
 func TestRequestFollowsTheCases(t *testing.T) {
 	t.Parallel()
 	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
@@ -255,7 +261,7 @@ func TestRequestRefusesTheChoice(t *testing.T) {
 	for name, c := range map[string]struct {
 		cases   string
 		numbers []int
-		want    string // in the error
+		want    string // expected error substring
 	}{
 		"unknown case":         {requestChoice, []int{73}, "case 73"},
 		"one unknown case":     {requestChoice, []int{71, 0}, "case 0"},
@@ -284,7 +290,7 @@ func TestRequestRefusesTheChoice(t *testing.T) {
 	}
 }
 
-// The name of a non-member bank is not validated.
+// Names of non-member banks are not validated, so they must be escaped in file names.
 func TestRequestStaysInItsFolder(t *testing.T) {
 	t.Parallel()
 	names := []string{"../x", "/../../x", `..\x`, "..%2fx", "c:x"}
@@ -304,7 +310,8 @@ func TestRequestStaysInItsFolder(t *testing.T) {
 	}
 }
 
-// Ids stay text in a spreadsheet and in a browser, and the asked bank finds its accounts by them.
+// Account ids must not be interpreted as spreadsheet formulas or HTML, and the recipient must still
+// be able to look them up.
 func TestRequestKeepsIDs(t *testing.T) {
 	t.Parallel()
 	var elements []string
@@ -340,7 +347,7 @@ func TestRequestKeepsIDs(t *testing.T) {
 	}
 }
 
-// askedAbout reads the text of a request.
+// askedAbout parses text as an incoming request and returns the queried accounts.
 func askedAbout(t *testing.T, r *analysis.Result, text string) []*analysis.Asked {
 	t.Helper()
 	list, err := r.ReadRequest(requestFile(t, "request.csv", text))
@@ -350,7 +357,8 @@ func askedAbout(t *testing.T, r *analysis.Result, text string) []*analysis.Asked
 	return list
 }
 
-// The sums in a request are the sender's word, and the books are shown beside them.
+// The amounts in an incoming request are unverified, so ReadRequest also returns the totals from
+// the recipient's own ledger.
 func TestAskedAccounts(t *testing.T) {
 	t.Parallel()
 	const request = "id_source,bank_source,id_destination,bank_destination,amount\n" +
@@ -397,7 +405,7 @@ func TestAskedAccounts(t *testing.T) {
 	}
 }
 
-// Banks spell an IBAN in different ways, on either side of a payment.
+// Payer and payee IBANs must match despite differences in spacing or case.
 func TestAskedSpellsIBANs(t *testing.T) {
 	t.Parallel()
 	r := requestResult(t, config.Parameters{}, "here", "NL91ABNA0417164300,1\n",
@@ -449,7 +457,7 @@ func TestAskedRefusesTheFile(t *testing.T) {
 	}
 }
 
-// Sums of two months can be alike, so the times are compared too.
+// Totals from different months can coincide, so ReadRequest also returns the payment dates.
 func TestAskedAboutAnotherMonth(t *testing.T) {
 	t.Parallel()
 	a := askedAbout(t, requestSample(t), requestHeader+"T3,there,H3,here,6000,,1,2026-12-11,here\n")[0]
@@ -458,7 +466,7 @@ func TestAskedAboutAnotherMonth(t *testing.T) {
 	}
 }
 
-// Accounts whose bank is unknown may be at different banks, so none is in another's request.
+// Accounts whose bank is unknown may be at different banks, so each gets a separate request.
 func TestRequestToUnknownBanks(t *testing.T) {
 	t.Parallel()
 	for _, bank := range []string{config.OutsideBank, "NOTPROVIDED"} {

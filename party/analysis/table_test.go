@@ -13,10 +13,10 @@ import (
 	"riskprop/party/plain"
 )
 
-// banks are those of small examples; read returns the ledger of one of them, here, from the lines
-// of its files.
+// banks lists the member banks of the small test fixtures.
 var banks = []string{"here", "there", "yonder"}
 
+// read parses the ledger of bank "here" from CSV rows without headers.
 func read(t *testing.T, rules ledger.Rules, accounts, transactions string) *ledger.Ledger {
 	t.Helper()
 	l, err := ledger.Read(rules, "here", banks, ledger.File{Name: "A.csv", Data: []byte("id,risk_score,own_funds\n" + accounts)},
@@ -27,7 +27,7 @@ func read(t *testing.T, rules ledger.Rules, accounts, transactions string) *ledg
 	return l
 }
 
-// TestStory looks at an account on the launderers' path of the built-in example.
+// TestStory checks the analysis of an account in the built-in example's laundering chain.
 func TestStory(t *testing.T) {
 	var ledgers []*ledger.Ledger
 	for _, f := range exampledata.Folders() {
@@ -49,7 +49,8 @@ func TestStory(t *testing.T) {
 	}
 }
 
-// TestParts: after one iteration with δ = 0.5, the parts of a score can be seen from the payments.
+// The test uses one iteration with δ = 0.5, so the expected score components follow directly from
+// the payments.
 func TestParts(t *testing.T) {
 	l := read(t, ledger.DefaultRules(), "a,0.8,\nb,0.4,50\nc,0,\nd,0.6,\n",
 		"a,here,b,here,25,0,\nx,there,b,here,25,0,\nx,there,c,here,10,0,\na,here,d,here,5,0,wages\n")
@@ -64,9 +65,9 @@ func TestParts(t *testing.T) {
 		list                   List
 	}{
 		{"a", 1, 1, 0.8, 0, 0, Known},
-		{"b", 2, 3, 0.3, 0.1, 0.125, Known}, // half its own funds, a quarter each from a and x
+		{"b", 2, 3, 0.3, 0.1, 0.125, Known}, // income is half own funds and a quarter each from a and x
 		{"c", 3, 4, 0, 0, 0.25, New},
-		{"d", 0, 2, 0.3, 0.4, 0, ""}, // whose final score nobody knows
+		{"d", 0, 2, 0.3, 0.4, 0, ""}, // final score is withheld
 	} {
 		a := table[i]
 		if a.ID != want.id || a.Rank != want.rank || a.RankAlone != want.alone || a.List != want.list ||
@@ -79,7 +80,7 @@ func TestParts(t *testing.T) {
 	}
 }
 
-// TestRanks: scores that differ only by the rounding of the encryption have the same rank.
+// Scores that differ only by rounding errors from the encrypted computation must share a rank.
 func TestRanks(t *testing.T) {
 	r := newRanking([]float64{0.5, 0.25, 0.25 + 1e-11, 0.1})
 	for score, want := range map[float64][2]int{0.5: {1, 3}, 0.25: {2, 1}, 0.1: {4, 0}} {
@@ -94,8 +95,8 @@ func TestRanks(t *testing.T) {
 	}
 }
 
-// TestFormat: the file adds up to the last digit, is read by those who know only its first columns,
-// and holds no formula that a program for tables would compute, and no account of another bank.
+// In scores.csv, the score components must add up exactly. The file must be readable by
+// ParseScores, and must contain no spreadsheet formulas or other banks' account ids.
 func TestFormat(t *testing.T) {
 	l := read(t, ledger.Rules{}, "=1+2,0.3,\n'a,0.1,\nw,0.2,\n", "secret,there,=1+2,here,3,0,\n'a,here,=1+2,here,7,0,\n")
 	scores := []ledger.Score{{ID: "'a", Initial: 0.1, Final: 0.05}, {ID: "=1+2", Initial: 0.3, Final: 1. / 3}, {ID: "w", Initial: 0.2, Withheld: true}}
@@ -121,14 +122,15 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// TestApportion: rounded parts add up to the rounded sum.
+// The rounded components must add up to the rounded total.
 func TestApportion(t *testing.T) {
 	if got := apportion(0.1, 0.1/3, 0.1/3, 0.1/3); !slices.Equal(got, []string{"0.0334", "0.0333", "0.0333"}) {
 		t.Errorf("%q", got)
 	}
 }
 
-// TestCorrelation: 1 for the same order, -1 for the opposite one; equal ranks share their places.
+// The correlation is 1 for identical rankings and -1 for reversed ones. Tied accounts get the mean
+// of their positions.
 func TestCorrelation(t *testing.T) {
 	for want, second := range map[string][4]int{"1.000": {1, 2, 3, 4}, "-1.000": {4, 3, 2, 1}, "0.949": {1, 2, 2, 4},
 		"none": {1, 1, 1, 1}} {
@@ -146,8 +148,8 @@ func TestCorrelation(t *testing.T) {
 	}
 }
 
-// TestReadAgain: explain completes a run that has been described before, and ranks as the report
-// does.
+// Rebuilding a result from an already populated Run, as the explain command does, must preserve the
+// ranks and the withheld count.
 func TestReadAgain(t *testing.T) {
 	r := sample(t, "")
 	var scores []ledger.Score
@@ -160,7 +162,7 @@ func TestReadAgain(t *testing.T) {
 	}
 }
 
-// TestOtherSources: runs that withhold different scores have not the same parameters.
+// Comparing two runs must report differences in min_sources and in the excluded payment kinds.
 func TestOtherSources(t *testing.T) {
 	least := func(k string) map[string]string {
 		return Run{Session: "run", Parameters: map[string]string{"min_sources": k}}.settings()
@@ -174,7 +176,8 @@ func TestOtherSources(t *testing.T) {
 	}
 }
 
-// TestExplainWithheld: what the bank knows alone is not withheld.
+// When the joint score is withheld, Explain must still show the score and rank computed from the
+// bank's own data.
 func TestExplainWithheld(t *testing.T) {
 	r := sample(t, "")
 	const want = "c: 0.2000 before. The final score is withheld, since it could reveal that of an account at another bank. Alone, it ranks 2nd of 4 with 0.5000.\n"
@@ -183,8 +186,8 @@ func TestExplainWithheld(t *testing.T) {
 	}
 }
 
-// TestMoves: all who have entered the head are named, also if they come from the high rank that
-// all scores of 0 share.
+// Every account that enters the top of the ranking must be listed, even if it previously had a high
+// rank because all zero scores tie.
 func TestMoves(t *testing.T) {
 	var scores [2][]ledger.Score
 	for i := range 1000 {

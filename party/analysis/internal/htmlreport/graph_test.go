@@ -2,7 +2,7 @@ package htmlreport
 
 import "testing"
 
-// TestAbbreviate: the ends of account numbers tell them apart, not their beginnings.
+// abbreviate must keep the end of an account number, since that is where numbers differ.
 func TestAbbreviate(t *testing.T) {
 	for id, want := range map[string]string{
 		"NL-CHARLIE-0029": "NL-CHARLIE-0029", "MT84MALT011000012345MTLCAST001S": "MT84MALT…5MTLCAST001S",

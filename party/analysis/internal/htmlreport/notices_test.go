@@ -2,7 +2,8 @@ package htmlreport
 
 import "testing"
 
-// Only elements count as notices: text that looks like one stays, as does every other byte.
+// Updating a notice must preserve the rest of the page, including lookalike tags in CSS and HTML
+// comments.
 func TestNoticesInAStoredPage(t *testing.T) {
 	const (
 		top    = "<!DOCTYPE html>\r\n<style>/* <main> */</style><!-- <span id=\"reason\">x</span> --><BODY>&#160;<main>"

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// With x and y swapped, nodes of the usual size are apart and inside the drawing. Each edge leads
-// from its source to its target without touching another node, and downwards if there is no cycle.
+// After swapping x and y, nodes must lie within the drawing and not overlap. Each edge must connect
+// its source and target without touching another node, and point downwards if the graph is acyclic.
 func TestDown(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(41, 1))
@@ -41,7 +41,9 @@ func TestDown(t *testing.T) {
 			for j, p := range l.Routes[i] {
 				for node, n := range l.Nodes {
 					touches := p.Y >= n.Y && p.Y <= n.Y+NodeWidth && p.X >= n.X && p.X <= n.X+NodeHeight
-					if touches != ((j == 0 && node == e.From) || (j == len(l.Routes[i])-1 && node == e.To)) {
+					isStart := j == 0 && node == e.From
+					isEnd := j == len(l.Routes[i])-1 && node == e.To
+					if touches != (isStart || isEnd) {
 						t.Fatalf("%v: point %d of edge %d and node %d", edges, j, i, node)
 					}
 				}

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// In any graph, nodes are apart and inside the drawing, and each edge leads from its source to its
-// target without passing through a node.
+// Nodes must lie within the drawing and not overlap. Each edge must connect its source and target
+// without passing through another node.
 func TestRandomGraphs(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	const slack = 1e-6
@@ -37,7 +37,9 @@ func TestRandomGraphs(t *testing.T) {
 		for i, route := range l.Routes {
 			for j, p := range route {
 				for node := range nodes {
-					if touches(p, node) != ((j == 0 && node == edges[i].From) || (j == len(route)-1 && node == edges[i].To)) {
+					isStart := j == 0 && node == edges[i].From
+					isEnd := j == len(route)-1 && node == edges[i].To
+					if touches(p, node) != (isStart || isEnd) {
 						t.Fatalf("%v: point %d of edge %d and node %d", edges, j, i, node)
 					}
 				}
@@ -46,7 +48,8 @@ func TestRandomGraphs(t *testing.T) {
 	}
 }
 
-// Two chains that are numbered across each other are drawn side by side, from left to right.
+// Two chains that would cross if laid out in node order must be drawn as parallel lines, from left
+// to right.
 func TestNoNeedlessCrossing(t *testing.T) {
 	n := New(6, []Edge{{0, 3}, {1, 2}, {3, 4}, {2, 5}}).Nodes
 	if n[0].Y != n[3].Y || n[3].Y != n[4].Y || n[1].Y != n[2].Y || n[2].Y != n[5].Y || n[0].X >= n[3].X || n[3].X >= n[4].X {
