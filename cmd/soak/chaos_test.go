@@ -10,7 +10,8 @@ import (
 	"riskprop/cmd/internal/cluster"
 )
 
-// TestDisturb: kills are counted, and all processes are running after the disturbance.
+// TestDisturb checks that kills are counted, and that every process is running again when disturb
+// returns.
 func TestDisturb(t *testing.T) {
 	dir := t.TempDir()
 	sleeper := func(name string) *cluster.Process {

@@ -20,16 +20,16 @@ import (
 // bankOf returns the bank of an account. The banks have 60, 30 and 10 % of the accounts.
 func bankOf(account int) int { return [...]int{0, 1, 2, 0, 0, 0, 0, 0, 1, 1}[account%10] }
 
-// payment is one between two accounts, whose amount is drawn around a median.
+// payment is a transfer between two accounts. Its amount is drawn at random with the given median.
 type payment struct {
 	payer, payee int
 	median       float64
 }
 
-// hubPayments draws a network whose first three accounts are hubs, one at each bank. The other
-// payments go from uniformly drawn payers to payees that follow Zipf's law.
+// hubPayments generates a random payment network whose first three accounts are hubs, one per bank.
+// The remaining payments have uniformly distributed payers and Zipf-distributed payees.
 func hubPayments(random *rand.Rand, accounts, count int) (payments []payment) {
-	hubs := []struct{ payers, payees, median float64 }{ // with shares of all accounts
+	hubs := []struct{ payers, payees, median float64 }{ // payers and payees are fractions of the non-hub accounts
 		{0.5, 0.1, 800}, // a tax office
 		{0, 0.3, 1100},  // a benefits agency
 		{0.7, 0.02, 30}, // a payment provider
@@ -58,7 +58,7 @@ func hubPayments(random *rand.Rand, accounts, count int) (payments []payment) {
 	return payments
 }
 
-// writeHubs writes such a network into a folder for each bank.
+// writeHubs generates a network with hubPayments and writes each bank's data to a subfolder of dir.
 func writeHubs(b *testing.B, dir string, accounts, payments int) {
 	random, names := rand.New(rand.NewPCG(1, 1)), banks()
 	var lists, books [3]strings.Builder
@@ -82,20 +82,20 @@ func writeHubs(b *testing.B, dir string, accounts, payments int) {
 	}
 }
 
-// roundMeter measures the rounds of a session from the lines of its parties, as bench does.
+// roundMeter measures a session's rounds by parsing the parties' output, as "riskprop bench" does.
 type roundMeter struct {
 	sync.Mutex
 	session    string
-	begin, end time.Time // when the last party has joined, and has completed the last round
-	peak       float64   // bytes of the largest party
+	begin, end time.Time // when the last party joined, and when the last round ended
+	peak       float64   // highest peak memory of any party, in bytes
 	banks      map[string]*bankMeter
 }
 
 // bankMeter measures one party.
 type bankMeter struct {
 	link     *linktest.Link
-	up, down int64   // bytes on the link before the session, mostly to recover the key
-	cpu      float64 // seconds
+	up, down int64   // bytes transferred before the session, mostly for key recovery
+	cpu      float64 // CPU time in seconds
 }
 
 func (m *roundMeter) line(name, line string) {
@@ -121,7 +121,8 @@ func (m *roundMeter) line(name, line string) {
 	}
 }
 
-// runMetered runs a session in which each bank reaches the one server through a link of its own.
+// runMetered runs and measures a session. Each bank connects to the server through its own
+// byte-counting link.
 func runMetered(b *testing.B, c *cluster.Cluster, config cluster.SessionConfig) *roundMeter {
 	meter := &roundMeter{session: config.ID, banks: make(map[string]*bankMeter)}
 	config.Line = meter.line
@@ -151,8 +152,9 @@ func runMetered(b *testing.B, c *cluster.Cluster, config cluster.SessionConfig) 
 	return meter
 }
 
-// BenchmarkHubs is a session with hubs, in which alice, bob and charlie have 60, 30 and 10 % of the
-// accounts. Times and bytes are those of the rounds, and the bytes include NATS and TLS.
+// BenchmarkHubs measures a session on a network with hub accounts, in which alice, bob and charlie
+// have 60, 30 and 10 % of the accounts. Times and byte counts cover the rounds, and the byte counts
+// include NATS and TLS overhead.
 func BenchmarkHubs(b *testing.B) {
 	c, err := cluster.New(b.Context(),
 		cluster.Config{Binary: buildRiskprop(b), Dir: b.TempDir(), Banks: banks(), ServerCount: 1})

@@ -16,11 +16,12 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestKillsInEveryPhase kills parties, together with their working directories, and servers in each
-// phase of a key generation and of a propagation: the server that leads the log, one that follows,
-// and all of them. The scores must be right. The log must hold the records that the members have
-// signed and no other, and be the same, byte for byte, as that of these parties in undisturbed
-// sessions with the same fresh randomness. A party that comes back with other data must be refused.
+// TestKillsInEveryPhase kills parties and servers (the leader, a follower, or all) in each phase of
+// key generation and propagation. A killed party also loses its working directory.
+//
+// The scores must be correct. The log must hold exactly the records that the members signed and,
+// apart from votes, match byte for byte the log of undisturbed sessions with the same identities
+// and randomness. A party that restarts with different data must be rejected.
 func TestKillsInEveryPhase(t *testing.T) {
 	long.Test(t)
 	s := startSoak(t)
@@ -38,7 +39,7 @@ func TestKillsInEveryPhase(t *testing.T) {
 		{after: "scores.0.0", bank: "charlie", also: []string{leader}},
 		{after: "scores.0.2", bank: "bob", also: []string{follower}},
 		{after: "scores.1.1", bank: "alice", also: []string{all}},
-		{after: "final", bank: "bob", also: []string{leader, follower, all}}, // in the opening
+		{after: "final", bank: "bob", also: []string{leader, follower, all}}, // during threshold decryption
 	})
 	disturbed := s.wholeLog(t)
 	refusesOtherData(t, s)
@@ -57,12 +58,12 @@ func TestKillsInEveryPhase(t *testing.T) {
 	}
 }
 
-// startSoak builds the binary, and starts servers that end with the test.
+// startSoak builds the binary and starts servers, which are stopped when the test ends.
 func startSoak(t *testing.T) *soak {
 	t.Helper()
 	binary := buildRiskprop(t)
-	// Keys of 512 bits are found in seconds. The opening waits for all members: the bytes of the
-	// log would depend on who is excluded.
+	// 512-bit keys take only seconds to generate. The long grace period makes decryption wait for
+	// all members, since excluding one would change the log's contents.
 	s, err := newSoak(t.Context(), options{Riskprop: binary, Dir: t.TempDir(), KeyBits: 512, Accounts: 60,
 		Grace: time.Hour, Quota: 0.25})
 	if err != nil {
@@ -73,7 +74,7 @@ func startSoak(t *testing.T) *soak {
 	return s
 }
 
-// runWith runs a session with kills in all of the phases.
+// runWithKills runs session id, killing processes as specified by phases.
 func runWith(t *testing.T, s *soak, id string, phases []phase) {
 	t.Helper()
 	start := time.Now()
@@ -94,26 +95,26 @@ func runWith(t *testing.T, s *soak, id string, phases []phase) {
 	}
 }
 
-// What can be killed besides a party.
+// Servers that can be killed along with a party.
 const (
 	leader   = "the server that leads the log"
 	follower = "a server that follows"
 	all      = "all servers"
 )
 
-// phase says what is killed when the first party has completed a round. The party of the bank is
-// started again after everything else. As no round ends without it, the kills happen in this round
-// or the next. At least two rounds must follow, so that the party cannot have ended.
+// killPoint specifies the bank and servers to kill once any party completes the round named by
+// after. The bank's party is restarted last. No round can end without it, so the kills happen in
+// that round or the next. At least two rounds must follow, so that the party is still running.
 type phase struct {
 	after, bank string
 	also        []string
 }
 
-// plan carries out each of its phases once.
+// killPlan triggers each of a session's kill points once.
 type plan struct {
 	soak    *soak
 	session string
-	phases  []phase // those to come
+	phases  []phase // kill points not yet triggered
 	err     error
 }
 
@@ -133,7 +134,7 @@ func (p *plan) carryOut(ctx context.Context) {
 	}
 }
 
-// strike kills the processes of a phase and starts them again.
+// killAndRestart kills and restarts the party and servers specified by point.
 func (s *soak) strike(ctx context.Context, now phase) error {
 	var err error
 	party := s.current.Parties[now.bank]
@@ -164,8 +165,8 @@ func (s *soak) strike(ctx context.Context, now phase) error {
 	return err
 }
 
-// refusesOtherData starts the party of a bank again after its session, with another amount in the
-// data.
+// wantChangedDataRejected checks that bob's party fails if it reruns the finished session with one
+// payment amount changed.
 func refusesOtherData(t *testing.T, s *soak) {
 	t.Helper()
 	path := s.Path("data", "bob", "transactions.csv")
@@ -174,7 +175,7 @@ func refusesOtherData(t *testing.T, s *soak) {
 		t.Fatal(err)
 	}
 	line := text[bytes.LastIndexByte(bytes.TrimSpace(text), '\n')+1:]
-	fields := strings.Split(string(line), ",") // the last are amount and period
+	fields := strings.Split(string(line), ",") // the last two fields are amount and period
 	fields[len(fields)-2] = "9" + fields[len(fields)-2]
 	changed := append(text[:len(text)-len(line):len(text)-len(line)], strings.Join(fields, ",")...)
 	if err := os.WriteFile(path, changed, 0o600); err != nil {
@@ -190,9 +191,8 @@ func refusesOtherData(t *testing.T, s *soak) {
 	}
 }
 
-// freshRandomness returns the records with the random bytes that the parties have brought to the
-// key generation. If it is given these records, it writes them to the log, where the parties find
-// them.
+// freshRandomness returns, by bank, the record holding that party's randomness for key generation.
+// If records is not nil, they are first appended to the log for the parties to reuse.
 func (s *soak) freshRandomness(t *testing.T, records map[string][]byte) map[string][]byte {
 	t.Helper()
 	read := make(map[string][]byte)
@@ -211,8 +211,8 @@ func (s *soak) freshRandomness(t *testing.T, records map[string][]byte) map[stri
 	return read
 }
 
-// forget removes sessions, the files by which the parties remember them, and the log from all
-// servers.
+// reset deletes the sessions' folders, the parties' key generation watermarks and the servers'
+// stores, and then creates an empty log.
 func (s *soak) forget(t *testing.T, sessions ...string) {
 	t.Helper()
 	for _, server := range s.Servers {

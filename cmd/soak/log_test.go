@@ -83,7 +83,7 @@ func readSeed(t *testing.T, path string) [32]byte {
 // records returns the digests of all heads and of the parts that they list, by subject.
 func (r *reader) records(ctx context.Context) (map[string][32]byte, error) {
 	records := make(map[string][32]byte)
-	recipients := make(map[string]string) // of the parts, by subject
+	recipients := make(map[string]string) // recipient of each part, by subject
 	caughtUp := errors.New("caught up")
 	err := r.logs["alice"].Tail(ctx, 0, bus.Heads, func(record bus.Record) error {
 		records[record.Subject] = sha256.Sum256(record.Data)
@@ -115,8 +115,9 @@ func (r *reader) records(ctx context.Context) (map[string][32]byte, error) {
 	return records, nil
 }
 
-// wholeLog reads the log and checks that it holds no other records. Replicas may lag for a while.
-// It returns all records but the votes: a member need not vote any more when the others have.
+// wholeLog checks that the log holds only signed heads and their parts, retrying while replicas
+// lag, and returns the digests by subject. Votes are omitted, since a member may skip its vote once
+// the others have voted.
 func (s *soak) wholeLog(t *testing.T) map[string][32]byte {
 	t.Helper()
 	r := newReader(t, s)
@@ -137,13 +138,13 @@ func (s *soak) wholeLog(t *testing.T) map[string][32]byte {
 	}
 }
 
-// logState is what the operator is told about the log.
+// logState is the log's status, parsed from the operator's command output.
 type logState struct {
 	records int
 	leader  int // index of the server that leads the common stream
 }
 
-// state returns the state of the log when it can be described.
+// state returns the log's status, retrying until it is available or ctx is done.
 func (s *soak) state(ctx context.Context) (logState, error) {
 	written := regexp.MustCompile(`(?m)^\w+ +heads: (\d+), .*; parts: (\d+), `)
 	led := regexp.MustCompile(`(?m)^RISK .* led by nats-(\d)$`)
@@ -151,7 +152,7 @@ func (s *soak) state(ctx context.Context) (logState, error) {
 		text, err := s.Stream(ctx)
 		leader := led.FindStringSubmatch(text)
 		if err == nil && leader != nil {
-			number, _ := strconv.Atoi(leader[1]) // digits
+			number, _ := strconv.Atoi(leader[1]) // cannot fail: the pattern matches one digit
 			state := logState{leader: number - 1}
 			for _, match := range written.FindAllStringSubmatch(text, -1) {
 				heads, _ := strconv.Atoi(match[1])

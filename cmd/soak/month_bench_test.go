@@ -12,8 +12,9 @@ import (
 
 var monthAccounts = flag.Int("month-accounts", 75_000, "accounts in BenchmarkMonth, with 20 payments each")
 
-// BenchmarkMonth profiles the second month of a large bank, with its child processes. Figures with
-// "local" leave out the session's rounds. Those with "strict" also count singleTasks as serial.
+// BenchmarkMonth profiles a large bank's second month, including child processes. Metrics named
+// "local" exclude the session's rounds. Metrics named "strict" also count functions matching
+// singleTasks as serial.
 func BenchmarkMonth(b *testing.B) {
 	b.Setenv("PROFILE_MONTH", "1")
 	binaries := map[string]string{"": buildProfiled(b, "")}
@@ -35,7 +36,8 @@ func BenchmarkMonth(b *testing.B) {
 	all.report(b)
 }
 
-// profileMonth runs two months in dir, and returns the large bank's profiles of the second.
+// profileMonth runs two months in dir, and returns the paths of the large bank's CPU profiles for
+// the second month.
 func profileMonth(b *testing.B, binary, dir string) (local, rounds []string) {
 	output(b, "", binary, "bench", "--only", "month", "--history", "1", "--key-bits", "256", "--keep", dir,
 		"--accounts", fmt.Sprint(*monthAccounts), "--transactions", fmt.Sprint(*monthAccounts*20))

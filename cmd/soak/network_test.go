@@ -61,8 +61,8 @@ func slowRun(t testing.TB) (took time.Duration, up, down int64) {
 	return took, up - keyUp, down - keyDown
 }
 
-// BenchmarkSlowRun is a whole run with full parts. %transfer is the share of its time that the bytes
-// on alice's link take, up and down one after the other.
+// BenchmarkSlowRun measures a complete run with full-size parts over slow links. %transfer is the
+// time needed for alice's upload plus download, as a percentage of the run's duration.
 func BenchmarkSlowRun(b *testing.B) {
 	for b.Loop() {
 		took, up, down := slowRun(b)

@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// profiling, after a package clause, makes a party write a CPU profile beside its configuration.
-// With PROFILE_MONTH set, monthly and its children write theirs into the bank's folder, as
-// MONTH.local.*.pprof.
+// profiling is Go source, without a package clause, that makes a party write a CPU profile next to
+// its configuration. If PROFILE_MONTH is set, "monthly" and its child processes write
+// MONTH.local.*.pprof in the bank's folder.
 const profiling = `
 
 import ("fmt"; "os"; "path/filepath"; "runtime/pprof"; "slices")
@@ -36,7 +36,8 @@ func init() {
 func exitProfiled(status int) { pprof.StopCPUProfile(); os.Exit(status) }
 `
 
-// profilingRounds gives the rounds of a profiled month their own file, MONTH.rounds.*.pprof.
+// profilingRounds is Go source that writes the profile of a month's rounds to a separate file,
+// MONTH.rounds.*.pprof.
 const profilingRounds = `package riskprop
 
 import ("context"; "crypto/rand"; "os"; "runtime/pprof"; "riskprop/party/node")
@@ -67,7 +68,7 @@ func buildProfiled(b *testing.B, commit string) string {
 	}
 	source := filepath.Join(root, "cmd", "riskprop")
 	pkg, folder := "cli", filepath.Join(source, "internal", "cli")
-	if _, err := os.Stat(folder); err != nil { // up to 0.2.0
+	if _, err := os.Stat(folder); err != nil { // releases up to 0.2.0 have no cli package
 		pkg, folder = "main", source
 	}
 	text, err := os.ReadFile(filepath.Join(folder, pkg+".go"))
@@ -81,12 +82,12 @@ func buildProfiled(b *testing.B, commit string) string {
 	}
 	replace(folder, pkg+".go", strings.ReplaceAll(string(text), "os.Exit(", "exitProfiled("))
 	replace(folder, "profiling.go", "package "+pkg+profiling)
-	library := filepath.Join(root, "party", "riskprop") // early commits have none
+	library := filepath.Join(root, "party", "riskprop") // absent in early commits
 	if text, _ := os.ReadFile(filepath.Join(library, "run.go")); strings.Contains(string(text), "node.Run(") {
 		replace(library, "run.go", strings.ReplaceAll(string(text), "node.Run(", "runProfiled("))
 		replace(library, "profilingrounds.go", profilingRounds)
 	}
-	list, _ := json.Marshal(struct{ Replace map[string]string }{overlay}) // strings can be encoded
+	list, _ := json.Marshal(struct{ Replace map[string]string }{overlay}) // cannot fail for a map of strings
 	write(b, filepath.Join(work, "overlay.json"), string(list))
 	binary := filepath.Join(work, "riskprop")
 	output(b, source, "go", "build", "-trimpath", "-buildvcs=false", "-overlay", filepath.Join(work, "overlay.json"),
@@ -94,30 +95,30 @@ func buildProfiled(b *testing.B, commit string) string {
 	return binary
 }
 
-// Patterns for the functions in a stack.
+// Regular expressions that match function names in pprof stack traces.
 const (
-	// sharedWork has the parallel loops, the optimizer's goroutines that such a loop starts, the
-	// background garbage collector and the scheduler.
+	// sharedWork matches work that is spread across processors: parallel loops, the optimizer
+	// goroutines they start, the background garbage collector and the scheduler.
 	sharedWork = `modular\.spread|parallel\.For\.func|\.Ordered\[.*\]\.(func)?\d+\.\d+\.\d+$|gonum/optimize\.|` +
 		`runtime\.(gcBgMarkWorker|bgsweep|bgscavenge|mcall)`
-	// singleTasks run within parallel.For, beside other work, but each on one processor: the tasks
-	// of parallel.Do, and the booking of rows in prepare.
+	// singleTasks matches tasks that run alongside other work in parallel.For but use one processor
+	// each: parallel.Do tasks, and the sequential processing of parsed rows in "prepare".
 	singleTasks = `\.Do\.(func)?\d+$|\.yieldRest\.func`
 )
 
-// serialSeconds returns the CPU time in a profile outside sharedWork, which more processors would
-// not share.
+// serialSeconds returns the CPU time in profile that cannot be spread across processors, that is,
+// the time outside sharedWork.
 func serialSeconds(b *testing.B, profile string) float64 {
 	return profileSeconds(b, "-ignore="+sharedWork, profile)
 }
 
-// profileSeconds returns the CPU time that pprof shows, given filters and profiles.
+// profileSeconds runs pprof with args (filters and profile paths) and returns the total CPU time.
 func profileSeconds(b *testing.B, args ...string) float64 {
 	top := output(b, "", "go", append([]string{"tool", "pprof", "-top", "-unit=s", "-nodefraction=0"}, args...)...)
 	match := regexp.MustCompile(`accounting for ([0-9.]+)s?,`).FindSubmatch(top)
 	if match == nil {
 		b.Fatalf("no total in\n%.300s", top)
 	}
-	seconds, _ := strconv.ParseFloat(string(match[1]), 64) // it has matched
+	seconds, _ := strconv.ParseFloat(string(match[1]), 64) // the pattern matched a number
 	return seconds
 }

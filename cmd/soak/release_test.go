@@ -17,15 +17,15 @@ import (
 	"riskprop/party/propagate"
 )
 
-// The benchmarks in this file compare the working tree with a commit, which they build from the
-// git history. Each iteration runs both, and a figure is the median of the iterations.
+// The benchmarks in this file compare the working tree with a baseline commit built from the git
+// history. Each iteration runs both, and each metric is the median over the iterations.
 var (
 	baseline   = flag.String("baseline", "fb5f9d9", "commit to compare with; for BenchmarkLedger also none")
 	ledgerRows = flag.Int("rows", 1_000_000, "rows of each bank in BenchmarkLedger")
 	ledgerBits = flag.Int("key-bits", 512, "bits of the key in BenchmarkLedger")
 )
 
-// output runs a command that must succeed.
+// output runs a command in dir and returns its standard output. An error fails the benchmark.
 func output(b *testing.B, dir, name string, args ...string) []byte {
 	b.Helper()
 	cmd := exec.Command(name, args...)
@@ -65,17 +65,18 @@ func (f figures) report(b *testing.B) {
 	b.Log(strings.Join(ranges, "; "))
 }
 
-// partyCost is what one party has used.
+// partyCost is one party's resource usage in a session.
 type partyCost struct {
 	CPU    float64 `json:"cpu_seconds"`
 	Peak   float64 `json:"peak_bytes"`
 	Keygen struct{ Attempts float64 }
 	serial float64
 
-	setupEnd, roundsEnd float64 // CPU seconds at which the rounds with ciphertexts begin and end
+	setupEnd, roundsEnd float64 // cumulative CPU seconds before and after the ciphertext rounds
 }
 
-// runMixed runs a session in which a bank may have another binary, and returns the costs by bank.
+// runMixed runs a session in which the bank at index bank uses binary instead of the cluster's
+// default. It returns each bank's costs.
 func runMixed(b *testing.B, c *cluster.Cluster, config cluster.SessionConfig,
 	version string, bank int, binary string) []partyCost {
 	costs := make([]partyCost, len(c.Banks))
@@ -114,12 +115,12 @@ func runMixed(b *testing.B, c *cluster.Cluster, config cluster.SessionConfig,
 	return costs
 }
 
-// BenchmarkLedger runs five banks of one size, with 17 payments an account. Each bank in turn runs
-// the baseline, in a session of version 1, and is compared with the mean of the other four. So both
-// meet the same state of the machine. Without a baseline the session has version 2.
+// BenchmarkLedger runs five equally sized banks with 17 payments per account. The banks take turns
+// running the baseline build in a version 1 session, and are compared with the mean of the other
+// four, so both builds see the same machine load. Without a baseline, the session uses version 2.
 func BenchmarkLedger(b *testing.B) {
 	now, dir := buildProfiled(b, ""), b.TempDir()
-	payments := *ledgerRows * 25 / 9 // a bank has a side in 9 of 25
+	payments := *ledgerRows * 25 / 9 // each bank is involved in 9 of 25 payments
 	output(b, dir, now, "gen", "--banks", "5", "--accounts", fmt.Sprint(payments*3/50), "--transactions", fmt.Sprint(payments),
 		"--out", "data")
 	c, err := cluster.New(b.Context(), cluster.Config{Binary: now, Dir: dir, Banks: exampledata.BankNames(5),
@@ -160,8 +161,9 @@ func BenchmarkLedger(b *testing.B) {
 	all.report(b)
 }
 
-// BenchmarkComparison measures the case that is compared with TNO's library: the CPU time of three
-// parties from start to exit. Both builds use one key, since recovering it repeats a random search.
+// BenchmarkComparison measures the workload used for the comparison with TNO's library: the CPU
+// time of three parties from start to exit. Both builds use the same key, because recovering a key
+// replays a search of random length.
 func BenchmarkComparison(b *testing.B) {
 	before, now := buildProfiled(b, *baseline), buildProfiled(b, "")
 	dir := b.TempDir()
@@ -193,7 +195,7 @@ func BenchmarkComparison(b *testing.B) {
 	all.report(b)
 }
 
-// BenchmarkArithmetic measures the CPU time of all parties on a dense network, with 2048 bits.
+// BenchmarkArithmetic measures the CPU time of all parties on a dense network with a 2048-bit key.
 func BenchmarkArithmetic(b *testing.B) {
 	measure := func(binary string) float64 {
 		var report struct {

@@ -36,7 +36,7 @@ func TestSameScores(t *testing.T) {
 	}
 }
 
-// TestNoTime: a soak that would run no session is refused before it makes its folder.
+// A soak test with zero duration is rejected before its folder is created.
 func TestNoTime(t *testing.T) {
 	o := options{Pace: time.Second, Dir: filepath.Join(t.TempDir(), "soak")}
 	err := o.run(t.Context())
@@ -45,7 +45,7 @@ func TestNoTime(t *testing.T) {
 	}
 }
 
-// TestRead reads lines as a party prints them.
+// TestHandleLine checks that progress is tracked from the parties' output lines.
 func TestRead(t *testing.T) {
 	progress := 0
 	run := &cluster.Session{SessionConfig: cluster.SessionConfig{ID: "run"}}
@@ -72,7 +72,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// TestRetry: a party is started again after status 1 alone, and not without end.
+// A party is restarted only after exit status 1, and at most maxRetries times.
 func TestRetry(t *testing.T) {
 	s := &soak{current: newSession(new(cluster.Session), nil)}
 	status1, status3 := exec.Command("sh", "-c", "exit 1").Run(), exec.Command("sh", "-c", "exit 3").Run()

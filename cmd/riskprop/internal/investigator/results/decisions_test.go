@@ -13,7 +13,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 )
 
-// onPage returns the first group of each match in the report.
+// findInReport returns the first submatch of each match of pattern in report.html, unescaped.
 func onPage(t *testing.T, pattern string) (found []string) {
 	t.Helper()
 	page, err := os.ReadFile("out/here/report.html")
@@ -24,7 +24,8 @@ func onPage(t *testing.T, pattern string) (found []string) {
 	return found
 }
 
-// The lines behind the page's buttons fit the bank's labels, and its command then closes the alerts.
+// The report's buttons produce lines in the format of the bank's labels.csv. Once these are
+// appended, the command shown in the report closes the alerts.
 func TestDecisionsRoundTrip(t *testing.T) {
 	ids := []string{"007", "=1+1", "'quoted", `a,"b";@c`, "# 1", "soft\u00adhyphen\u202e", "50%25 é"}
 	accounts, payments := "id,risk_score\n", "id_source,bank_source,id_destination,bank_destination,amount,date\n"

@@ -27,8 +27,9 @@ func create(t *testing.T, path, text string) {
 	write(t, path, text)
 }
 
-// enterYears makes the working directory that of a bank with a repeated month, one with a local
-// report, and one that is only prepared. In each, the IBAN receives another amount.
+// setUpHistory changes to a new bank directory with three months: one repeated, one with a local
+// report, and one with data but no results. The account iban receives a different amount in each
+// data set.
 func enterYears(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "config.yaml", "version: 1\nname: bob\nidentity: i\nconsortium: c\nservers: [nats://127.0.0.1:1]\n"+

@@ -36,7 +36,8 @@ func run(t *testing.T, status int, line string) clitest.Outcome {
 	return got
 }
 
-// enterBank makes bob's folder the working directory. finish adds a run's data and results.
+// setUpBank changes to a new directory configured for bob. The returned function adds the data and
+// results of a finished run.
 func enterBank(t *testing.T) (finish func(session, maxRuns string)) {
 	long.NoRace(t)
 	example := os.DirFS("../../../../../exampledata")
@@ -79,7 +80,8 @@ func TestMonthNamesTheLatestFinishedRun(t *testing.T) {
 	want(kept, "scores/run-2026-11-try2")
 
 	finish("run-2026-11-2", "2")
-	write(t, "scores/run-2026-11-try2/scores.csv", read(t, "scores/run-2026-11-try2/scores.csv")) // a restore
+	// Update the older run's modification time, as restoring it from a backup would.
+	write(t, "scores/run-2026-11-try2/scores.csv", read(t, "scores/run-2026-11-try2/scores.csv"))
 	want("data/2026-11/bob", "scores/run-2026-11-2")
 	clitest.Check(t, analysis.Supersede("scores/run-2026-11-2", "run-2026-11-try2"))
 	want(kept, "scores/run-2026-11-try2")
@@ -135,7 +137,8 @@ func TestSupersede(t *testing.T) {
 		t.Fatalf("wrongly marked: %s", marked["run"])
 	}
 
-	// After a kill between the two files, only the other one is written.
+	// Simulate a crash between writing run.json and report.html. Supersede must then write only the
+	// unmarked file.
 	write(t, old+"/report.html", before["page"])
 	for _, name := range []string{"run.json", "report.html"} {
 		first, _ := os.Stat(filepath.Join(old, name))

@@ -13,19 +13,19 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// TestBackups: backups are for their owner alone, old ones go if that is wanted, and one that was
-// changed is refused before anything is written.
+// Backup files are readable only by their owner, --keep prunes old backups, and both "log check"
+// and "log restore" reject a modified backup.
 func TestBackups(t *testing.T) {
 	t.Parallel()
 	s := newConsortium(t, 1)
 	stop := clitest.Serve(t, s.path("servers/nats-1.conf"))
 	s.mustRun("log", "create", "--config=operator.yaml")
-	s.mustRun("log", "retire", "--config=alice.yaml", "OLD") // a record
+	s.mustRun("log", "retire", "--config=alice.yaml", "OLD") // puts one record on the log
 	if got := s.run("log", "restore", "--config=operator.yaml", "--from=."); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "/. contains no backup of the log RISK") {
 		t.Errorf("%+v", got)
 	}
 	s.mustRun("log", "backup", "--config=operator.yaml", "--out=backups")
-	if err := os.Mkdir(s.path("backups/.RISK.partial"), 0o700); err != nil { // of one that was killed
+	if err := os.Mkdir(s.path("backups/.RISK.partial"), 0o700); err != nil { // left by an interrupted backup
 		t.Fatal(err)
 	}
 	s.mustRun("log", "backup", "--config=operator.yaml", "--out=backups", "--keep=1")
@@ -101,17 +101,16 @@ func TestBackups(t *testing.T) {
 	s.mustRun("log", "check", "--config=operator.yaml", "--from="+folder)
 }
 
-// TestRestoreChecks: what the members have signed is checked before anything is written. Sessions
-// that are running or aborted, and records that nobody has signed, keep no backup from being
-// restored.
+// "log restore" verifies the members' signed records before it writes anything. Running sessions,
+// aborted sessions and unsigned records do not prevent a restore.
 func TestRestoreChecks(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		play   func(*testbed.Sessions)
-		noise  string // written by alice
-		change bool   // a part is not what its sender has signed
-		want   string // a warning
+		noise  string // subject of an unsigned record that alice appends
+		change bool   // whether to alter a part after it was signed
+		want   string // expected warning
 	}{
 		"running": {play: func(s *testbed.Sessions) { s.Until("moduli"); s.Play(map[string]int{"alice": 0}) }},
 		"aborted": {play: func(s *testbed.Sessions) { s.Play(testbed.Everybody(2)); s.Abort("bob", "", "the deadline has passed") }},
@@ -169,9 +168,8 @@ func TestRestoreChecks(t *testing.T) {
 	}
 }
 
-// TestRestoredSettings: a restored log has the members of the consortium as it is now. Each has the
-// quota of the log that was saved, or the one that the operator has given to an empty log since, if
-// that is larger.
+// A restored log has the consortium's current members. Their quota is taken from the backup, unless
+// the operator has since created an empty log with a larger one.
 func TestRestoredSettings(t *testing.T) {
 	t.Parallel()
 	s := newConsortium(t, 1)

@@ -12,7 +12,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Both doctors and log check find a flipped bit in each kind of stream, and a backup cures it.
+// A flipped bit in any kind of stream is detected by "log check" and by doctor, run as a member or
+// as the operator. Restoring a backup repairs it.
 func TestFlippedBit(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

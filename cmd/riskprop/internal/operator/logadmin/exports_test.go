@@ -11,7 +11,8 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 )
 
-// TestWatchExports: what an operator's alerts need is there as soon as the watch has begun.
+// The metrics for the operator's Prometheus alerts are available as soon as "log watch" has
+// started.
 func TestWatchExports(t *testing.T) {
 	t.Parallel()
 	s := newConsortium(t, 1)

@@ -20,7 +20,8 @@ import (
 	"riskprop/party/config"
 )
 
-// folder has the files of a test. Relative paths are in it, also in the flags of commands.
+// folder is a test's temporary directory. Its methods resolve relative paths against it, including
+// paths in command-line flags.
 type folder struct {
 	t   *testing.T
 	dir string
@@ -49,8 +50,8 @@ func (f folder) write(name, text string) {
 // relativePath matches a flag whose value is a relative path.
 var relativePath = regexp.MustCompile(`^--((config|consortium|dir|file|from|out)=[^/]|session=.*\.yaml$)`)
 
-// in returns a command line whose flags, written --flag=path, have their relative paths in the
-// folder. A test that does not change its directory can run in parallel.
+// resolveArgs returns a copy of args with the relative paths in --flag=path arguments resolved
+// against f.dir. This avoids changing directory, so tests can run in parallel.
 func (f folder) in(args ...string) []string {
 	args = slices.Clone(args)
 	for i, arg := range args {
@@ -70,8 +71,8 @@ func (f folder) mustRun(args ...string) string {
 	return clitest.MustRun(f.t, f.in(args...)...)
 }
 
-// newConsortium makes a consortium in a new folder, a configuration of n servers on free
-// ports, and operator.yaml.
+// newConsortium creates a consortium in a temporary folder, with configurations for the operator,
+// alice, and n servers on free ports.
 func newConsortium(t *testing.T, n int) folder {
 	t.Helper()
 	f := folder{t, t.TempDir()}
@@ -94,7 +95,7 @@ func newConsortium(t *testing.T, n int) folder {
 	return f
 }
 
-// partyOf reads configuration and identity of a party in the folder.
+// loadParty loads the named party's configuration and identity.
 func (f folder) partyOf(name string) (*config.Party, *config.Identity) {
 	t := f.t
 	t.Helper()
@@ -109,7 +110,7 @@ func (f folder) partyOf(name string) (*config.Party, *config.Identity) {
 	return p, id
 }
 
-// openAs opens the log for a party whose configuration is in the folder.
+// openAs opens the log as the named party.
 func (f folder) openAs(name string) *jet.Log {
 	t := f.t
 	t.Helper()
@@ -122,8 +123,8 @@ func (f folder) openAs(name string) *jet.Log {
 	return log
 }
 
-// speaker is a command that runs in this process, with all that it has said and nobody has waited
-// for.
+// backgroundCommand is a command running in a goroutine. It buffers the command's output until
+// waitFor consumes it.
 type speaker struct {
 	t     *testing.T
 	mu    sync.Mutex
@@ -132,7 +133,8 @@ type speaker struct {
 	ended bool
 }
 
-// speak runs a command until the end of the test, when it must end well.
+// startCommand runs a command in the background. When the test ends, the command is cancelled and
+// must exit successfully.
 func (f folder) speak(args ...string) *speaker {
 	t := f.t
 	t.Helper()
@@ -164,7 +166,8 @@ func (s *speaker) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// until waits until the command says something, and returns what came before.
+// waitFor blocks until the command prints text. It consumes the output through text, and returns
+// the portion before it.
 func (s *speaker) until(text string) string {
 	s.t.Helper()
 	s.mu.Lock()

@@ -20,7 +20,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// forget forgets the first month, whose log must get a result.
+// forget runs "forget" on the first month as the named party. It checks the exit status, and that
+// the result for p.log is want.
 func (p *periods) forget(name string, status int, want string, flags ...string) {
 	p.t.Helper()
 	args := []string{"forget", "--config=" + name + ".yaml", "--json", "--before", dates.AddMonths(p.month, 1)}
@@ -34,7 +35,8 @@ func (p *periods) forget(name string, status int, want string, flags ...string) 
 	}
 }
 
-// release skips the banks' check for open months.
+// release makes every bank consent to deleting p.log. It marks the month as forgotten first, to
+// bypass the check for open months.
 func (p *periods) release() {
 	for _, bank := range []string{"alice", "bob", "charlie"} {
 		c, _ := p.partyOf(bank)
@@ -47,7 +49,8 @@ func (p *periods) backUp(folder string) string {
 	return p.operate(cli.StatusOK, "backup", "--out="+folder).of(p.log).Backup
 }
 
-// A kill leaves the saved heads, and the streams that were not deleted yet.
+// The operator's "forget" resumes after a crash that left the heads saved but some streams
+// undeleted.
 func TestOperatorsForgetResumes(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -106,7 +109,8 @@ func TestForgetOfNothing(t *testing.T) {
 	}
 }
 
-// forget deletes only the backups of a log whose heads are saved.
+// "log backup" suggests "forget --backups" only if the deleted log's heads were saved, because
+// forget does not delete its backups otherwise.
 func TestAdviceForBackupsWithoutALog(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -124,7 +128,8 @@ func TestAdviceForBackupsWithoutALog(t *testing.T) {
 	}
 }
 
-// log retire deletes a log whatever its age, so its backups may have recent months.
+// "log retire" deletes a log regardless of age, so its backups may contain recent months that
+// "forget" must keep.
 func TestForgetKeepsRecentBackupsOfAReplacedLog(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -145,11 +150,13 @@ func TestForgetKeepsRecentBackupsOfAReplacedLog(t *testing.T) {
 	p.forget("oscar", cli.StatusOK, "retired", flags...)
 }
 
-// A month is open also at a bank that has no export yet, or prepares its data itself.
+// "forget" refuses an open month even if the bank has no export for it yet, or prepares its own
+// data.
 func TestForgetRefusesAnUntouchedOpenMonth(t *testing.T) {
 	t.Parallel()
 	p := newPeriods(t)
-	// The first month is relative to the clock, since one that is ten years old counts as none.
+	// Start the invitation relative to today: a first month that is ten years old is treated as
+	// unset.
 	p.write(p.path("template.yaml"), "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"+
 		"method: neighbourhood\nalert_share: 0.5\ndeadline: 900d after MONTH\n")
 	p.invitation = new(config.Invitation)
@@ -189,7 +196,8 @@ func TestForgetWarnsOfExceptions(t *testing.T) {
 	}
 }
 
-// The auditor saves the heads of an open month. Once the log is retired, they cannot show what followed.
+// The auditor may save the heads of a month that is still open. Once the log is retired, the
+// month's state is reported as unknown, since later records could be missing.
 func TestAuditorSavesAnOpenMonth(t *testing.T) {
 	t.Parallel()
 	p := newPeriods(t)

@@ -11,7 +11,7 @@ import (
 	"riskprop/schema"
 )
 
-// A lost part is found also if its head lists a part for a member that has left since.
+// Lost parts are detected even if their head also lists a part for a former member.
 func TestLossAfterDeparture(t *testing.T) {
 	present, key := consortiumOf(t, 0)
 	dora := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public().(ed25519.PublicKey)

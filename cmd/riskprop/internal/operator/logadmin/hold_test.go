@@ -14,12 +14,13 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// wantHolds calls forget, which must end with a status and list some holds.
+// wantHolds runs "forget" as the named party. It checks the exit status, and that the months on
+// hold equal want.
 func (p *periods) wantHolds(name string, status int, want []string, flags ...string) {
 	p.t.Helper()
 	got := p.run(append([]string{"forget", "--json", "--config=" + name + ".yaml"}, flags...)...)
 	var r struct{ Held []string }
-	_ = json.Unmarshal([]byte(got.Stdout), &r) // a wrong usage has no report
+	_ = json.Unmarshal([]byte(got.Stdout), &r) // a usage error prints no JSON
 	if got.Status != status || !slices.Equal(r.Held, want) {
 		p.t.Fatalf("%s %q: want %q: %+v", name, flags, want, got)
 	}
@@ -35,7 +36,7 @@ func TestHoldAtABank(t *testing.T) {
 	p.write(results+"/run.json", `{"bank": "alice", "session": "run-2020-05"}`)
 	both := []string{"2020-05", "2021-05"}
 	p.wantHolds("alice", cli.StatusOK, both[:1], "--hold=2020-05")
-	p.wantHolds("alice", cli.StatusOK, both, "--hold=2020-05,2021-05", before) // a dry run stores them too
+	p.wantHolds("alice", cli.StatusOK, both, "--hold=2020-05,2021-05", before) // even a dry run saves the holds
 	for range 2 {
 		p.wantHolds("alice", cli.StatusOK, both, before, "--yes")
 	}
@@ -43,7 +44,8 @@ func TestHoldAtABank(t *testing.T) {
 	for _, wrong := range [][]string{{"--yes"}, {"--lift=2020-05", before}, {"--hold=2020-05", "--lift=2020-05"}} {
 		p.wantHolds("alice", cli.StatusUsage, nil, wrong...)
 	}
-	p.wantHolds("alice", cli.StatusFailed, append(both, "2021-06"), "--hold=2020-04,2021-06") // one is forgotten
+	// This fails because 2020-04 is already forgotten, but 2021-06 is still put on hold.
+	p.wantHolds("alice", cli.StatusFailed, append(both, "2021-06"), "--hold=2020-04,2021-06")
 	p.wantHolds("alice", cli.StatusOK, both, "--lift=2021-06")
 	p.wantHolds("audrey", cli.StatusFailed, nil, "--hold=2020-05")
 	p.wantHolds("alice", cli.StatusOK, both[1:], "--lift=2020-05")
@@ -61,7 +63,8 @@ func TestHoldKeepsALogAndItsBackups(t *testing.T) {
 	first := p.backUp("backups")
 	p.must(os.CopyFS(first+".legal", os.DirFS(first)))
 	p.wantHolds("oscar", cli.StatusOK, []string{p.month}, "--hold="+p.month)
-	p.claimResults("alice", "bob", "charlie") // so that the last backup finds a finished log unchanged
+	// Finish the month, so that the last backup below sees a finished, unchanged log.
+	p.claimResults("alice", "bob", "charlie")
 	p.release()
 	r := p.operate(cli.StatusOK, "backup", "--out=backups", "--keep=1").of(p.log)
 	flags := []string{"--yes", "--backups", p.path("backups")}
@@ -74,7 +77,8 @@ func TestHoldKeepsALogAndItsBackups(t *testing.T) {
 	if _, err := os.Stat(first); err == nil {
 		t.Error("the expired backup outlasts the hold")
 	}
-	p.must(os.CopyFS(p.path("backups/."+p.log+".partial"), os.DirFS(first+".legal"))) // as a kill leaves it
+	// Simulate the staging folder left by an interrupted backup.
+	p.must(os.CopyFS(p.path("backups/."+p.log+".partial"), os.DirFS(first+".legal")))
 	forget := []string{"forget", "--config=oscar.yaml", "--before", dates.AddMonths(p.month, 1)}
 	got := p.run(append(forget, flags...)...)
 	_, err := os.Stat(first + ".legal")
@@ -86,7 +90,8 @@ func TestHoldKeepsALogAndItsBackups(t *testing.T) {
 	}
 }
 
-// The invitation no longer names the log, so only the session on it shows its month.
+// A hold blocks "log retire" even if the invitation no longer names the log, so that the log's
+// month is known only from a session on it.
 func TestHoldStopsLogRetire(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -99,7 +104,8 @@ func TestHoldStopsLogRetire(t *testing.T) {
 	}
 }
 
-// The configuration names one log, and no session on it shows its month.
+// A hold blocks "log retire" even if the configuration selects a different log and the held log has
+// no session that identifies its month.
 func TestHoldWithAChosenLog(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -111,7 +117,8 @@ func TestHoldWithAChosenLog(t *testing.T) {
 	}
 }
 
-// retireAfterHold checks that a party's log retire fails while it holds the month, and only then.
+// retireAfterHold checks that the named party's "log retire" fails while p.month is on hold, and
+// succeeds once the hold is lifted.
 func (p *periods) retireAfterHold(name string) {
 	p.t.Helper()
 	retire := []string{"log", "retire", p.log, "--force", "--config=" + name + ".yaml"}

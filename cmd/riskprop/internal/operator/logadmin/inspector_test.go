@@ -16,7 +16,8 @@ import (
 	"riskprop/schema"
 )
 
-// consortiumOf returns a roster of three members, and alice's key. Each number makes another one.
+// testRoster returns a three-member roster and alice's signing key. The signing keys are derived
+// from number.
 func consortiumOf(t *testing.T, number int) (*schema.Roster, ed25519.PrivateKey) {
 	t.Helper()
 	var members []schema.Member
@@ -33,12 +34,12 @@ func consortiumOf(t *testing.T, number int) (*schema.Roster, ed25519.PrivateKey)
 	return roster, keys[0]
 }
 
-// inspectStreams has the common stream inspected, and those of a member.
+// inspectStreams feeds streams to x: the common stream, then member's heads, then member's parts.
 func inspectStreams(t *testing.T, x *inspector, member string, taken time.Time, streams ...[]bus.Record) {
 	t.Helper()
 	names := []string{"RISK", jet.HeadsStream("RISK", member), jet.PartsStream("RISK", member)}
 	for _, other := range x.rosters[0].Names() {
-		if other != member { // has written nothing
+		if other != member { // the other members' streams are empty
 			names = append(names, jet.HeadsStream("RISK", other), jet.PartsStream("RISK", other))
 			streams = append(streams, nil, nil)
 		}
@@ -59,7 +60,7 @@ func inspectStreams(t *testing.T, x *inspector, member string, taken time.Time, 
 	}
 }
 
-// TestInspector: what is missing or changed is found, and nothing else is reported.
+// The inspector reports missing or altered records, without false positives.
 func TestInspector(t *testing.T) {
 	roster, key := consortiumOf(t, 0)
 	earlier, earlierKey := consortiumOf(t, 1)
@@ -81,7 +82,7 @@ func TestInspector(t *testing.T) {
 	for name, c := range map[string]struct {
 		common, heads, parts []bus.Record
 		want                 string
-		restored             bool // nevertheless
+		restored             bool // whether a restore would accept these streams
 	}{
 		"whole":                      {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forAll, forBob}, "", true},
 		"a second copy":              {[]bus.Record{head, head}, []bus.Record{head}, []bus.Record{forAll, forBob}, "", true},
@@ -101,7 +102,9 @@ func TestInspector(t *testing.T) {
 		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster, earlier})
 		inspectStreams(t, x, "alice", taken, c.common, c.heads, c.parts)
 		err := x.conclude("the log")
-		if errors.Is(err, ErrDamaged) != (c.want != "") || !strings.Contains(stderr.String(), c.want) || (c.want == "" && stderr.Len() > 0) {
+		wantDamage := c.want != ""
+		unexpectedOutput := !wantDamage && stderr.Len() > 0
+		if errors.Is(err, ErrDamaged) != wantDamage || !strings.Contains(stderr.String(), c.want) || unexpectedOutput {
 			t.Errorf("%s: %v, %s", name, err, stderr)
 		}
 		if (x.problems == x.harmless) != c.restored {
@@ -110,8 +113,8 @@ func TestInspector(t *testing.T) {
 	}
 }
 
-// TestInspectorIgnoresNoise: a member that writes what nobody has signed does not make every check
-// of the log fail. But a check without the file of an earlier consortium is not complete.
+// A member cannot make the log check fail by writing unsigned heads. Heads from a former member do
+// fail the check as incomplete if the earlier consortium file is not supplied.
 func TestInspectorIgnoresNoise(t *testing.T) {
 	roster, _ := consortiumOf(t, 0)
 	for member, want := range map[string]string{"alice": "", "dave": "an earlier consortium have used it (dave)"} {
@@ -121,7 +124,8 @@ func TestInspectorIgnoresNoise(t *testing.T) {
 		noise := []bus.Record{{Subject: "risk.s.keygen.0.all." + member + ".head", Data: []byte("noise")}}
 		inspectStreams(t, x, member, time.Time{}, noise, noise, nil)
 		err := x.conclude("the log")
-		if errors.Is(err, ErrDamaged) || (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
+		wrongMessage := err != nil && !strings.Contains(err.Error(), want)
+		if errors.Is(err, ErrDamaged) || (err == nil) != (want == "") || wrongMessage {
 			t.Errorf("%s: %v", member, err)
 		}
 		if warning := "ignored 1 head of " + member + " that cannot be verified"; !strings.Contains(stderr.String(), warning) {
@@ -133,12 +137,13 @@ func TestInspectorIgnoresNoise(t *testing.T) {
 	}
 }
 
-// Only a key generation withholds broadcasts, and only until its sender's next round.
+// A missing broadcast part is reported as lost, except in key generation, where the sender may
+// withhold it until its next round.
 func TestInspectorMissesBroadcasts(t *testing.T) {
 	roster, key := consortiumOf(t, 0)
 	for _, c := range []struct {
 		proto string
-		next  bool // the sender has gone on
+		next  bool // the sender has published its next round's head
 		lost  int
 	}{{schema.Keygen, false, 0}, {schema.Keygen, true, 1}, {schema.Propagate, false, 1}} {
 		at := schema.Slot{Session: "s", Proto: c.proto, To: schema.All, From: "alice", Part: schema.HeadPart}

@@ -18,7 +18,7 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// detach stops the common stream from taking a member's heads, and deletes some streams.
+// detach stops the common stream from copying member's heads, and deletes the named streams.
 func detach(s *testbed.Site, member string, streams ...string) {
 	s.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {
 		js, err := jetstream.New(nc)
@@ -45,8 +45,9 @@ func detach(s *testbed.Site, member string, streams ...string) {
 	})
 }
 
-// No reader succeeds while the common stream lacks a signed head, unless told to ignore its sender.
-// Other sessions are unaffected, and unsigned heads do not count.
+// Commands that read a session fail while one of its signed heads is missing from the common
+// stream, unless --ignore-lag names the sender. Other sessions are unaffected, and unsigned heads
+// are ignored.
 func TestLaggingCommonStream(t *testing.T) {
 	t.Parallel()
 	s, sessions := newSite(t).start(), testbed.NewSessions(t)
@@ -74,7 +75,7 @@ func TestLaggingCommonStream(t *testing.T) {
 	for command, ignoring := range map[string]int{
 		"audit sessions --config=audrey.yaml":                                  cli.StatusOK,
 		"audit export --config=alice.yaml --session=run-2026 --file=run.rplog": cli.StatusOK,
-		"audit --config=charlie.yaml --session=run-2026":                       cli.StatusFailed, // it has not ended
+		"audit --config=charlie.yaml --session=run-2026":                       cli.StatusFailed, // unfinished run
 		"status --config=bob.yaml --session=run.yaml":                          cli.StatusOK,
 	} {
 		readers.Go(func() {
@@ -101,7 +102,7 @@ func TestLaggingCommonStream(t *testing.T) {
 	}
 }
 
-// A member without streams only causes a warning if nothing shows that it ever had any.
+// A member's missing streams cause just a warning if there is no evidence that they ever existed.
 func TestMemberWithoutStreams(t *testing.T) {
 	t.Parallel()
 	s := newSite(t).start()
@@ -120,7 +121,8 @@ func TestMemberWithoutStreams(t *testing.T) {
 	}
 }
 
-// If a member's streams and the common stream are all lost, the heads of the others still tell.
+// If a member's streams and the common stream are all lost, the other members' heads still reveal
+// the loss.
 func TestMemberLostWithoutTrace(t *testing.T) {
 	t.Parallel()
 	s := newLossSite(t)
@@ -133,5 +135,5 @@ func TestMemberLostWithoutTrace(t *testing.T) {
 	s.log(cli.StatusEnded, "backup", "--out=backups")
 	s.log(cli.StatusEnded, "check", "--from=backups")
 	s.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error { return jet.Prepare(t.Context(), nc, log) })
-	s.log(cli.StatusEnded, "check") // empty streams are no better
+	s.log(cli.StatusEnded, "check") // recreating empty streams does not hide the loss
 }

@@ -9,7 +9,8 @@ import (
 	"riskprop/bus/archive"
 )
 
-// A child process shares its parent's locks between fork and exec.
+// File locks must be released immediately, even though a starting child process shares them between
+// fork and exec.
 func TestLocksEndWhileChildrenStart(t *testing.T) {
 	var children sync.WaitGroup
 	t.Cleanup(children.Wait)

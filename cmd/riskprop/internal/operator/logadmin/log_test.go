@@ -6,7 +6,7 @@ import (
 	"riskprop/bus/jet"
 )
 
-// TestQuotaOf: a member that joins gets what the others have.
+// A new member gets the largest quota of the existing members.
 func TestQuotaOf(t *testing.T) {
 	log := jet.LogConfig{Name: "RISK", NewQuota: 1e9}
 	parts := func(member string, quota int64) jet.StreamState {

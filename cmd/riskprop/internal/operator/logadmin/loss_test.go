@@ -15,14 +15,14 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// lossSite is a server whose log holds the first rounds of a key generation.
+// logSite is a test server together with the parties' files.
 type lossSite struct {
 	*testbed.Site
 	folder
-	good string // a backup of that log, in the folder backups
+	good string // path of the intact backup made by newBackedUpSite
 }
 
-// newSite returns a site whose server does not run yet.
+// newSite returns a site whose server has not been started.
 func newSite(t *testing.T) *lossSite {
 	dir := t.TempDir()
 	return &lossSite{Site: testbed.NewSiteIn(t, dir), folder: folder{t, dir}}
@@ -34,6 +34,8 @@ func (s *lossSite) start() *lossSite {
 	return s
 }
 
+// newBackedUpSite returns a running site whose log holds the first rounds of a key generation and
+// has been backed up.
 func newLossSite(t *testing.T) *lossSite {
 	s, sessions := newSite(t).start(), testbed.NewSessions(t)
 	sessions.BeginKeys()
@@ -62,7 +64,7 @@ func (s *lossSite) backups() []string {
 	return all
 }
 
-// lose restarts the server without a file or folder.
+// lose stops the server, deletes the named file or folder, and restarts the server.
 func (s *lossSite) lose(name string) {
 	path := s.path(name)
 	_, err := os.Stat(path)
@@ -70,8 +72,8 @@ func (s *lossSite) lose(name string) {
 	s.restart(func() { s.must(os.RemoveAll(path)) })
 }
 
-// A stream that the server no longer lists fails every routine job. log create recovers it if its
-// records are still on disk.
+// If the server no longer lists a stream, "log backup", "log check" and "log watch" fail. "log
+// create" recovers the stream if its records are still on disk.
 func TestLostStream(t *testing.T) {
 	t.Parallel()
 	for path, afterCreate := range map[string]int{
@@ -92,7 +94,7 @@ func TestLostStream(t *testing.T) {
 			s.log(cli.StatusEnded, "check")
 			s.log(cli.StatusFailed, "watch")
 			s.log(afterCreate, "create")
-			s.log(afterCreate, "create") // a second call does not forget the loss
+			s.log(afterCreate, "create") // a second invocation still reports any loss
 			s.log(afterCreate, "check")
 			s.log(afterCreate, "backup", "--out=elsewhere")
 			s.log(afterCreate, "backup", "--out=backups", "--keep=1")
@@ -103,7 +105,7 @@ func TestLostStream(t *testing.T) {
 	}
 }
 
-// A backup without a member fails its check, whether or not the member has written anything.
+// A backup that omits a member's streams fails "log check", even if the member has written nothing.
 func TestBackupWithoutAMember(t *testing.T) {
 	t.Parallel()
 	s := newLossSite(t)
@@ -131,7 +133,8 @@ func TestBackupWithoutAMember(t *testing.T) {
 	s.log(cli.StatusFailed, "check", "--from=backups")
 }
 
-// The backup of a lost log survives any number of backups of its replacement, also larger ones.
+// The backup of a lost log is not pruned by backups of its replacement, however many or large they
+// are.
 func TestPruneAfterALostStore(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -193,7 +196,8 @@ func TestPruneKeeps(t *testing.T) {
 	s.log(cli.StatusOK, "check", "--from=backups")
 }
 
-// A consent does not cover what its member wrote afterwards, such as a new log with the old name.
+// A member's consent to retire a log does not cover records it writes later, for example to a new
+// log with the same name.
 func TestRetireAfterLaterRecords(t *testing.T) {
 	t.Parallel()
 	s := newLossSite(t)
@@ -203,7 +207,7 @@ func TestRetireAfterLaterRecords(t *testing.T) {
 	for _, name := range []string{"alice", "bob", "charlie"} {
 		s.Configure(name, "log: NEXT")
 		got := s.run("log", "retire", "--config="+name+".yaml", "RISK")
-		if got.Status != cli.StatusOK || !strings.Contains(got.Stderr, "key export") { // no share was imported
+		if got.Status != cli.StatusOK || !strings.Contains(got.Stderr, "key export") { // no key share was imported
 			t.Errorf("%+v", got)
 		}
 	}
@@ -215,7 +219,7 @@ func TestRetireAfterLaterRecords(t *testing.T) {
 	s.log(cli.StatusOK, "retire", "RISK", "--force")
 }
 
-// Pruning deletes a backup's own files, and nothing that was put beside them.
+// Pruning deletes a backup's own files, but keeps any others in its folder.
 func TestPruneKeepsForeignFiles(t *testing.T) {
 	t.Parallel()
 	s := newLossSite(t)

@@ -14,7 +14,8 @@ import (
 	"riskprop/schema"
 )
 
-// TestWatchFollowsTheInvitation: a new edition shows who is behind, also after an unreadable file.
+// "log watch" picks up a new edition of the invitation and reports banks still on the old one, even
+// if the file was temporarily invalid.
 func TestWatchFollowsTheInvitation(t *testing.T) {
 	c, sessions := testbed.NewSiteIn(t, t.TempDir()).Start(true), testbed.NewSessions(t)
 	c.Configure("oscar", "consortium: invitation.txt")

@@ -26,8 +26,8 @@ func finishedSite(t *testing.T) *lossSite {
 	return s
 }
 
-// A recreated common stream takes the heads member by member, and no session can be read in that
-// order. The checks fail until a restore has reordered them.
+// A recreated common stream has its heads grouped by member, which makes sessions unreadable. "log
+// check" and doctor fail until a restore reorders the heads.
 func TestLostCommonStream(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -79,8 +79,8 @@ func TestBackupWithoutCommonStream(t *testing.T) {
 	}
 }
 
-// The common stream is saved first, so a backup can have rounds that only the members' streams
-// hold.
+// The common stream is backed up first, so a backup may contain rounds that appear only in the
+// members' streams.
 func TestRestoreOfLaggingHeads(t *testing.T) {
 	t.Parallel()
 	s, sessions := newSite(t).start(), testbed.NewSessions(t)
@@ -107,7 +107,8 @@ func TestRestoreOfLaggingHeads(t *testing.T) {
 	}
 }
 
-// appendAsSenders writes the records from an index on, without waiting for the common stream.
+// appendAsSenders appends the records in sessions.Log.Order[from:], each as its sender, without
+// waiting for the common stream to catch up.
 func (s *lossSite) appendAsSenders(sessions *testbed.Sessions, from int) {
 	t := s.t
 	logs := make(map[string]bus.Log)

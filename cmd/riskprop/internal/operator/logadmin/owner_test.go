@@ -70,7 +70,8 @@ func (a *account) loseStreams() {
 	}
 }
 
-// wantAllRefused runs every command that touches a log, before and after renaming the log.
+// wantAllRefused checks that c's commands refuse to use another consortium's log, and leave that
+// log untouched after c switches to its own log name.
 func (c *tenant) wantAllRefused() {
 	bank, before := c.banks[0], c.account.state()
 	for _, command := range []string{"log create", "log create --quota 0.5", "log watch", "log check", "doctor",
@@ -109,7 +110,7 @@ func TestAnotherInvitationIsAnotherOwner(t *testing.T) {
 	second.must(os.Remove(second.path("consortium")))
 	second.amend(config.Amendment{From: dates.AddMonths(first.month, -1), Consortium: second.keys(), Log: "RISK-MONTH",
 		Servers: []string{a.url}, SharedAccount: new(true), Session: second.path("template.yaml")})
-	second.isRefused("op", "log create") // which does not create the log of the earlier month either
+	second.isRefused("op", "log create") // must not create the earlier month's log either
 	second.isRefused("a", "doctor")
 	second.isRefused("op", forgetAll())
 	second.succeeds("op", "log create --earlier "+first.path("consortium"))
@@ -154,7 +155,7 @@ func TestOwnershipSurvives(t *testing.T) {
 			first.newIdentity(party)
 		}
 		first.publishKeys()
-		if !invited { // nothing links the new file to the log
+		if !invited { // nothing links the new consortium file to the log
 			first.isRefused("op", "log create")
 			stillOwned("log create --earlier DIR/earlier")
 		}
@@ -162,7 +163,8 @@ func TestOwnershipSurvives(t *testing.T) {
 	})
 }
 
-// Under release 0.5.0, two consortia may have run sessions on one log, even under one id.
+// With release 0.5.0, two consortia could share a log, and even a session ID. Such a log must not
+// be deleted.
 func TestLogOfTwoOwnersIsKept(t *testing.T) {
 	withAndWithoutInvitation(t, func(t *testing.T, invited bool) {
 		for banks, session := range map[string]string{"a b c": "run-try2", "w x y z": "run"} {
@@ -194,7 +196,8 @@ func TestLogOfTwoOwnersIsKept(t *testing.T) {
 	})
 }
 
-// Restoring must not make a log the restorer's, who could then delete it and its backups.
+// Restoring another consortium's backup is refused. Otherwise the restoring operator would own the
+// log, and could delete it and its backups.
 func TestBackupOfAnotherOwner(t *testing.T) {
 	withAndWithoutInvitation(t, func(t *testing.T, invited bool) {
 		for _, marked := range []bool{true, false} {
@@ -214,7 +217,8 @@ func TestBackupOfAnotherOwner(t *testing.T) {
 	})
 }
 
-// After a first edition without --from, the default log keeps all months before the renaming.
+// If the first edition had no --from, months before a log rename still map to the default log.
+// Commands must work even if another consortium owns that log.
 func TestRenamingTheDefaultLog(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t)

@@ -21,14 +21,14 @@ import (
 	"riskprop/schema"
 )
 
-// periods is a consortium with a log for each month, from two months ago on.
+// monthlyLogs is a test consortium with one log per month, starting two months ago.
 type periods struct {
 	folder
 	site       *testbed.Site
 	sessions   *testbed.Sessions
 	invitation *config.Invitation
 	published  int
-	month, log string // the first
+	month, log string // the first month and its log
 }
 
 func newPeriods(t *testing.T) *periods {
@@ -80,7 +80,8 @@ func (p *periods) operate(status int, args ...string) (r logsReport) {
 	return r
 }
 
-// claimResults lets banks say that the first month is done, after its first rounds.
+// announceDone makes the named banks announce that the first month is done. The first call also
+// publishes the initial rounds of that month's session.
 func (p *periods) claimResults(names ...string) {
 	s := p.sessions
 	terms := s.Terms(p.invitation, p.month)
@@ -111,7 +112,7 @@ func (p *periods) stored() map[string]jet.Stored {
 	return logs
 }
 
-// wantQuota compares alice's quota on a log, in units of 100 MB.
+// wantQuota checks that alice's quota on log is want, in units of 100 MB, rounded down.
 func (p *periods) wantQuota(log string, want int64) {
 	p.t.Helper()
 	if got := p.stored()[log].Stream(jet.PartsStream(log, "alice")).Quota; got <= 0 || got/1e8 != want {
@@ -139,7 +140,7 @@ func TestWatchKeepsThePeriods(t *testing.T) {
 	p.claimResults("alice")
 	watch := p.speak("log", "watch", "--config=oscar.yaml")
 	watch.until("Watching the log.")
-	p.wantQuota(p.log, 20) // one bank may lie
+	p.wantQuota(p.log, 20) // unchanged, since a single bank's announcement could be false
 	p.claimResults("bob", "charlie")
 	watch.until(p.log + " is finished")
 	p.wantQuota(p.log, 0)
@@ -188,7 +189,7 @@ func TestBackupsOfThePeriods(t *testing.T) {
 	p.claimResults("alice", "bob", "charlie")
 	p.operate(cli.StatusOK, "create")
 	backup("saved")
-	p.claimResults("alice") // a late event
+	p.claimResults("alice") // adds a record to the finished log
 	backup("saved")
 	saved := backup("unchanged")
 	if copies, _ := filepath.Glob(p.path("backups/" + p.log + "-*")); len(copies) != 1 {
@@ -201,7 +202,7 @@ func TestBackupsOfThePeriods(t *testing.T) {
 	}
 	p.must(os.RemoveAll(rotten))
 
-	p.retire("RISK") // whose name is a prefix of the others
+	p.retire("RISK") // this name is a prefix of the other logs' names
 	p.delete(saved.Log)
 	if r := p.operate(cli.StatusFailed, "check"); !slices.Contains(r.Missing, saved.Log) {
 		t.Errorf("check: %+v", r)
@@ -214,7 +215,7 @@ func TestBackupsOfThePeriods(t *testing.T) {
 	for log := range p.stored() {
 		p.delete(log)
 	}
-	p.operate(cli.StatusOK, "create") // empty logs with the default quota
+	p.operate(cli.StatusOK, "create") // creates empty logs with the default quota
 	current, _ := filepath.Glob(p.path("backups/" + saved.Log + "-*"))
 	for _, folder := range current {
 		p.must(os.RemoveAll(folder))
@@ -299,7 +300,8 @@ func TestCreateNamesTheMonthThatKeepsAQuota(t *testing.T) {
 	}
 }
 
-// A generated account allows 16 subscriptions, and status reads more logs than that.
+// "status" must be able to read more than 16 logs, although a generated NATS account allows only 16
+// subscriptions.
 func TestStatusOfManyLogs(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()

@@ -10,7 +10,8 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// A key generation covers no month, whatever its name. It counts for the month in which it began.
+// A key generation is assigned to the month in which it began, even if its name contains another
+// month.
 func TestKeyGenerationIsNotDatedByItsName(t *testing.T) {
 	must := func(err error) {
 		t.Helper()

@@ -12,7 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 )
 
-// certify gives the server and the parties new certificates, which begin at a time.
+// issueCertificates writes a new CA certificate and server key pair, issued at begin.
 func (s folder) certify(begin time.Time) {
 	t := s.t
 	t.Helper()
@@ -27,9 +27,9 @@ func (s folder) certify(begin time.Time) {
 	}
 }
 
-// TestRenewal: at SIGHUP a server takes its new certificate, and parties stay connected. One that
-// will not do is refused, at SIGHUP as at the start, and the server goes on. It runs alone, since
-// it signals its own process.
+// On SIGHUP the server loads its new certificate, and parties stay connected. An expired
+// certificate is rejected at startup and on reload; a failed reload leaves the server running. The
+// test is not parallel because it signals its own process.
 func TestRenewal(t *testing.T) {
 	s := newConsortium(t, 1)
 	expired := time.Now().AddDate(-2, 0, 0)
@@ -62,7 +62,7 @@ func TestRenewal(t *testing.T) {
 	hangup()
 	server.until("Reloaded " + s.path("servers/nats-1.conf") + " and the certificates.")
 	write(0)
-	s.openAs("alice") // does not trust the old one any more
+	s.openAs("alice") // this connection trusts only the new CA
 	authority, err := os.ReadFile(s.path("servers/ca.pem"))
 	if err != nil {
 		t.Fatal(err)

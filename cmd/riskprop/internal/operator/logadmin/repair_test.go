@@ -14,7 +14,8 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// corrupt restarts the server with one bit changed in a stream's first record under a subject.
+// corrupt restarts the server after flipping a bit in the first record of stream whose subject
+// contains subject.
 func (s *lossSite) corrupt(stream, subject string) {
 	s.restart(func() {
 		s.edit(stream+"/msgs/1.blk", func(text string) string {
@@ -86,7 +87,8 @@ func TestRepairAdviceOfWatch(t *testing.T) {
 	watch.until("log check")
 }
 
-// Readers name a gap while they still retry, as a party does.
+// Like a party, "audit sessions" and "status" report a gap in the log while they are still
+// retrying.
 func TestReadersNameAGap(t *testing.T) {
 	t.Parallel()
 	s := newLossSite(t)

@@ -18,8 +18,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestServerAndStream: from nothing to a log that members use, as the commands make it. It
-// runs alone, since it looks at the memory limit of the process.
+// TestServerAndLogSetup sets up a server and a log through the CLI, and uses the log as a member.
+// It is not parallel because it checks the process's memory limit.
 func TestServerAndStream(t *testing.T) {
 	s := newConsortium(t, 1)
 	if got := s.run("log", "create", "--config=operator.yaml", "--patience=1s"); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "cannot reach the server") {
@@ -65,8 +65,8 @@ func TestServerAndStream(t *testing.T) {
 	}
 }
 
-// TestThreeServers: a cluster from the commands, of which one server may fail. The operator need not
-// wait for it: stream does.
+// A three-server cluster set up through the CLI survives the loss of one server. "log create" can
+// be started first, and waits for the cluster.
 func TestThreeServers(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -90,7 +90,8 @@ func TestThreeServers(t *testing.T) {
 	if got := s.mustRun("log", "create", "--config=operator.yaml"); !strings.Contains(got, "Corrected the log RISK") {
 		t.Error(got)
 	}
-	for strings.Contains(s.run("log", "create", "--config=operator.yaml").Stderr, "replicas are missing or behind") { // they are copying
+	// Wait for the replicas to catch up.
+	for strings.Contains(s.run("log", "create", "--config=operator.yaml").Stderr, "replicas are missing or behind") {
 	}
 	if got := s.run("doctor", "--config=alice.yaml"); strings.Contains(got.Stdout, single) {
 		t.Errorf("doctor of a log with replicas: %+v", got)
@@ -102,7 +103,7 @@ func TestThreeServers(t *testing.T) {
 	}
 }
 
-// withoutReplicas leaves what the log delivers to a member on one server.
+// dropConsumerReplicas recreates the named member's consumer with a single replica.
 func (s folder) withoutReplicas(name string) {
 	t := s.t
 	t.Helper()

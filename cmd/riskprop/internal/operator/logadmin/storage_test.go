@@ -10,8 +10,8 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 )
 
-// A server that is too small refuses the default quota with both sizes, each time, and then accepts
-// a smaller one. A restore states the sizes too.
+// If the server has too little storage for the default quota, each "log create" fails and reports
+// the sizes involved, and a smaller quota then succeeds. "log restore" reports the sizes too.
 func TestServerTooSmall(t *testing.T) {
 	t.Parallel()
 	const conf = "servers/nats-1.conf"

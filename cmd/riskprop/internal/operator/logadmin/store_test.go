@@ -18,7 +18,7 @@ import (
 
 const storedStreams = "store/jetstream/RISKPROP/streams/"
 
-// restart restarts the server, and calls meanwhile while it is stopped.
+// restart stops the server, calls whileStopped, and starts the server again.
 func (s *lossSite) restart(meanwhile func()) {
 	s.Server.Shutdown()
 	meanwhile()
@@ -27,7 +27,7 @@ func (s *lossSite) restart(meanwhile func()) {
 	s.Configure("alice")
 }
 
-// edit changes a file of a stream.
+// edit applies change to the contents of file, whose path is relative to storedStreams.
 func (s *lossSite) edit(file string, change func(string) string) {
 	text, err := os.ReadFile(s.path(storedStreams + file))
 	s.must(err)
@@ -42,7 +42,7 @@ func TestRepairSurvivesRestart(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	s := newLossSite(t)
-	s.mustRun("doctor", "--config=alice.yaml") // gives her consumer a state
+	s.mustRun("doctor", "--config=alice.yaml") // makes the server store state for alice's consumer
 	flip := strings.NewReplacer(`"Created":"2`, `"Created":"3`).Replace
 	zero := func(string) string { return strings.Repeat("\x00", 40) }
 	for _, c := range []struct {
@@ -76,7 +76,8 @@ func TestRepairSurvivesRestart(t *testing.T) {
 	s.mustRun("doctor", "--config=oscar.yaml")
 }
 
-// log create recreates no stream while the server cannot write, since a failure deletes its files.
+// "log create" must not recreate a stream while the server cannot write, because a failed creation
+// deletes the stream's files.
 func TestRepairOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	s := newLossSite(t)
@@ -93,7 +94,8 @@ func TestRepairOnAFullDisk(t *testing.T) {
 	s.log(cli.StatusOK, "check")
 }
 
-// Everybody who can see it names a server that refuses a member's parts, and takes its heads.
+// If a server accepts a member's heads but cannot write its parts, the party, doctor and "log
+// watch" all report the failure.
 func TestServerRefusesWrites(t *testing.T) {
 	t.Parallel()
 	if _, err := os.Stat("/dev/full"); err != nil {
@@ -103,7 +105,7 @@ func TestServerRefusesWrites(t *testing.T) {
 	port := clitest.FreePorts(t, 2)
 	s.Hub.Servers[0].MonitorPort = port
 	s.Start(true)
-	s.restart(func() {}) // closes the blocks
+	s.restart(func() {}) // closes the server's message block files
 	monitor := fmt.Sprint("http://127.0.0.1:", port)
 	s.Configure("oscar", "monitor: ["+monitor+"]", fmt.Sprint("metrics: 127.0.0.1:", port+1))
 	watch := s.speak("log", "watch", "--config=oscar.yaml")

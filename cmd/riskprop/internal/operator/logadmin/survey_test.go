@@ -6,7 +6,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/metricstest"
 )
 
-// TestSeriesOfTheOperator: the alerts and the dashboard for the operator name series that exist.
+// The operator's Prometheus alerts and dashboard refer only to metrics that exist.
 func TestSeriesOfTheOperator(t *testing.T) {
 	metricstest.Compare(t, "operator", registryOf(newWatcher(nil), newHealthScan()))
 }

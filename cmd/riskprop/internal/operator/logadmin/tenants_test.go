@@ -70,7 +70,7 @@ func (a *account) state() map[string]string {
 	return state
 }
 
-// unmark makes the logs look like those of release 0.5.0.
+// unmark removes the streams' ownership metadata, as if release 0.5.0 had created them.
 func (a *account) unmark() {
 	for _, s := range a.streams() {
 		s.Config.Metadata = nil
@@ -88,7 +88,8 @@ func (a *account) wantMarked(want bool) {
 	}
 }
 
-// tenant is a consortium in an account. With an invitation, it has a log for each month.
+// tenant is one consortium in a shared NATS account. If it uses an invitation, it has one log per
+// month.
 type tenant struct {
 	folder
 	account    *account
@@ -97,8 +98,8 @@ type tenant struct {
 	month, log string // the first month, and its log
 }
 
-// newTenant creates a consortium whose logs have the default name. It reuses the identities that
-// shared maps to another tenant.
+// newTenant creates a consortium whose logs have the default name. A party listed in shared reuses
+// its identity from the tenant given there.
 func (a *account) newTenant(invited bool, banks string, shared map[string]*tenant) *tenant {
 	c := &tenant{folder: folder{a.t, a.t.TempDir()}, account: a, banks: strings.Fields(banks), invited: invited}
 	c.month, c.log = dates.LastMonth(time.Now()), "RISK"
@@ -145,7 +146,8 @@ func (c *tenant) keys() *config.Consortium {
 	return consortium
 }
 
-// publishKeys puts the parties' present keys into a new edition or consortium file.
+// publishKeys writes the parties' current public keys to a new edition of the invitation, or to the
+// consortium file.
 func (c *tenant) publishKeys() {
 	if c.invited {
 		c.amend(config.Amendment{Consortium: c.keys()})
@@ -164,7 +166,8 @@ func (c *tenant) amend(a config.Amendment) {
 	c.write("consortium", string(v.Marshal()))
 }
 
-// configure writes the parties' configurations. An invitation overrides log.
+// configure writes the parties' configurations. The log argument is ignored if c uses an
+// invitation.
 func (c *tenant) configure(log string) {
 	rest := "invitation: consortium\n"
 	if !c.invited {
@@ -184,7 +187,7 @@ func (c *tenant) configure(log string) {
 	c.write("data/transactions.csv", "id_source,bank_source,id_destination,bank_destination,amount\n")
 }
 
-// rename follows the advice of a refusal.
+// rename switches c to a different log name, as the ownership error advises, and creates that log.
 func (c *tenant) rename() {
 	if c.invited {
 		c.amend(config.Amendment{From: c.month, Log: "TEST-MONTH"})
@@ -193,7 +196,8 @@ func (c *tenant) rename() {
 	c.succeeds("op", "log create")
 }
 
-// beginSession writes a signed first head of every bank. Like release 0.5.0, it ignores the owner.
+// beginSession publishes a signed first head for each bank. Like release 0.5.0, it does not check
+// who owns the log.
 func (c *tenant) beginSession(session string) {
 	consortium, err := config.Load(c.path("consortium"), config.ParseConsortium)
 	c.must(err)
@@ -207,7 +211,7 @@ func (c *tenant) beginSession(session string) {
 	c.must(jet.Settle(c.t.Context(), c.account.nc, jet.LogConfig{Name: c.log, Members: c.banks}))
 }
 
-// as runs a command of a party. DIR stands for the tenant's folder.
+// runAs runs command as party, replacing DIR with the tenant's folder.
 func (c *tenant) as(party, command string) clitest.Outcome {
 	args := strings.Fields(command)
 	for i := range args {
@@ -223,7 +227,8 @@ func (c *tenant) succeeds(party, command string) {
 	}
 }
 
-// isRefused checks that a command fails because of the owner, and changes nothing on the server.
+// wantRefused checks that command fails with a log ownership error and leaves the streams
+// unchanged.
 func (c *tenant) isRefused(party, command string) {
 	c.t.Helper()
 	before := c.account.state()

@@ -11,7 +11,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 )
 
-// TestPartialReport: if the stream of one member does not answer, the others are still watched.
+// If one member's stream does not respond, the other streams are still watched.
 func TestPartialReport(t *testing.T) {
 	var out bytes.Buffer
 	w := newWatcher(ui.New(&out, &out, func(error) {}))

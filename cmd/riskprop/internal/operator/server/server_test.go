@@ -7,8 +7,7 @@ import (
 	_ "riskprop/party/partytest/hermetic"
 )
 
-// TestLimitMemory: a server of a larger consortium may use more memory, and an operator has the last
-// word.
+// The server's memory limit grows with the consortium's size, unless the operator sets GOMEMLIMIT.
 func TestLimitMemory(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	t.Cleanup(func() { debug.SetMemoryLimit(before) })
@@ -19,7 +18,7 @@ func TestLimitMemory(t *testing.T) {
 	}{
 		{"", 7, 448 << 20},
 		{"", 35, 2240 << 20},
-		{"1GiB", 7, 2240 << 20}, // as it was: the runtime has read the variable at the start
+		{"1GiB", 7, 2240 << 20}, // unchanged: the runtime reads GOMEMLIMIT only at startup
 		{"off", 7, 2240 << 20},
 	} {
 		t.Setenv("GOMEMLIMIT", c.set)
