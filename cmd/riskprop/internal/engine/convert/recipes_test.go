@@ -16,7 +16,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// books are a generated table, and the money that has really moved between each payer and payee.
+// exportGenerator builds a random export and records the true amount paid by each payer to each
+// payee.
 type books struct {
 	*rand.Rand
 	day  int
@@ -24,7 +25,7 @@ type books struct {
 	want map[[2]string]float64
 }
 
-// add adds a row with the columns booked, id, amount and kind, and further ones.
+// add appends a row with the columns booked, id, amount and kind, followed by rest.
 func (b *books) add(id int, amount float64, kind string, rest ...string) {
 	row := fmt.Sprintf("2026-10-%02d,T%05d,%.2f,%s,%s\n", b.day, id, amount, kind, strings.Join(rest, ","))
 	b.rows = append(b.rows, row)
@@ -32,7 +33,7 @@ func (b *books) add(id int, amount float64, kind string, rest ...string) {
 
 func (b *books) moved(payer, payee string, amount float64) { b.want[[2]string{payer, payee}] += amount }
 
-// iban returns one of a few accounts of a bank. Different groups have different accounts.
+// iban returns one of five IBANs at bank, chosen at random. Each group has its own five.
 func (b *books) iban(bank string, group int) string {
 	return fmt.Sprintf("NL01%s%09d%d", bank, b.IntN(5), group)
 }
@@ -50,7 +51,7 @@ func (b *books) underTwoCodes(id int, amount float64) {
 
 func (b *books) asLegs(id int, amount float64) {
 	x, y := b.iban("ALIC", 1), b.iban("ALIC", 2)
-	reference := fmt.Sprintf("T%05d", id%30) // used again each day, and like the ids of legs
+	reference := fmt.Sprintf("T%05d", id%30) // references repeat daily and collide with row ids
 	leg := func(account string, amount float64, counterparty string) {
 		b.add(len(b.rows), amount, "transfer", account, counterparty, reference)
 	}
@@ -73,7 +74,7 @@ func (b *books) asLegs(id int, amount float64) {
 			leg(x, -amount, other)
 			b.moved(x, other, amount)
 		}
-	case 2: // reversed
+	case 2: // a transfer and its reversal
 		for _, signed := range []float64{amount, -amount} {
 			leg(x, -signed, "")
 			leg(y, signed, "")
@@ -106,7 +107,7 @@ func (b *books) inTwoColumns(id int, amount float64) {
 
 func (b *books) asChanges(id int, amount float64) {
 	x, y := b.iban("ALIC", 1), b.iban("BOBB", 1)
-	if id%3 == 0 { // from the initial load
+	if id%3 == 0 { // rows from the initial load have no op or version
 		b.add(id, amount, "sct", x, "", y, "", "", "")
 	} else {
 		b.add(id, amount, "sct", x, "", y, "", "I", "9")
@@ -115,7 +116,7 @@ func (b *books) asChanges(id int, amount float64) {
 	case 1:
 		amount++
 		b.add(id, amount, "sct", x, "", y, "", "U", "10")
-	case 2: // an update as two rows
+	case 2: // an update written as a delete and an insert
 		b.add(id, amount, "sct", x, "", y, "", "D", "10")
 		amount++
 		b.add(id, amount, "sct", x, "", y, "", "I", "10")
@@ -126,7 +127,8 @@ func (b *books) asChanges(id int, amount float64) {
 	b.moved(x, y, amount)
 }
 
-// blockUnder returns the first code block of a language after the heading with an anchor.
+// blockUnder returns the first code block in the given language from the section of page named by
+// anchor.
 func blockUnder(t *testing.T, page, anchor, language string) string {
 	t.Helper()
 	for section := range strings.SplitSeq(page, "## ") {
@@ -141,7 +143,7 @@ func blockUnder(t *testing.T, page, anchor, language string) string {
 	return ""
 }
 
-// sumsByPair adds up a prepared transactions.csv.
+// sumsByPair reads a prepared transactions.csv and sums its amounts by payer and payee.
 func sumsByPair(t *testing.T, path string) map[[2]string]float64 {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -163,8 +165,8 @@ func sumsByPair(t *testing.T, path string) map[[2]string]float64 {
 	return sums
 }
 
-// TestRecipes follows the draft's pointer to the manual, runs that recipe in DuckDB, and prepares
-// the result with the manual's mapping.
+// TestRecipes checks that the draft mapping links to the right SQL recipe in the manual. It then
+// runs the recipe in DuckDB and prepares the result with the manual's mapping.
 func TestRecipes(t *testing.T) {
 	if _, err := exec.LookPath("duckdb"); err != nil && !long.Enabled() {
 		t.Skip(err)
@@ -189,7 +191,7 @@ func TestRecipes(t *testing.T) {
 			b := &books{Rand: rand.New(rand.NewPCG(1, 1)), want: make(map[[2]string]float64)}
 			for id := range 300 {
 				b.day = 1 + id/30
-				c.generate(b, id, float64(1+b.IntN(1e8))/4) // quarters add up exactly
+				c.generate(b, id, float64(1+b.IntN(1e8))/4) // multiples of 0.25 sum without rounding error
 			}
 			b.Shuffle(len(b.rows), func(i, j int) { b.rows[i], b.rows[j] = b.rows[j], b.rows[i] })
 			table := "booked,id,amount,kind," + c.header + "\n" + strings.Join(b.rows, "")

@@ -14,7 +14,7 @@ import (
 
 var recipeLink = regexp.MustCompile(`docs/data\.md#([a-z-]+)`)
 
-// recipesIn returns the shapes to whose recipes a text points.
+// recipesIn returns the table shapes for which text links to a recipe in the manual.
 func recipesIn(text string) (shapes []sniff.Shape) {
 	for _, match := range recipeLink.FindAllStringSubmatch(text, -1) {
 		shapes = append(shapes, sniff.Shape(match[1]))
@@ -22,7 +22,8 @@ func recipesIn(text string) (shapes []sniff.Shape) {
 	return slices.Compact(shapes)
 }
 
-// wantShape checks the warnings and caveats of a run. Without a place, there must be none.
+// wantShape checks that shape is reported in a warning at place (file:line) and, if the run
+// succeeded, in a caveat. If place is empty, no shape may be reported.
 func (o outcome) wantShape(t *testing.T, shape sniff.Shape, place string) {
 	t.Helper()
 	var want, caveats []sniff.Shape
@@ -46,12 +47,13 @@ func (o outcome) wantShape(t *testing.T, shape sniff.Shape, place string) {
 	}
 }
 
-// shaped is a table that shows a shape first in a line, or in none.
+// shapeCase is a test case for shape detection. Its line field is the line that the warning must
+// cite, or 0 for no warning.
 type shaped struct {
 	name, mapping, table string
 	line                 int
 	refused              bool
-	draftDiffers         bool // since the draft lacks what the mapping says
+	draftDiffers         bool // --suggest, which does not see the mapping, gives the opposite result
 }
 
 func runShapes(t *testing.T, shape sniff.Shape, cases []shaped) {
@@ -238,7 +240,8 @@ func TestChangeFeeds(t *testing.T) {
 	})
 }
 
-// The two rows that show a shape lie in different files, among many that forks parse.
+// A shape is detected even if the two rows that reveal it are in different files, among many rows
+// parsed in parallel.
 func TestShapesAcrossParts(t *testing.T) {
 	part := func(header, usual, odd string) string {
 		text := []byte(strings.ReplaceAll(header, " / ", "\n"))
@@ -255,7 +258,7 @@ func TestShapesAcrossParts(t *testing.T) {
 		part(legsHeader, "2,,5,FTB%d", "2,,5,FT0001")).wantShape(t, sniff.TwoLegs, "t2.csv:3002")
 }
 
-// Unmapped columns of Parquet are examined too, and one that cannot be read is no problem.
+// Shape detection also examines unmapped Parquet columns, and tolerates unreadable ones.
 func TestShapesInParquet(t *testing.T) {
 	type row struct {
 		From, To, Op string
@@ -276,7 +279,7 @@ func TestShapesInParquet(t *testing.T) {
 	}
 }
 
-// The line that a warning suggests ends that warning and its caveat, and no other.
+// Adding the suggested dismiss line to the mapping suppresses only that shape's warning and caveat.
 func TestDismissShape(t *testing.T) {
 	mapping := lines("version: 1 / " + legsMap + "}")
 	table := lines("account,counterparty,amount,reference,op / 1,,-5,R1,I / 2,,5,R1,D")

@@ -14,7 +14,8 @@ import (
 	"riskprop/party/config"
 )
 
-// files are tables by path, with @A for an own account and @B for another bank's.
+// files maps paths to table contents. @A is replaced by one of the bank's accounts, and @B by an
+// account at another bank.
 type files map[string]string
 
 const (
@@ -34,7 +35,8 @@ func cashSource(name, amount, more string) string {
 		"time: {layout: YYYY-MM-DD}, cash: all%s}\n", name, amount, more)
 }
 
-// run prepares the files below a folder, with the suggested mapping if none is given.
+// run writes the files under dir and prepares them. If mapping is empty, it uses the one from
+// --suggest.
 func (f files) run(t *testing.T, dir, mapping string, previous flags.Folder) (o outcome, r convert.Record) {
 	t.Helper()
 	for name, text := range f {

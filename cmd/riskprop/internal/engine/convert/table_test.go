@@ -26,7 +26,7 @@ func TestForms(t *testing.T) {
 	})
 }
 
-// The decimal mark and the layout do not apply to typed cells.
+// The mapping's decimal separator and date layout do not apply to numeric and date cells.
 func TestWorkbook(t *testing.T) {
 	book := excelize.NewFile()
 	for sheet, amount := range map[string]float64{"draft": 7, "final": 1.125} {

@@ -71,7 +71,8 @@ func TestTimeOfDayColumn(t *testing.T) {
 	prepare(t, "version: 1\n"+columns+"}", "f,t,x,at\n1,2,3,10:00\n").wantProblem(t, "time_of_day")
 }
 
-// Last month's mapping keeps only the margin of this month's export.
+// A date range that excludes most rows causes a warning, as when last month's mapping is applied to
+// this month's export.
 func TestDatesThatLeaveOutMostRows(t *testing.T) {
 	const export = "from,to,amount,date\nx,y,1,2026-10-30\nx,y,2,2026-11-10\nx,y,3,2026-11-15\n" +
 		"x,y,4,2026-11-20\nx,y,5,2026-12-02\n"

@@ -26,7 +26,8 @@ func exact(t *testing.T, text string) *big.Rat {
 	return x
 }
 
-// checkTotals reads the record in a bank's folder, and checks that the fates add up to what was read.
+// checkTotals reads the totals file in dir and checks that the rows and amounts in each category
+// (kept, netted and so on) add up to the totals read.
 func checkTotals(t *testing.T, dir string) *convert.Record {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(dir, config.TotalsFile))
@@ -53,7 +54,8 @@ func checkTotals(t *testing.T, dir string) *convert.Record {
 	return r
 }
 
-// checkKept is checkTotals for the one bank of an export: the money kept is that of its transactions.
+// checkKept is like checkTotals, for a single-bank export. It also checks that the amount kept
+// equals the sum of transactions.csv, excluding withdrawals.
 func checkKept(t *testing.T, dir string) *convert.Record {
 	t.Helper()
 	r := checkTotals(t, dir)
@@ -83,8 +85,8 @@ const (
 		"rates: {EUR: 1, USD: 0.5} / time: {layout: DD.MM.YY, period: month, start: 2026-10-01, end: 2026-10-31}"
 	fatesHeader = "f,fb,t,tb,x,c,day,kind / "
 	fatesRows   = fatesHeader +
-		"1,a,2,b,100,EUR,1.10.26, / 1,a,2,b,-30,EUR,2.10.26, / " + // a part is reversed
-		"1,a,3,b,7,EUR,1.10.26, / 1,a,3,b,-7,EUR,2.10.26, / " + // all of it
+		"1,a,2,b,100,EUR,1.10.26, / 1,a,2,b,-30,EUR,2.10.26, / " + // partial reversal
+		"1,a,3,b,7,EUR,1.10.26, / 1,a,3,b,-7,EUR,2.10.26, / " + // full reversal
 		",,1,a,400.5,USD,3.10.26,cash / " +
 		"1,a,2,b,8,USD,3.10.26,void / 1,a,2,b,n/a,EUR,,void / 1,a,2,b,-1000,XXX,3.10.26,void / " +
 		"1,a,2,b,11,EUR,30.9.26, / 2,b,1,a,13,EUR,1.12.26, / " +
@@ -104,7 +106,7 @@ func TestTotals(t *testing.T) {
 	}
 }
 
-// TestTotalsOfRandomBooks: whatever is netted against what, no row and no money is lost.
+// The totals account for every row and amount, however the payments are netted.
 func TestTotalsOfRandomBooks(t *testing.T) {
 	long.NoRace(t)
 	const statement = "version: 1 / transactions: {account: f, counterparty: t, counterparty_bank: tb, amount: x, " +

@@ -22,14 +22,16 @@ import (
 	"riskprop/schema"
 )
 
-// history is a key generation and a run, with the heads in their true order, one a millisecond.
+// history holds the heads of a key generation and a run in their original order, one millisecond
+// apart.
 type history struct {
 	*testbed.Sessions
 	roster *schema.Roster
 	heads  []bus.Record
 }
 
-// play returns a history. With late, the others vote against bob before his last head arrives.
+// play runs both sessions and returns their history. If late is set, alice and charlie vote to
+// continue without bob before his last head arrives.
 func play(t *testing.T, late bool) history {
 	s := testbed.NewSessions(t)
 	s.BeginKeys()
@@ -71,7 +73,7 @@ func (h history) check(heads []bus.Record) error {
 	return order.Check()
 }
 
-// replay runs an auditor through both sessions, with the heads in an order.
+// replay audits both sessions from a log that holds heads in the given order.
 func (h history) replay(heads []bus.Record) error {
 	ctx, log := h.T.Context(), mem.NewStore().Open(nil)
 	for _, r := range heads {
@@ -114,7 +116,8 @@ func subjects(records []bus.Record) (list []string) {
 	return list
 }
 
-// An intact stream passes and is not rebuilt, also with second copies and with noise.
+// A correctly ordered stream passes Check and is not rebuilt, even if it contains duplicates and an
+// invalid head.
 func TestIntact(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		h := play(t, late)
@@ -127,15 +130,16 @@ func TestIntact(t *testing.T) {
 	}
 }
 
-// The common stream loses its end, and takes some or all of it again in any interleaving. Check
-// agrees with an auditor, and Rebuild gives an order that the auditor accepts, even with skewed
-// clocks.
+// TestLossAndRefill truncates the common stream and refills some or all of it in a random
+// interleaving. Check must reject any order that an auditor rejects, and Rebuild must produce one
+// that the auditor accepts, even with skewed clocks.
 func TestLossAndRefill(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		h := play(t, late)
 		for seed := range uint64(long.Count(40)) {
 			random := rand.New(rand.NewPCG(seed, 0))
-			cut := len(h.heads) - 1 - random.IntN([]int{len(h.heads), 8}[seed%2]) // often within the votes
+			// Odd seeds truncate near the end, often among the votes.
+			cut := len(h.heads) - 1 - random.IntN([]int{len(h.heads), 8}[seed%2])
 			common, queues := slices.Clone(h.heads[:cut]), h.streams(h.heads[cut:], random, 0)
 			for len(common) < len(h.heads) {
 				queue := &queues[random.IntN(len(queues))]
@@ -160,8 +164,8 @@ func TestLossAndRefill(t *testing.T) {
 	}
 }
 
-// After a bank has joined, the new roster verifies the old heads too, but did not hash their
-// rounds.
+// Rebuild works with a roster that has since gained a member. That roster verifies the old heads,
+// but is not the one hashed into their transcripts.
 func TestLargerRoster(t *testing.T) {
 	h := play(t, false)
 	members := []schema.Member{{Name: "beth", Seal: [32]byte{9}}}

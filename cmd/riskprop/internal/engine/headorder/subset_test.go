@@ -13,8 +13,8 @@ import (
 	"riskprop/schema"
 )
 
-// The heads of an absent bank neither hide a disorder nor feign one, and a rebuilt stream has the
-// events that fix a roster before its first heads.
+// An absent member's heads neither hide an ordering error nor cause a false one. Rebuild puts the
+// events that determine a session's roster before that session's first heads.
 func TestAbsentMember(t *testing.T) {
 	var members []schema.Member
 	keys := make(map[string]ed25519.PrivateKey)

@@ -49,7 +49,8 @@ func read(t *testing.T, method string, scores map[string]float64, payments ...st
 	return ledgers
 }
 
-// run returns the first bank's view, what it opens, and what the others have sent to it.
+// run propagates scores in the clear. It returns the first bank's view, its final scores, and the
+// values that the other banks sent it.
 func run(ledgers []*ledger.Ledger) (v *View, opened Opened, sent []float64) {
 	first, roots, values := make(map[string]int), []float64(nil), []float64(nil)
 	matched := ledger.Match(ledgers)
@@ -76,7 +77,7 @@ func near(got, want []float64, tolerance float64) bool {
 	return slices.EqualFunc(got, want, func(x, y float64) bool { return math.Abs(x-y) <= tolerance })
 }
 
-// byID returns values of foreign accounts in the order of some ids.
+// byID returns the elements of values that correspond to bob's accounts with the given ids.
 func byID(v *View, values []float64, ids ...string) (list []float64) {
 	for _, id := range ids {
 		list = append(list, values[slices.Index(v.Foreign, ledger.Endpoint{Bank: "bob", ID: id})])
@@ -127,7 +128,7 @@ func TestBestGuess(t *testing.T) {
 	}
 }
 
-// TestViewAgreesWithPlain: given what was really sent, the bank's model yields what it opens.
+// Given the values actually sent, a bank's View reproduces the result of the plaintext propagation.
 func TestViewAgreesWithPlain(t *testing.T) {
 	n, err := exampledata.World{}.Generate(exampledata.Size{Banks: 3, Accounts: 600, Seed: 1})
 	if err != nil {
@@ -158,7 +159,8 @@ func TestViewAgreesWithPlain(t *testing.T) {
 	}
 }
 
-// TestScores: b1 is the only payer of a1, and the second equation then gives b2.
+// b1 is a1's only payer at a member bank, so a1's result reveals b1's score. The result of a2 then
+// reveals b2's.
 func TestScores(t *testing.T) {
 	v, opened, _ := run(read(t, schema.Flow, map[string]float64{"a1": 0.1, "a2": 0.1, "b1": 0.7, "b2": 0.2},
 		"b1 a1 50", "x a1 500", "b1 a2 30", "b2 a2 70"))
@@ -171,7 +173,7 @@ func TestScores(t *testing.T) {
 	}
 }
 
-// TestReported: one equation fewer than payers is enough if most scores are 0.
+// If most scores are 0, two equations suffice to identify the reported account among three payers.
 func TestReported(t *testing.T) {
 	for _, method := range methods {
 		v, opened, _ := run(read(t, method, map[string]float64{"a1": 0, "a2": 0, "b1": 1, "b2": 0, "b3": 0},
@@ -183,8 +185,8 @@ func TestReported(t *testing.T) {
 	}
 }
 
-// TestBounds: only a1 is opened, which b1 and b2 pay alike. The upper bound of a2 clears b2, and the
-// lower bound of a3 shows b3.
+// Only a1's score is opened, and b1 and b2 pay it equal amounts. The upper bound on a2 shows that
+// b2 is not reported, and the lower bound on a3 shows that b3 is.
 func TestBounds(t *testing.T) {
 	for _, method := range methods {
 		scores := map[string]float64{"a1": 0, "a2": 0, "a3": 0, "b1": 1, "b2": 0, "b3": 1}
@@ -216,7 +218,7 @@ func TestSuspected(t *testing.T) {
 	}
 }
 
-// TestClosedTellsNothing: neither inference reads the value of a closed account.
+// Inference must not depend on the value of a closed account, whose score is not released.
 func TestClosedTellsNothing(t *testing.T) {
 	v, opened, _ := run(read(t, schema.Neighbourhood, map[string]float64{"a1": 0.3, "a2": 0, "b1": 1, "b2": 0.4},
 		"b1 a1 10", "a2 b2 20", "a1 a2 5"))
@@ -242,9 +244,9 @@ func TestNoForeignAccount(t *testing.T) {
 	}
 }
 
-// TestChainsCancelCommonDraw: each payer lives on money from outside, so its score decays by a
-// known factor. A chain shows the iterations one by one, and their differences are free of a common
-// draw.
+// Each payer's income comes from outside the consortium, so its score decays by a known factor. A
+// chain of fictitious accounts reveals each iteration separately, and subtracting iterations
+// cancels the noise they share.
 func TestChainsCancelCommonDraw(t *testing.T) {
 	const payers = 400
 	random := rand.New(rand.NewPCG(1, 2))

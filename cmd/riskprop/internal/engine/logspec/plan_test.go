@@ -24,8 +24,8 @@ func amended(t *testing.T, v *config.Invitation, a config.Amendment) *config.Inv
 	return v
 }
 
-// factsOf reads a letter for each monthly log of 2020: - absent, e empty, m mentioned, b begun,
-// d done, s done and shrunk, u unreadable, U unreadable and shrunk, r retired.
+// factsOf builds facts from one letter per monthly log of 2020: - absent, e empty, m mentioned, b
+// begun, d done, s done and shrunk, u unreadable, U unreadable and shrunk, r retired.
 func factsOf(letters string) facts {
 	f := facts{map[string]jet.Stored{}, map[string]bool{}, map[string]map[string]progress{}}
 	for i, letter := range letters {
@@ -48,7 +48,7 @@ func factsOf(letters string) facts {
 	return f
 }
 
-// lettersOf writes the initials of the states, and ! for a log that may be lost.
+// lettersOf returns the first letter of each log's state, or ! for a log that may be lost.
 func lettersOf(plan []Log) (letters string) {
 	for _, log := range plan {
 		if log.MaybeLost {
@@ -67,7 +67,7 @@ func TestDecide(t *testing.T) {
 	limited := amended(t, s.Invite("deadline: 50d after MONTH\n"), monthly)
 	for name, c := range map[string]struct {
 		v           *config.Invitation
-		day         int // of August 2020
+		day         int // current day in August 2020
 		facts, want string
 		quota       int64
 	}{
@@ -91,7 +91,8 @@ func TestDecide(t *testing.T) {
 			15, "rrrrrsse", "rrrrrffduu", 93},
 	} {
 		plan := decide(c.v, time.Date(2020, 8, c.day, 12, 0, 0, 0, time.UTC), factsOf(c.facts))
-		// The first edition's log is replaced, like one that release 0.3.0 has retired.
+		// The leading "u" (unneeded) is the first edition's log. It is replaced and missing, like a
+		// log retired by release 0.3.0.
 		if got := lettersOf(plan); got != "u"+c.want || plan[0].NewQuota != c.quota {
 			t.Errorf("%s: %s with the quota %d, want u%s with %d", name, got, plan[0].NewQuota, c.want, c.quota)
 		}
@@ -111,7 +112,8 @@ func TestReplacedLogFinishesWhenQuiet(t *testing.T) {
 	}
 }
 
-// A first edition without --from does not keep its log open for months that nobody means to run.
+// A first edition without --from covers all past months, but earlier months with no activity do not
+// keep its log open.
 func TestOpenMonthsOfAllHistory(t *testing.T) {
 	v := testbed.NewSessions(t).Invite("")
 	now := time.Date(2020, 8, 1, 0, 0, 0, 0, time.UTC)

@@ -16,7 +16,7 @@ import (
 	"riskprop/schema"
 )
 
-// counted is a log that counts how often each record is requested.
+// countingLog is a bus.Log that counts successful Get calls per subject.
 type counted struct {
 	bus.Log
 	mu   sync.Mutex
@@ -33,7 +33,7 @@ func (c *counted) Get(ctx context.Context, subject string) ([]byte, error) {
 	return data, err
 }
 
-// summary returns each month with its phase and its awaited banks.
+// summary returns one line per month on b, with the month's phase and the banks it is waiting for.
 func summary(t *testing.T, b *Board, v *config.Invitation) (lines []string) {
 	t.Helper()
 	months, err := b.Read(t.Context(), v, time.Date(2026, time.March, 31, 0, 0, 0, 0, time.UTC))
@@ -55,7 +55,7 @@ func summary(t *testing.T, b *Board, v *config.Invitation) (lines []string) {
 func TestOpenMonths(t *testing.T) {
 	s := testbed.NewSessions(t)
 	v := s.Invite("deadline: 200d after MONTH\n")
-	for _, name := range []string{"2024-01", "2025-10"} { // one is past its deadline, and one is done
+	for _, name := range []string{"2024-01", "2025-10"} { // an expired month and a completed one
 		s.BeginAttempt(s.Terms(v, name), 1)
 		s.Play(testbed.Everybody(2))
 	}
@@ -90,7 +90,8 @@ func TestOpenMonths(t *testing.T) {
 	}
 }
 
-// A bank that has not joined a repeat sees its month, unless only a possible liar claims the repeat.
+// A month repeated under an unknown edition is listed once two banks announce it. One announcement
+// is not enough, since that bank could be malicious.
 func TestUnknownRepeat(t *testing.T) {
 	s := testbed.NewSessions(t)
 	v := s.Invite("deadline: 200d after MONTH\n")
@@ -119,7 +120,8 @@ func TestUnknownRepeat(t *testing.T) {
 	}
 }
 
-// TestSessionWithoutEvents: one replay names the awaited bank, and later finds the result.
+// Without month events, the board replays the session to find which bank it is waiting for. The
+// same replay later finds the result.
 func TestSessionWithoutEvents(t *testing.T) {
 	s := testbed.NewSessions(t)
 	v := s.Invite("")

@@ -28,7 +28,7 @@ func deal(t *testing.T) (*Key, []*big.Int) {
 	return k, shares
 }
 
-// decrypt decrypts with as many parties as are needed.
+// decrypt decrypts c with the first threshold+1 shares.
 func decrypt(t *testing.T, k *Key, shares []*big.Int, c *big.Int) *big.Int {
 	t.Helper()
 	var partials []*big.Int
@@ -42,8 +42,8 @@ func decrypt(t *testing.T, k *Key, shares []*big.Int, c *big.Int) *big.Int {
 	return m
 }
 
-// TestWeightedSum checks that numbers that are encrypted, weighted, added up and re-randomized give
-// the same sum as in the clear.
+// TestWeightedSum checks that an encrypted weighted sum decrypts correctly, both before and after
+// re-randomization.
 func TestWeightedSum(t *testing.T) {
 	k, shares := deal(t)
 	messages, weights := []int64{0, 1, 5, 1 << 40, 12345}, []uint64{7, 1 << 39, 0, 3, 1}
@@ -71,7 +71,8 @@ func TestWeightedSum(t *testing.T) {
 	}
 }
 
-// TestLikePaillier checks that a ciphertext has the same plaintext as with package paillier.
+// TestMatchesPaillier checks that this package and package paillier decrypt a ciphertext to the
+// same plaintext.
 func TestLikePaillier(t *testing.T) {
 	key, shares := pailliertest.Deal(sample.Hash("naive", []byte(t.Name())), 256, parties, threshold)
 	k, err := NewKey(key.N, parties)
@@ -93,8 +94,8 @@ func TestLikePaillier(t *testing.T) {
 	}
 }
 
-// TestRefused checks that wrong partial decryptions are found, and a modulus that does not fit the
-// number of parties.
+// TestInvalidInputs checks that Combine rejects incorrect partial decryptions, and that NewKey
+// rejects a modulus with a prime factor no greater than the number of parties.
 func TestRefused(t *testing.T) {
 	k, shares := deal(t)
 	c := k.Encrypt(rand.Reader, big.NewInt(1))

@@ -11,7 +11,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// tree writes files into a new working directory. A text such as "->a" makes a symbolic link.
+// tree writes files into a new working directory. Content of the form "->target" creates a symbolic
+// link.
 func tree(t *testing.T, files map[string]string) {
 	t.Chdir(t.TempDir())
 	for path, text := range files {
@@ -30,7 +31,8 @@ func TestFiles(t *testing.T) {
 		"t/linked/a.csv", "t/part-00003.snappy.parquet"}
 	tree(t, map[string]string{
 		want[0]: table, want[1]: table, want[2]: "id\n", "elsewhere/a.csv": table, "t/linked": "->../elsewhere",
-		want[3]: "", want[5]: "", // no task leaves these, so Open must refuse them
+		// Export jobs do not leave such files empty, so Files lists them for Open to reject.
+		want[3]: "", want[5]: "",
 		"t/_day=1/part-00000-3f-c000.csv": "", "t/_day=1/part-00002.c000.csv.gz": string(gzipped(t, nil)),
 		"t/_day=1/.part-00001.csv.crc": "crc", "t/_day=1/empty/": "", "t/export-000000000001.csv": "",
 		"t/_SUCCESS": "", "t/._SUCCESS.crc": "crc", "t/_metadata": "PAR1", "t/_common_metadata": "PAR1",

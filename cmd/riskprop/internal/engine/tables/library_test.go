@@ -1,6 +1,6 @@
 package tables
 
-// These tests compare the reading of random files with that of the libraries themselves.
+// These tests check that this package reads random files the same way as parquet-go and excelize.
 
 import (
 	"bytes"
@@ -21,7 +21,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// randomText has markup, escapes and characters that XML lacks, between two letters.
+// randomText returns a random mix of markup, escapes and characters that are invalid in XML,
+// between "a" and "z".
 func randomText(r *rand.Rand) string {
 	pieces := []string{"0", "7", " ", "ü", "漢", "<", "&amp;", `"`, "\n", "\t", "\x01", "_x0041_", "_x"}
 	text := "a"
@@ -89,7 +90,8 @@ func TestParquetAgainstLibrary(t *testing.T) {
 	}
 }
 
-// randomWorkbook returns a sheet with gaps, whose strings are inline for odd seeds and else shared.
+// randomWorkbook returns a workbook with some empty rows and cells. It uses inline strings for odd
+// seeds and shared strings otherwise.
 func randomWorkbook(t *testing.T, seed uint64) []byte {
 	r, f := rand.New(rand.NewPCG(seed, 0)), excelize.NewFile()
 	check(t, f.SetWorkbookProps(&excelize.WorkbookPropsOptions{Date1904: new(seed%3 == 0)}))
@@ -135,7 +137,7 @@ func randomWorkbook(t *testing.T, seed uint64) []byte {
 	return out.Bytes()
 }
 
-// wantAsExcelize compares each cell below the header with what excelize shows for it.
+// wantAsExcelize checks that each cell below the header matches the value that excelize reads.
 func wantAsExcelize(t *testing.T, data []byte) {
 	t.Helper()
 	f, err := excelize.OpenReader(bytes.NewReader(data))

@@ -36,8 +36,8 @@ func check(t testing.TB, errs ...error) {
 	}
 }
 
-// read returns the header and up to 1,000 rows. Typed cells begin with a letter for their kind.
-// Columns named "unused" are not used.
+// read returns the header and up to 1,000 rows. Typed cells are prefixed with their kind, such as
+// "n:" for a number. Columns named "unused" are not passed to Table.Use.
 func read(t testing.TB, data []byte, o Options) ([]string, error) {
 	path := filepath.Join(t.TempDir(), "t")
 	check(t, os.WriteFile(path, data, 0o600))
@@ -97,7 +97,8 @@ func gzipped(t testing.TB, data []byte) []byte {
 	return out.Bytes()
 }
 
-// withPart returns a ZIP archive, which may be nil, with a part added or replaced.
+// withPart returns a copy of a ZIP archive with the named file added or replaced. A nil archive is
+// treated as empty.
 func withPart(t testing.TB, archive []byte, name, text string) []byte {
 	var out bytes.Buffer
 	w := zip.NewWriter(&out)
@@ -188,7 +189,7 @@ func TestParquet(t *testing.T) {
 	wantError(t, parquetOf(t, []struct{ List []int }{{[]int{1}}}), Options{}, `:2: column "List"`)
 }
 
-// sparing is a codec that writes no bytes for no values, as parquet-java does in a page of version 2.
+// omitEmptyCodec encodes empty input as zero bytes, as parquet-java does in version 2 data pages.
 type sparing struct{ compress.Codec }
 
 func (c sparing) Encode(dst, src []byte) ([]byte, error) {
@@ -214,7 +215,7 @@ func TestParquetPageOfNulls(t *testing.T) {
 	}
 }
 
-// The library prints its warnings with println, so only another process can see them.
+// This test runs in a subprocess to capture parquet-go's warnings, which are written with println.
 func TestPaddedParquet(t *testing.T) {
 	const child = "RISKPROP_TEST_PADDED"
 	if os.Getenv(child) == "" {
@@ -250,7 +251,7 @@ func TestTypedNumbersIgnoreTheDecimalSetting(t *testing.T) {
 	}
 }
 
-// readBounded fails if reading allocates more than a refusal may.
+// readBounded fails the test if reading data allocates more than 250 MiB.
 func readBounded(t *testing.T, data []byte) {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -290,7 +291,8 @@ func FuzzParquet(f *testing.F) {
 	})
 }
 
-// workbookOf returns a workbook with a title, a header and two rows, after an edit.
+// workbookOf returns a workbook with a title, a header, two data rows and a total. It applies edit,
+// if not nil, before saving.
 func workbookOf(t testing.TB, edit func(f *excelize.File) error) []byte {
 	f := excelize.NewFile()
 	padded, err := f.NewStyle(&excelize.Style{CustomNumFmt: new("000000")})

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestUsage: the figures are of the right size.
+// TestUsage checks that the reported CPU time and peak memory are plausible.
 func TestUsage(t *testing.T) {
 	if cpu := CPU(); cpu <= 0 || cpu > 1000 {
 		t.Errorf("%v s of CPU", cpu)

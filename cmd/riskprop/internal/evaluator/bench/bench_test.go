@@ -66,8 +66,8 @@ func TestQuartiles(t *testing.T) {
 	})
 }
 
-// TestCosts: a round lasts until the last party has completed it, and its cost goes to its phase.
-// The first round begins when the last party has joined.
+// A round lasts until the last party completes it, and its cost is attributed to its phase. The
+// first round begins when the last party joins.
 func TestCosts(t *testing.T) {
 	start := time.Now()
 	at := func(seconds float64) time.Time { return start.Add(time.Duration(seconds * float64(time.Second))) }
@@ -91,14 +91,14 @@ func TestCosts(t *testing.T) {
 	}
 }
 
-// TestRates: where no time has passed there is no rate.
+// The rate is 0 if no time has elapsed.
 func TestRates(t *testing.T) {
 	if perSecond(3, 0) != 0 || perSecond(0, 0) != 0 || perSecond(3, 2) != 1.5 {
 		t.Error("rates")
 	}
 }
 
-// TestShow: the total is that of the table, and the processes' start and end.
+// The printed total covers key generation, propagation, and process startup and shutdown.
 func TestShow(t *testing.T) {
 	stdout := new(bytes.Buffer)
 	u := ui.New(stdout, io.Discard, func(error) {})
@@ -123,7 +123,7 @@ func TestShow(t *testing.T) {
 	}
 }
 
-// TestNames: the fields of the JSON object keep their names.
+// The JSON report's field names must not change.
 func TestNames(t *testing.T) {
 	q, around := quartiles{}, cost{}
 	text, err := json.Marshal(Report{
@@ -151,12 +151,12 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestQuota: the log has room for what a bank writes in large measurements, and a small one
-// reserves little of the disk.
+// The log quota covers a bank's writes in large benchmarks, without reserving much disk space for
+// small ones.
 func TestQuota(t *testing.T) {
 	for _, c := range []struct {
 		accounts, keys int
-		written        float64 // by a bank, in GB
+		written        float64 // GB written per bank
 	}{{300, 1, 0.03}, {1_000_000, 1, 1.13}, {3_000_000, 1, 3.32}, {300, 100, 2.5}} {
 		o := Options{Banks: 3, Accounts: c.accounts, Transactions: 2 * c.accounts, Iterations: 3, KeyBits: 2048, Repeat: c.keys}
 		p, err := o.plan()

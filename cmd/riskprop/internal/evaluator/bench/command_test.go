@@ -17,7 +17,7 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// TestBenchJSON: the figures of an object fit together, here and among processes.
+// The JSON report's figures are consistent with each other, with and without --processes.
 func TestBenchJSON(t *testing.T) {
 	long.NoRace(t)
 	for _, processes := range [][]string{nil, {"--processes"}} {
@@ -58,8 +58,7 @@ func TestBenchJSON(t *testing.T) {
 	}
 }
 
-// TestBenchStopped: a benchmark that is stopped between its sessions, or that cannot be shown,
-// leaves nothing.
+// A benchmark that is interrupted between sessions leaves no files behind.
 func TestBenchStopped(t *testing.T) {
 	long.Gate(t)
 	cause := errors.New("enough")

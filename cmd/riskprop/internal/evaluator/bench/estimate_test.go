@@ -9,7 +9,8 @@ import (
 	"riskprop/party/propagate"
 )
 
-// measuredSamples returns samples of four banks on two processors. At 12,800 accounts, a party has:
+// measuredSamples returns sample measurements of four banks on two processors. Extrapolated to
+// 12,800 accounts, each party's costs are:
 //
 //	             CPU s   MB written
 //	data         51      100
@@ -32,7 +33,8 @@ func measuredSamples() *Report {
 		Runs: []runReport{run(128, 1), run(640, 5)}}
 }
 
-// sampleSerial is the serial time of that party.
+// sampleSerial is a party's single-threaded time in seconds, for measuredSamples at 12,800
+// accounts.
 const sampleSerial = 51 * memory.SerialData
 
 func near(t *testing.T, name string, got, want float64) {
@@ -67,8 +69,10 @@ func TestExtrapolate(t *testing.T) {
 }
 
 func TestEstimateOfASession(t *testing.T) {
-	const data = sampleSerial + (51-sampleSerial)/10 // seconds of computing
-	const late = 1 - memory.Hidden                   // of the 3,700 MB read in the rounds of scores and after them
+	const data = sampleSerial + (51-sampleSerial)/10 // seconds of computation in the data phase
+	// Fraction of the download that does not overlap with the upload. A party reads 3,700 MB after
+	// the data phase.
+	const late = 1 - memory.Hidden
 	for name, c := range map[string]struct {
 		Options
 		overlapped float64
@@ -88,7 +92,8 @@ func TestEstimateOfASession(t *testing.T) {
 	near(t, "with the default memory", e.Session, e.Overlapped+(memory.Hidden-memory.ReadAhead/2500e6)*7400/125)
 }
 
-// An estimate has one average key, however long the searches in the samples took.
+// An estimate includes the cost of one average key generation, however long the sampled key
+// searches took.
 func TestEstimateOfAKey(t *testing.T) {
 	o := &Options{Banks: 4, Accounts: 12_800, Processors: 10, Line: 8, RoundTrip: time.Millisecond}
 	without := o.extrapolate(measuredSamples(), 0)
@@ -106,10 +111,11 @@ func TestEstimateOfAKey(t *testing.T) {
 	}
 }
 
-// Small months take the same path as large ones. The scripts run this binary too.
+// Use small monthly samples, which exercise the same code as large ones. This also affects the
+// script tests, which run this binary.
 func init() { monthSamples = [2]int{400, 1000} }
 
-// The samples have 5 s of fixed work, and 1 ms for each account.
+// Each sample costs a fixed 5 s plus 1 ms per account.
 func TestEstimateOfAMonth(t *testing.T) {
 	var local [2]float64
 	for i, accounts := range monthSamples {
@@ -118,7 +124,8 @@ func TestEstimateOfAMonth(t *testing.T) {
 	o := &Options{Banks: 4, Accounts: 4_000_000, Transactions: 16_000_000}
 	e := &estimateReport{Processors: 10, Session: 500, CPU: 4000, Serial: 60, overheadCPU: 140}
 	const aroundSerial = 140 * memory.SerialData
-	const pace = memory.SerialLocal + (1-memory.SerialLocal)/10 // seconds for each of CPU time
+	// Wall-clock seconds per CPU second.
+	const pace = memory.SerialLocal + (1-memory.SerialLocal)/10
 	m := o.extrapolateMonth(e, local, 0)
 	near(t, "local serial", m.LocalSerial, 1005*memory.SerialLocal)
 	near(t, "local", m.Local, 1005*pace)
@@ -135,7 +142,8 @@ func TestEstimateOfAMonth(t *testing.T) {
 	near(t, "memory of a larger session", float64(o.extrapolateMonth(e, local, 0).Memory), 1e12)
 }
 
-// Short messages are not read ahead, so on a slow line upload and download add up.
+// Short messages are not prefetched, so on a slow link a session takes the upload time plus the
+// download time.
 func TestShortMessagesDoNotOverlap(t *testing.T) {
 	o := &Options{Banks: 4, Accounts: 256, Processors: 10, Line: 0.008}
 	e := o.extrapolate(measuredSamples(), 0)

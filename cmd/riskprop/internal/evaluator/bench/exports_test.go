@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Both banks of a payment export it, and every month has other payments.
+// A payment appears in the exports of both its banks, and payments differ from month to month.
 func TestExportsAgree(t *testing.T) {
 	o := &Options{Banks: 3, Accounts: 300, Transactions: 900, Seed: 1}
 	rows := func(bank, month int) string {

@@ -36,8 +36,8 @@ func withKey(t *testing.T, p *plan) *inProcess {
 	return r
 }
 
-// TestPhases: every round is in a phase that the report knows, and the first encryption is not
-// among the scores.
+// Every round belongs to a reported phase, and the initial encryption is counted separately from
+// the scores phase.
 func TestPhases(t *testing.T) {
 	p := smallPlan(t)
 	r := withKey(t, p)

@@ -13,8 +13,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// TestNaive: the sample has the scores that are computed in the clear, and an error if anything is
-// wrong.
+// The naive sample run reproduces the plaintext scores, and fails on a wrong score, a wrong key
+// share or cancellation.
 func TestNaive(t *testing.T) {
 	p := smallPlan(t)
 	r := withKey(t, p)
@@ -64,7 +64,7 @@ func TestNaive(t *testing.T) {
 	}
 }
 
-// TestEstimate: the estimate follows from the size of the propagation.
+// TestEstimate checks the naive cost estimate and the propagation size on which it is based.
 func TestEstimate(t *testing.T) {
 	in, err := dataset{Config: exampledata.Config{Banks: 3, Accounts: 30, Transactions: 50, Periods: 1, Seed: 3}}.input("")
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 
 var chainTable = regexp.MustCompile(`(?s)Risk follows the money.*?\n\n`)
 
-// The demo fits a terminal of 80 by 24 together with the prompt, and the README has its table.
+// The demo's output and the prompt fit an 80x24 terminal, and the README contains the same table.
 func TestChainInReadme(t *testing.T) {
 	readme, err := os.ReadFile("../../../../../README.md")
 	clitest.Check(t, err)
@@ -23,7 +23,8 @@ func TestChainInReadme(t *testing.T) {
 	if strings.Count(got, "\n") > 23 || regexp.MustCompile(`.{81}`).MatchString(got) {
 		t.Errorf("more than one screen:\n%s", got)
 	}
-	// The mule's risk comes back to it through the other banks, but is not why it is an alert.
+	// The mule's own risk flows back to it through other banks, but the report must attribute its
+	// alert to its initial score.
 	report := clitest.MustRun(t, "report", "--scores=scores/alice", "--json")
 	if !strings.Contains(report, `"fact":"has an initial score of 0.95`) {
 		t.Error(report)
@@ -37,7 +38,7 @@ func TestChainFollowsParameters(t *testing.T) {
 		// The mule starts at 0.95, and is this account's only major payer.
 		"--iterations=1 --delta=0.4": `NL-BOB-0008 +0\.00  0\.38\n`,
 		"--method=neighbourhood":     `start +end\n(.* 0\.\d\d  [01]\.\d\d\n){4}`,
-		"--iterations=1 --data=data": `^$`, // only the built-in example may be shown
+		"--iterations=1 --data=data": `^$`, // the table is printed only for the built-in example
 	} {
 		got := clitest.Run(t, strings.Fields("demo --key-bits=512 "+flags)...)
 		if got.Status != 0 || !regexp.MustCompile(want).MatchString(chainTable.FindString(got.Stdout)) {

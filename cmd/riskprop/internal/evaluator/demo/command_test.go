@@ -13,8 +13,8 @@ import (
 	"riskprop/cmd/riskprop/internal/evaluator/demo"
 )
 
-// TestJSON: with --json, standard output is one object with every field, and the story is on
-// standard error.
+// With --json, standard output is a single complete JSON object, and the human-readable text goes
+// to standard error.
 func TestJSON(t *testing.T) {
 	clitest.ChdirTemp(t)
 	got := clitest.Run(t, "demo", "--json", "--key-bits=512", "--iterations=2")
@@ -53,7 +53,7 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-// TestPlainJSON: plain has no phases, no error and no log.
+// The plain command's JSON omits phase timings, max_error, bytes_written and keygen.
 func TestPlainJSON(t *testing.T) {
 	clitest.ChdirTemp(t)
 	if got := clitest.Run(t, "gen", "--out=data", "--banks=5", "--accounts=50", "--transactions=80", "--periods=2"); got.Status != cli.StatusOK {
@@ -77,9 +77,9 @@ func TestPlainJSON(t *testing.T) {
 	}
 }
 
-// BenchmarkDemo is a whole run with 2048 bits on the built-in example. How long the search for a
-// key takes is a matter of luck; the other phases are not. The peak of the memory is that of the
-// process, this test's own part included.
+// BenchmarkDemo measures a full run on the built-in example with a 2048-bit key. Unlike the other
+// phases, the key search takes a random amount of time. Peak memory covers the whole process,
+// including the test harness.
 func BenchmarkDemo(b *testing.B) {
 	var sum demo.Seconds
 	candidates := 0

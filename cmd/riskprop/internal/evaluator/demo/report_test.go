@@ -6,7 +6,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// TestLargestRises: the largest first, at most five, none that fell or stayed.
+// largestRises returns up to five accounts whose scores rose, largest increase first.
 func TestLargestRises(t *testing.T) {
 	var scores []ledger.Score
 	for i, final := range []float64{0.1, 0.9, 0.5, 0.4, 0.05, 0.7, 0.6, 0.2, 0.5} {

@@ -11,12 +11,13 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// After an earlier month, a report about the new month only takes its account out of the ranking.
+// When models are trained on an earlier month, reporting an account in the new month only removes
+// it from the ranking.
 func TestNewMonthKnowsNoReport(t *testing.T) {
 	long.NoRace(t)
 	const reports = learn.MinReported
-	// reported returns a network in which some accounts of each bank are reported and have a score
-	// of 1, and the next ones are to be found.
+	// reported returns a network in which some accounts at each bank are reported and have a score
+	// of 1. The accounts after them are unreported launderers.
 	reported := func(accounts, from int) *data {
 		d := generate(t, accounts, 0)
 		for bank, l := range d.Ledgers {
@@ -35,7 +36,8 @@ func TestNewMonthKnowsNoReport(t *testing.T) {
 		t.Fatalf("%v, %v, %v", got.ahead, got.noModel, err)
 	}
 
-	// The same month without reports or scores, so its training fails. Only the ranking has labels.
+	// Build the same month without reports or scores, so training is expected to fail. Labels are
+	// used only to evaluate the ranking.
 	blind := generate(t, 150, 0)
 	for bank, l := range blind.Ledgers {
 		blind.labels[bank] = nil
@@ -65,7 +67,7 @@ func TestNewMonthKnowsNoReport(t *testing.T) {
 	}
 }
 
-// Networks without a model, and steps that were not measured, are left out.
+// The summary omits networks without a model and steps that were not measured.
 func TestSummarizeAhead(t *testing.T) {
 	var r report
 	r.summarizeNewMonth([]result{{ahead: []float64{0.1, 0.5}}, {}, {ahead: []float64{0.3, 0.7}}})

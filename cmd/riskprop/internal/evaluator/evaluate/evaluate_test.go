@@ -11,7 +11,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestQuality: 10 launderers in a list of 300, half of them layers.
+// TestQuality evaluates a ranking of 300 accounts with 10 launderers, half of which are layering
+// accounts.
 func TestQuality(t *testing.T) {
 	l := make(labels)
 	var scores []ledger.Score
@@ -37,7 +38,7 @@ func TestQuality(t *testing.T) {
 	}
 }
 
-// TestQualityWithoutReported: accounts that the bank has reported are neither found nor false alarms.
+// Accounts that the bank has already reported count as neither true nor false positives.
 func TestQualityWithoutReported(t *testing.T) {
 	l := labels{"c": "mule", "e": "mule"}
 	scores := []ledger.Score{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "e"}} // ranked by id
@@ -62,7 +63,7 @@ func TestEstimate(t *testing.T) {
 	}
 }
 
-// TestAloneNeedsNobody: what a bank finds alone does not depend on scores of other banks.
+// Results computed from one bank's data do not depend on other banks' scores.
 func TestAloneNeedsNobody(t *testing.T) {
 	long.Gate(t)
 	n, err := exampledata.World{}.Generate(exampledata.Size{Banks: 3, Accounts: 1000, Seed: 1})
@@ -74,7 +75,7 @@ func TestAloneNeedsNobody(t *testing.T) {
 		if err := e.load(initial(baseWorld())); err != nil {
 			t.Fatal(err)
 		}
-		e.labels[1], e.labels[2] = nil, nil // only alice counts
+		e.labels[1], e.labels[2] = nil, nil // measure only alice's results
 		if change {
 			for i := range e.Ledgers[1].Accounts {
 				e.Ledgers[1].Accounts[i].Score = float64(i%10) / 10
@@ -93,7 +94,8 @@ func TestAloneNeedsNobody(t *testing.T) {
 	}
 }
 
-// small returns an experiment on the accounts and transactions of three banks, with alice's labels.
+// smallExperiment returns a three-bank experiment in which own holds alice's labels. Each element
+// of files holds one bank's accounts and transactions.
 func small(t *testing.T, header string, own labels, files ...[2]string) *experiment {
 	d := &data{banks: exampledata.BankNames(3), labels: []labels{own, nil, nil}}
 	for _, f := range files {
@@ -110,8 +112,8 @@ func small(t *testing.T, header string, own labels, files ...[2]string) *experim
 	return e
 }
 
-// TestWithhold: evaluate withholds what a session withholds, and ranks those accounts as the bank
-// does alone. b has one foreign payer, and a depends on no other, through b; c has two.
+// The evaluation withholds the same scores as a session, and ranks those accounts by the bank's own
+// data. Accounts a and b depend on a single foreign payer (a through b), whereas c has two.
 func TestWithhold(t *testing.T) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
 	const bob, charlie = "x,bob,b,alice,5\nx,bob,c,alice,1\n", "y,charlie,c,alice,9\n"
@@ -127,7 +129,7 @@ func TestWithhold(t *testing.T) {
 	}
 }
 
-// TestWithheldByRules: who pays wages is a source, unless the rules leave wages out.
+// A payer of wages counts towards min_sources unless the rules exclude wages.
 func TestWithheldByRules(t *testing.T) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,kind\n"
 	const wage, gift = "x,bob,a,alice,5,wages\n", "y,charlie,a,alice,5,transfer\n"

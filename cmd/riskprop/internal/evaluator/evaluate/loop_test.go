@@ -34,7 +34,8 @@ func mustRun(t *testing.T, d *draw, p policy) []*desk {
 	return desks
 }
 
-// With rare launderers, a member without a model harms the others unless scores have a common scale.
+// When launderers are rare, a member without a model worsens the others' results unless scores are
+// scaled to a common mean.
 func TestMemberWithoutModel(t *testing.T) {
 	long.Gate(t)
 	d := newDraw(t, Options{Months: 3, Accounts: 12000, Launderers: 0.003, Reported: 0.6, Capacity: 20})
@@ -87,7 +88,7 @@ func TestOnlyInvestigationsTeachAndLate(t *testing.T) {
 	}
 	desks := mustRun(t, d, policies[jointPolicy])
 	alice, bob := desks[0], desks[1]
-	// The reports of February suffice for a model, and miss the run of March.
+	// February's reports are enough to train a model, but arrive too late for the March run.
 	if alice.untrained != 2 || alice.found != 15 || len(alice.taken) != 15 || bob.found != 0 || bob.investigated != 15 {
 		t.Errorf("alice has %+v, and bob %+v", alice, bob)
 	}

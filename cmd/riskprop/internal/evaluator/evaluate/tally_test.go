@@ -7,8 +7,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// TestTallies: a, b and c are one scheme, and d another. Only a and b are linked at the bank, by x.
-// The honest e pays d, and shares a shop with c.
+// Accounts a, b and c belong to one laundering scheme, and d to another. Within a scheme, the bank
+// can link only a and b, through x. The innocent account e pays d, and pays the same shop as c.
 func TestTallies(t *testing.T) {
 	p, err := ledger.Files{
 		Accounts: ledger.File{Data: []byte("id,risk_score\na,0\nb,0\nc,0\nd,0\ne,0\n")},

@@ -31,7 +31,7 @@ func generate(t *testing.T, accounts int, reported float64) *data {
 	return d
 }
 
-// TestTemplate: the defaults are the settings that are shipped.
+// The flag defaults match the shipped session template.
 func TestTemplate(t *testing.T) {
 	var o Options
 	if err := kong.ApplyDefaults(&o); err != nil {
@@ -46,7 +46,7 @@ func TestTemplate(t *testing.T) {
 	}
 }
 
-// TestHeldBackLabels: giving the labels that are to be found to other accounts changes no score.
+// Held-out labels must not affect training, so moving them to other accounts changes no score.
 func TestHeldBackLabels(t *testing.T) {
 	long.Test(t)
 	d := generate(t, 600, 0)
@@ -85,7 +85,7 @@ func TestHeldBackLabels(t *testing.T) {
 	}
 }
 
-// TestTies: equal values say nothing, even if the launderers have the first or the last ids.
+// Tied scores give chance-level precision, even if the launderers' ids sort first or last.
 func TestTies(t *testing.T) {
 	const accounts = 5000
 	for _, first := range []int{0, accounts - 500} {
@@ -103,8 +103,7 @@ func TestTies(t *testing.T) {
 	}
 }
 
-// TestPrecision: reported accounts are passed over, and a bank counts as often as it has
-// launderers.
+// Precision skips reported accounts and weights each bank by its number of unreported launderers.
 func TestPrecision(t *testing.T) {
 	l := &ledger.Ledger{Accounts: []ledger.Account{{ID: "a", Score: 1}, {ID: "b", Score: 0.5}, {ID: "c", Score: 0.2}}}
 	tr := trial{ledgers: []*ledger.Ledger{l, l, l},
@@ -126,8 +125,8 @@ func TestLists(t *testing.T) {
 	}
 }
 
-// TestScoresDisclosed: exact results give dominant sources away. Noise takes that back, and twelve
-// runs restore some of it.
+// Exact results reveal the scores of dominant payers. Noise hides them, but combining twelve runs
+// recovers some.
 func TestScoresDisclosed(t *testing.T) {
 	long.Test(t)
 	tr := newTrial(generate(t, 3000, 0), 1)
@@ -141,13 +140,14 @@ func TestScoresDisclosed(t *testing.T) {
 	}
 }
 
-// TestAlerts: the bounds hold the true values and the bank reads no closed one, also if reports are
-// hidden. Alerts disclose less than all results do, and hiding the reports still less.
+// The bounds that a bank learns contain the true scores, and unreleased scores stay unknown, even
+// if reports are hidden. Releasing only alerts discloses less than releasing all scores, and hiding
+// reports discloses less still.
 func TestAlerts(t *testing.T) {
 	long.Test(t)
 	tr := newTrial(generate(t, 2000, 0.7), 1)
 	random := rand.New(rand.NewPCG(1, 1))
-	for bank, l := range tr.ledgers { // a model that tells nothing
+	for bank, l := range tr.ledgers { // give each bank an uninformative, random model
 		var m learn.Scoring
 		for _, a := range l.Accounts {
 			sent := random.Float64() / 100
@@ -185,7 +185,7 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// TestReportsDisclosed: noise does not hide who is reported, and opening few accounts does.
+// Noise does not hide which accounts are reported, but opening very few scores does.
 func TestReportsDisclosed(t *testing.T) {
 	long.Test(t)
 	tr := newTrial(generate(t, 4000, 0.7), 1)

@@ -21,8 +21,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// serveStock starts n unmodified servers with settings, which form a cluster if n > 1. It names the
-// first in NATS_URL, and changes to a new folder.
+// serveStock starts n unmodified NATS servers with the given settings, clustered if n > 1. It
+// points NATS_URL at the first and changes to a temporary directory.
 func serveStock(t *testing.T, n int, settings string) (servers []*server.Server) {
 	clitest.ChdirTemp(t)
 	port := clitest.FreePorts(t, 2*n)
@@ -54,13 +54,14 @@ func serveStock(t *testing.T, n int, settings string) (servers []*server.Server)
 	return servers
 }
 
-// account returns the settings for an account with limits, whose anonymous user has permissions.
+// account returns server settings for a NATS account with the given JetStream limits. Anonymous
+// clients get the given permissions.
 func account(limits, permissions string) string {
 	return fmt.Sprintf("accounts {A {jetstream {%s}, users: [{user: admin}, {user: u, permissions {%s}}]}}\n"+
 		"no_auth_user: u\n", limits, permissions)
 }
 
-// admin connects to an account from [account] without restrictions.
+// admin connects as the unrestricted user defined by [account].
 func admin(t *testing.T) jetstream.JetStream {
 	nc, err := nats.Connect(os.Getenv("NATS_URL"), nats.UserInfo("admin", ""))
 	clitest.Check(t, err)
@@ -79,7 +80,8 @@ func streams(t *testing.T) (all []*jetstream.StreamInfo) {
 	return all
 }
 
-// mustSetUp sets up the folder trial. It returns alice's configuration and the warnings.
+// mustSetUp sets up a trial in the directory "trial". It returns alice's configuration and any
+// warnings.
 func mustSetUp(t *testing.T, flags ...string) (*config.Party, string) {
 	t.Helper()
 	got := setUp(t, "trial", append(flags, "--alert-share=1")...)
@@ -91,7 +93,7 @@ func mustSetUp(t *testing.T, flags ...string) (*config.Party, string) {
 	return p, got.Stderr
 }
 
-// wantRefusal checks that a command has failed, and named cause.
+// wantRefusal checks that a command failed with an error message containing cause.
 func wantRefusal(t *testing.T, got clitest.Outcome, cause string) {
 	t.Helper()
 	if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, cause) {
@@ -138,7 +140,7 @@ func TestFallsBackToOneReplica(t *testing.T) {
 	}{"small account": {3, "max_file: 50MB"}, "two servers": {2, ""}} {
 		t.Run(name, func(t *testing.T) {
 			if c.servers == 2 {
-				long.Test(t) // it waits for a third
+				long.Test(t) // slow, because setup waits for a third server
 			}
 			serveStock(t, c.servers, account(c.limits, ""))
 			p, warnings := mustSetUp(t)
@@ -189,7 +191,7 @@ func TestSetupChecksThePermissionsOfBanks(t *testing.T) {
 	}
 }
 
-// A shorter key is advised only where it helps.
+// Errors state their cause, and do not suggest a shorter key where it would not help.
 func TestRefusalsNameTheirCause(t *testing.T) {
 	for settings, cause := range map[string]string{
 		"accounts {A {users: [{user: u}]}}\nno_auth_user: u": "has no JetStream",
@@ -227,7 +229,8 @@ func TestTeardownByName(t *testing.T) {
 	wantRefusal(t, setUp(t, "trial"), p.Log)
 	clitest.MustRun(t, "demo", "--teardown", p.Log)
 
-	// Without the folder, only the sessions tell a trial from a consortium with such a name.
+	// Given only a log name, teardown relies on the log's sessions to distinguish a trial from a
+	// real consortium.
 	p, _ = mustSetUp(t)
 	clitest.Check(t, open(t, "bob").Append(t.Context(), "risk.run-2026-01.propagate.0.all.bob.head", []byte("x")))
 	wantRefusal(t, clitest.Run(t, "demo", "--teardown", p.Log), "run-2026-01")

@@ -19,14 +19,15 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// write writes a private file, and returns its path.
+// write creates a file readable only by its owner and returns its path.
 func write(t *testing.T, path, text string) string {
 	clitest.Check(t, os.MkdirAll(filepath.Dir(path), 0o700))
 	clitest.Check(t, os.WriteFile(path, []byte(text), 0o600))
 	return path
 }
 
-// certificates are the files of a self-signed certificate for localhost, as a server or a client.
+// certificates holds the file paths of a self-signed localhost certificate, usable by a server or a
+// client.
 type certificates struct{ ca, cert, key string }
 
 func newCertificates(t *testing.T) certificates {
@@ -108,7 +109,8 @@ func TestCAImpliesTLS(t *testing.T) {
 	}
 }
 
-// Other clients accept a final comma, and use TLS for all addresses if one has tls://.
+// As with other NATS clients, NATS_URL may end in a comma, and one tls:// address enables TLS for
+// all addresses.
 func TestListOfAddresses(t *testing.T) {
 	serveStock(t, 1, "")
 	address := strings.TrimPrefix(os.Getenv("NATS_URL"), "nats://")
@@ -151,7 +153,7 @@ func TestOneAddressOfACluster(t *testing.T) {
 	}
 }
 
-// The address 0.0.0.0 reaches this machine, and is not that of the loopback interface.
+// The test uses 0.0.0.0 because it reaches this machine but is not a loopback address.
 func TestAdvertisedAddressNeedsTLS(t *testing.T) {
 	serveStock(t, 3, fmt.Sprintf("client_advertise: '0.0.0.0:%d'", clitest.FreePorts(t, 1)))
 	if p, warnings := mustSetUp(t); len(p.Servers) != 1 || !strings.Contains(warnings, "needs tls://") {

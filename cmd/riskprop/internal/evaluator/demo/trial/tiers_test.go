@@ -10,7 +10,8 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 )
 
-// serveTier starts a cluster in operator mode, and logs in to an account that has a single tier.
+// serveTier starts a cluster in operator mode and sets credentials for an account limited to one
+// JetStream replication tier.
 func serveTier(t *testing.T, tier string) {
 	newKey := func(kind nkeys.PrefixByte) (nkeys.KeyPair, string) {
 		key, err := nkeys.CreatePair(kind)
@@ -46,7 +47,8 @@ func TestOnlyTierR1(t *testing.T) {
 	runBanks(t)
 }
 
-// The common stream reads the members' streams through consumers with one replica.
+// Setup fails without tier R1, because the common stream reads the members' streams through
+// single-replica consumers.
 func TestOnlyTierR3(t *testing.T) {
 	serveTier(t, "R3")
 	wantRefusal(t, setUp(t, "trial"), "tier R1")

@@ -29,7 +29,8 @@ func TestMain(m *testing.M) { clitest.Main(m) }
 
 var example, _ = filepath.Abs("../../../../../../exampledata")
 
-// serve starts a server without a login, names it in NATS_URL, and changes to a new folder.
+// serve starts a server without authentication, points NATS_URL at it, and changes to a temporary
+// directory.
 func serve(t *testing.T) {
 	clitest.ChdirTemp(t)
 	server, err := natsserver.Start(natsserver.Config{StoreDir: t.TempDir(), Name: "test",
@@ -39,7 +40,8 @@ func serve(t *testing.T) {
 	t.Setenv("NATS_URL", server.URL())
 }
 
-// serveWith is serve with a configuration. It returns the server's address.
+// serveWith is like serve but adds settings to the server's configuration. It returns the server's
+// URL.
 func serveWith(t *testing.T, settings string) string {
 	clitest.ChdirTemp(t)
 	dir := t.TempDir()
@@ -53,12 +55,12 @@ func serveWith(t *testing.T, settings string) string {
 	return server.URL()
 }
 
-// setUp sets up a trial of the example data in a folder.
+// setUp runs demo --setup to create a trial in dir from the example data.
 func setUp(t *testing.T, dir string, flags ...string) clitest.Outcome {
 	return clitest.Run(t, append([]string{"demo", "--setup", dir, "--data", example, "--key-bits", "512"}, flags...)...)
 }
 
-// open connects a party of the trial.
+// open connects to the trial's log as the named party.
 func open(t *testing.T, name string) *jet.Log {
 	c, err := client.Load(t.Context(), filepath.Join("trial", name, "config.yaml"), client.Hooks{})
 	clitest.Check(t, err)
@@ -68,7 +70,7 @@ func open(t *testing.T, name string) *jet.Log {
 	return log
 }
 
-// The session file says what the flags say.
+// The generated session file reflects the command-line flags.
 func TestFlagsBecomeTheSession(t *testing.T) {
 	serve(t)
 	var amount fixed.Amount
@@ -104,7 +106,8 @@ func TestFlagsBecomeTheSession(t *testing.T) {
 	}
 }
 
-// A server that is too small is reported with the trial's size, and with advice that needs no folder.
+// If the server has too little storage, the error states how much the trial needs. Its advice must
+// not depend on the trial directory, which does not exist.
 func TestServerTooSmall(t *testing.T) {
 	serveWith(t, fmt.Sprintf("jetstream {store_dir: %q, sync_interval: always, max_file_store: 20MB}\n"+
 		"authorization {token: secret}", t.TempDir()))
@@ -117,8 +120,8 @@ func TestServerTooSmall(t *testing.T) {
 	clitest.NothingLeft(t)
 }
 
-// A refusal names its cause and no secret, and leaves neither files nor streams: the next call
-// works.
+// A failed setup reports its cause without revealing the password. It leaves no files or streams
+// behind, so the next invocation succeeds.
 func TestRefusals(t *testing.T) {
 	const secret = "pass-4711"
 	address := serveWith(t, strings.ReplaceAll(`accounts {
@@ -160,7 +163,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// A login in NATS_URL is used, and not stored.
+// Credentials in NATS_URL are used, but not printed or stored.
 func TestLoginInTheURL(t *testing.T) {
 	address := serveWith(t, "authorization {user: team, password: 'p@ss-4711'}")
 	t.Setenv("NATS_URL", strings.Replace(address, "//", "//team:p%40ss-4711@", 1))
@@ -172,7 +175,7 @@ func TestLoginInTheURL(t *testing.T) {
 	clitest.MustRun(t, "party", "-c", "trial/alice", "--dry-run")
 }
 
-// The address 0.0.0.0 reaches this machine, and is not that of the loopback interface.
+// The test uses 0.0.0.0 because it reaches this machine but is not a loopback address.
 func TestPrivateNetwork(t *testing.T) {
 	serve(t)
 	t.Setenv("NATS_URL", strings.Replace(os.Getenv("NATS_URL"), "127.0.0.1", "0.0.0.0", 1))
@@ -183,7 +186,8 @@ func TestPrivateNetwork(t *testing.T) {
 	clitest.MustRun(t, "party", "-c", "trial/alice", "--dry-run")
 }
 
-// The folders are handed to others, so they get a CA's certificate and not its key.
+// Trial directories are handed to other people, so setup copies the CA certificate but omits any
+// private key in the same file.
 func TestPrivateCA(t *testing.T) {
 	ca, pairs, err := certificate.Development([]string{"127.0.0.1"}, time.Now())
 	clitest.Check(t, err)
@@ -201,7 +205,7 @@ func TestPrivateCA(t *testing.T) {
 	}
 }
 
-// After the teardown, no command waits for the log.
+// After teardown, commands fail instead of waiting for the deleted log.
 func TestLogIsGone(t *testing.T) {
 	serve(t)
 	setUp(t, "trial")
@@ -241,8 +245,8 @@ func party(t *testing.T, bank string) (status int, o outcome) {
 	return got.Status, o
 }
 
-// In a shared account bob can take alice's slot. She cannot go on, and the record does not count as
-// hers.
+// In a shared NATS account, bob can write to alice's slot. This blocks her, but the forged record
+// is not attributed to her.
 func TestSharedAccountLetsAMemberBlockAnother(t *testing.T) {
 	serve(t)
 	setUp(t, "trial")
