@@ -61,7 +61,8 @@ func TestExport(t *testing.T) {
 	}
 }
 
-// TestSchemes: the launderers in the labels have a scheme, and those of one scheme have one shape.
+// Every labelled launderer belongs to a scheme, and all launderers in a scheme are labelled with
+// the same shape.
 func TestSchemes(t *testing.T) {
 	n, err := World{}.Generate(Size{Banks: 3, Accounts: 6000, Seed: 1})
 	if err != nil {

@@ -64,7 +64,8 @@ func TestSchemesRepeatOrEnd(t *testing.T) {
 	}
 }
 
-// Published figures can be computed again, and further months do not change the first ones.
+// The digest is pinned so that published figures stay reproducible. Generating more months must not
+// change the earlier ones.
 func TestSeedsGiveTheSameMonths(t *testing.T) {
 	for _, n := range []int{2, 3} {
 		months := mustMonths(t, World{}, Size{3, 500, 1}, Series{Months: n, Launderers: 0.001})

@@ -29,7 +29,7 @@ func mustFolders(t testing.TB, n *Network, periods int) []Folder {
 	return folders
 }
 
-// TestSeedsGiveTheSameData: published figures can be computed again, so these digests never change.
+// These digests must never change, so that published figures stay reproducible.
 func TestSeedsGiveTheSameData(t *testing.T) {
 	for _, c := range []struct {
 		size    Size
@@ -52,8 +52,8 @@ func TestSeedsGiveTheSameData(t *testing.T) {
 	}
 }
 
-// TestFilesFitTogether: a payment between two banks is in both files, every account is in its
-// bank's list, and cash is in period 0 of the accounts or a row of a later period.
+// An interbank payment appears in both banks' files, and every account is listed by its bank. Cash
+// deposits appear as transactions only after period 0, whose cash is in the accounts file.
 func TestFilesFitTogether(t *testing.T) {
 	folders := mustFolders(t, mustGenerate(t, World{}, Size{3, 2000, 1}), 4)
 	accounts, between := make(map[string]bool), make(map[string]int)
@@ -106,7 +106,8 @@ func TestFilesFitTogether(t *testing.T) {
 	}
 }
 
-// TestLaunderers: as many as the parameters say, in all shapes, and most have an ordinary life.
+// The number of launderers matches the parameters, every scheme shape occurs, and most launderers
+// also have ordinary income.
 func TestLaunderers(t *testing.T) {
 	long.NoRace(t)
 	n := mustGenerate(t, World{}, Size{3, 30_000, 1})
@@ -135,7 +136,7 @@ func TestLaunderers(t *testing.T) {
 	}
 }
 
-// TestOneBank: schemes stay within a bank, except for one that is at the border of two.
+// In the one-bank world, schemes stay within a bank, with at most one exception per bank.
 func TestOneBank(t *testing.T) {
 	long.NoRace(t)
 	across := func(world string) (crossing, all int) {

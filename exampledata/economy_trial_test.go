@@ -11,7 +11,7 @@ import (
 	"riskprop/exampledata"
 )
 
-// At the end of each day, every account of the trial has received at least what it has paid.
+// No account in the trial data has a negative balance at the end of any day.
 func TestTrialMonthAddsUp(t *testing.T) {
 	for _, f := range exampledata.TrialMonth("2027-02").Folders {
 		rows, err := csv.NewReader(bytes.NewReader(f.Transactions)).ReadAll()

@@ -16,7 +16,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the embedded files")
 
-// readAll reads the ledgers from folders, and fails on a warning.
+// readAll reads each folder's ledger and fails the test on any error or warning.
 func readAll(t *testing.T, folders []Folder) []*ledger.Ledger {
 	t.Helper()
 	var banks []string
@@ -39,7 +39,7 @@ func readAll(t *testing.T, folders []Folder) []*ledger.Ledger {
 	return ledgers
 }
 
-// propagate returns the scores for the story's expected.csv files.
+// propagate computes the scores stored in the built-in example's expected.csv files.
 func propagate(ledgers []*ledger.Ledger) []plain.Result {
 	return plain.Propagate(ledgers, []float64{0.8, 0.8, 0.8}, storyPeriods)
 }
@@ -103,8 +103,8 @@ func TestTheStoryHasItsSize(t *testing.T) {
 	}
 }
 
-// This shows the purpose of a propagation. Before it, no bank has a reason to suspect its accounts
-// in the circle other than the mule. After it, their scores have risen most.
+// Initially the mule is the only suspicious account in the laundering cycle. Propagation must give
+// the cycle's other accounts the largest score increases at their banks.
 func TestTheCircleStandsOut(t *testing.T) {
 	stages := cycle()
 	for i, r := range propagate(readAll(t, Story())) {

@@ -16,14 +16,14 @@ import (
 	"github.com/parquet-go/parquet-go"
 )
 
-// holder is an account of the story. The zero value is nobody.
+// holder identifies an account in the built-in example. The zero value means no account.
 type holder struct {
 	bank   string
 	number int
 }
 
 func holderOf(id, bank string) holder {
-	number, _ := strconv.Atoi(id[strings.LastIndex(id, "-")+1:]) // 0 for nobody
+	number, _ := strconv.Atoi(id[strings.LastIndex(id, "-")+1:]) // 0 if id is empty
 	return holder{bank, number}
 }
 
@@ -54,12 +54,12 @@ func (h holder) iban() string {
 // transfer is a payment as it happened. Each bank exports its own view of it.
 type transfer struct {
 	from, to      holder
-	cents, fee    int // negative for a reversal; the payee gets cents - fee
+	cents, fee    int // cents is negative for a reversal; the payee receives cents - fee
 	sent, arrived time.Time
 	rejected      bool
 }
 
-// at returns the date and the amount that a bank has booked, if it has.
+// bookedAt returns the date and amount of p as seen by bank, and whether bank booked p at all.
 func (p transfer) at(bank string) (date time.Time, cents int, booked bool) {
 	if p.from.bank == bank {
 		return p.sent, p.cents, true
@@ -76,9 +76,9 @@ func records(t *testing.T, text []byte) [][]string {
 	return rows[1:]
 }
 
-// transfers dates the story's payments in the fourth quarter of 2026, and adds what real
-// books have.
-// Every payment of the story arrives in its own period, so only the fees change a score.
+// transfers returns the built-in example's payments, dated in the fourth quarter of 2026. For
+// realism it adds a reversal, a rejected payment, fees, and payments just outside the quarter. Each
+// original payment arrives in its original period, so only the fees affect the scores.
 func transfers(t *testing.T) []transfer {
 	date := func(period, day int) time.Time {
 		return time.Date(2026, time.October+time.Month(period), day, 0, 0, 0, 0, time.UTC)
@@ -91,7 +91,7 @@ func transfers(t *testing.T) []transfer {
 		{from: holder{"bob", 5}, to: holder{"charlie", 7}, cents: 12_000, sent: date(2, 31), arrived: date(3, 1)},
 	}
 	for _, f := range Story() {
-		for _, day := range []time.Time{date(0, -4), date(3, 5)} { // the ends of the margin
+		for _, day := range []time.Time{date(0, -4), date(3, 5)} { // first and last day of the export
 			all = append(all, transfer{from: holder{f.Bank, 1}, to: holder{f.Bank, 2}, cents: 2500, sent: day, arrived: day})
 		}
 		for i, row := range records(t, f.Transactions) {
@@ -174,7 +174,8 @@ func charlieExport(all []transfer) (rows []warehouseRow) {
 	for _, p := range all {
 		if date, cents, ok := p.at("charlie"); ok {
 			rows = append(rows, warehouseRow{
-				date.Add(-30 * time.Minute).UnixMicro(), // a nightly batch: the day before in UTC, but not in Amsterdam
+				// Nightly batch: 23:30 UTC on the previous day is already date in Amsterdam.
+				date.Add(-30 * time.Minute).UnixMicro(),
 				strings.ToLower(p.from.iban()), strings.Replace(p.from.bic(), "BOBBDEFF", "NOTPROVIDED", 1),
 				strings.ToLower(p.to.iban()), p.to.bic(), int64(cents),
 			})
@@ -188,14 +189,14 @@ func TestExportsAreWhatTheGeneratorMakes(t *testing.T) {
 	checkExports(t, "export", "Umsätze aller Konten, 26.09.2026 bis 05.01.2027\n\n", all)
 	for month := time.October; month <= time.December; month++ {
 		first := time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC)
-		from, to := first.AddDate(0, 0, -5), first.AddDate(0, 1, 4) // with the margin
+		from, to := first.AddDate(0, 0, -5), first.AddDate(0, 1, 4) // the month plus five days on each side
 		outside := func(p transfer) bool { return p.sent.Before(from.AddDate(0, 0, -1)) || p.sent.After(to) }
 		checkExports(t, first.Format("months/2006-01"), "", slices.DeleteFunc(slices.Clone(all), outside))
 	}
 }
 
-// checkExports compares a folder of each bank with its export of some transfers. The title stands
-// above bob's table.
+// checkExports compares the files in <bank>/<folder> with exports generated from the given
+// transfers. title precedes bob's header row.
 func checkExports(t *testing.T, folder, title string, all []transfer) {
 	want := map[string][]byte{
 		filepath.Join("alice", folder, "payments.csv"): aliceExport(all),
@@ -214,7 +215,8 @@ func checkExports(t *testing.T, folder, title string, all []transfer) {
 	for name, data := range want {
 		checkGenerated(t, name, data)
 	}
-	name := filepath.Join("charlie", folder, "payments.parquet") // only its rows are the same with every library
+	// Compare rows rather than bytes, because the encoding depends on the Parquet library.
+	name := filepath.Join("charlie", folder, "payments.parquet")
 	if *update {
 		if err := parquet.WriteFile(name, charlieExport(all), parquet.Compression(&parquet.Snappy)); err != nil {
 			t.Fatal(err)
@@ -225,7 +227,8 @@ func checkExports(t *testing.T, folder, title string, all []transfer) {
 	}
 }
 
-// checkGenerated compares a file with data, or with -update rewrites it.
+// checkGenerated checks that the named file contains data. With -update, it rewrites the file
+// first.
 func checkGenerated(t *testing.T, name string, data []byte) {
 	t.Helper()
 	if *update {
@@ -241,7 +244,7 @@ func checkGenerated(t *testing.T, name string, data []byte) {
 	}
 }
 
-// payments.csv has the booked payments of all banks in the quarter.
+// payments.csv pools the payments that all banks booked in the quarter.
 func TestPooledFile(t *testing.T) {
 	text := []byte("date,payer,payer_bank,payee,payee_bank,amount,type\n")
 	id := func(h holder) string {

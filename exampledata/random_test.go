@@ -12,7 +12,6 @@ import (
 	"riskprop/party/ledger"
 )
 
-// mustRandom returns a random network, and fails on an error.
 func mustRandom(t interface{ Fatalf(string, ...any) }, c Config) []Folder {
 	folders, err := Random(c)
 	if err != nil {
@@ -21,7 +20,7 @@ func mustRandom(t interface{ Fatalf(string, ...any) }, c Config) []Folder {
 	return folders
 }
 
-// rows returns the fields of a CSV file without its header.
+// rows splits CSV data into rows of fields, omitting the header.
 func rows(data []byte) [][]string {
 	var rows [][]string
 	for line := range strings.Lines(string(data)) {
@@ -65,7 +64,8 @@ func TestRandomHasTheSizeAsked(t *testing.T) {
 	})
 }
 
-// Both banks of a transaction list it, with the same amount, and every account in it has a score.
+// A transaction is listed by both of its banks with the same amount, and both of its accounts have
+// a score.
 func TestRandomFilesAgreeWithEachOther(t *testing.T) {
 	ledgers := readAll(t, mustRandom(t, Config{Banks: 4, Accounts: 50, Transactions: 1000, Periods: 3, Seed: 7}))
 	lists := func(bank string, e ledger.Edge) bool {
@@ -91,7 +91,7 @@ func TestRandomFilesAgreeWithEachOther(t *testing.T) {
 			}
 		}
 	}
-	if between < 1000 { // about 3 of 4 transactions, each in two files
+	if between < 1000 { // about 3 in 4 transactions cross banks, and each is counted twice
 		t.Errorf("only %d edges between banks", between)
 	}
 }

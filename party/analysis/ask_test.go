@@ -12,8 +12,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// checkLeads returns the page's list of whom to ask. It checks that these are accounts at other
-// banks that deal with open alerts, and that cases.csv follows the list.
+// checkLeads returns the report's leads, the accounts to ask other banks about. It checks that each
+// is at another bank and has payments with an open alert, and that cases.csv agrees with the list.
 func checkLeads(t *testing.T, b *books, out published) (leads []ledger.Endpoint) {
 	t.Helper()
 	caseOf, open := make(map[ledger.Endpoint]int), make(map[int]bool)
@@ -33,7 +33,9 @@ func checkLeads(t *testing.T, b *books, out published) (leads []ledger.Endpoint)
 			t.Errorf("place %d of the list is %q", i+1, row)
 		}
 		leads = append(leads, lead)
-		sums, most := make(map[int]float64), 0.0 // by open case; of an edge with an open alert
+		// sums holds the lead's total with each open case. most is its largest one-way total with a
+		// single open alert.
+		sums, most := make(map[int]float64), 0.0
 		for _, side := range []bookings{b.rows.to(lead), b.rows.from(lead).reversed()} {
 			for e, list := range side.byPayer() {
 				if open[caseOf[e]] {
@@ -56,7 +58,7 @@ func checkLeads(t *testing.T, b *books, out published) (leads []ledger.Endpoint)
 			}
 		}
 	}
-	unlisted := make(map[int]int) // main payers and payees, by case
+	unlisted := make(map[int]int) // per case, number of main payers and payees that are not among its leads
 	for _, row := range out.rows {
 		number, _ := strconv.Atoi(row["case"])
 		ask, rank := "false", ""
@@ -75,7 +77,7 @@ func checkLeads(t *testing.T, b *books, out published) (leads []ledger.Endpoint)
 
 func elsewhere(id string) ledger.Endpoint { return ledger.Endpoint{Bank: "there", ID: id} }
 
-// A shorter list is the start of a longer one.
+// Limits.Ask truncates the list of leads without changing its order.
 func TestLengthOfTheListToAsk(t *testing.T) {
 	t.Parallel()
 	b := newBooks()
@@ -112,12 +114,12 @@ func TestWhomToAsk(t *testing.T) {
 		b.pay(customer(id), elsewhere("herder"), 500)
 	}
 	b.pay(customer("m1"), elsewhere("shop"), 500)
-	b.pay(customer("m2"), elsewhere("dealer"), 5000) // more than the herder gets from all
-	b.pay(customer("m3"), elsewhere("kiosk"), 20)    // less than a twentieth
+	b.pay(customer("m2"), elsewhere("dealer"), 5000) // more than the herder receives in total
+	b.pay(customer("m3"), elsewhere("kiosk"), 20)    // under 5 % of m3's turnover
 	b.pay(customer("m3"), nameless, 100)
 	b.pay(customer("m3"), customer("c0"), 100)
 	b.scores["mild"] = 0.3
-	b.pay(customer("mild"), elsewhere("weak"), 60) // less than a fifth of the herder's value
+	b.pay(customer("mild"), elsewhere("weak"), 60) // rated below a fifth of the best lead, the herder
 	for _, outcome := range []string{ledger.Reported, ledger.Cleared} {
 		b.scores[outcome] = 1
 		b.outcomes[outcome] = outcome
@@ -135,7 +137,8 @@ func TestWhomToAsk(t *testing.T) {
 	}
 }
 
-// A request about a landlord must not name a tenant who is on the list for another case.
+// The tenant is a lead in the mule's case. Its small rent payment must not make the landlord's case
+// ask about it too.
 func TestMinorSumIsNotAskedAbout(t *testing.T) {
 	t.Parallel()
 	b := newBooks()

@@ -12,7 +12,7 @@ import (
 
 func TestAskedFindsOnlyRealDifferences(t *testing.T) {
 	t.Parallel()
-	// A payment is written as amount@date, with *count if it is a sum.
+	// Payments are written as amount@date, followed by *count if the row aggregates several.
 	rows := func(payments, format string) (text string) {
 		for p := range strings.FieldsSeq(strings.NewReplacer("@1", "@2026-1", "=", "@").Replace(payments)) {
 			p, count, _ := strings.Cut(p, "*")

@@ -25,14 +25,15 @@ import (
 	"riskprop/schema"
 )
 
-// home is the bank whose results are tested. The banks far and remote take no part.
+// home is the bank whose results are tested. The banks "far" and "remote" are not consortium
+// members.
 const home = "here"
 
 var consortium = []string{home, "there", "yonder"}
 
-// Ends of a booking that are no named account.
+// Endpoints that do not identify an account.
 var (
-	cashDesk = ledger.Endpoint{} // pays own funds, and gets withdrawals
+	cashDesk = ledger.Endpoint{} // source of cash deposits and destination of withdrawals
 	nameless = ledger.Endpoint{Bank: "far", ID: "N/A"}
 )
 
@@ -40,12 +41,12 @@ func customer(id string) ledger.Endpoint { return ledger.Endpoint{Bank: home, ID
 
 func isNamed(e ledger.Endpoint) bool { return e != cashDesk && e != nameless }
 
-// booking is a row of the transactions.
+// booking is a row of transactions.csv.
 type booking struct {
 	from, to ledger.Endpoint
-	amount   float64 // in quarters, so that sums are exact
+	amount   float64 // a multiple of 0.25, so that sums are exact
 	count    int
-	day      float64 // NaN if the data do not tell it
+	day      float64 // NaN if unknown
 	period   int
 }
 
@@ -81,7 +82,7 @@ func (list bookings) reversed() bookings {
 	return list
 }
 
-// byPayer leaves out cash and unnamed accounts.
+// byPayer groups the bookings by payer, omitting cash deposits and unnamed payers.
 func (list bookings) byPayer() map[ledger.Endpoint]bookings {
 	groups := make(map[ledger.Endpoint]bookings)
 	for _, p := range list {
@@ -106,27 +107,27 @@ func (list bookings) count() (count float64) {
 	return count
 }
 
-// books are a bank's data, from which the tests work out what its results must say.
+// books holds a bank's input data, from which the tests compute the expected results.
 type books struct {
-	scores   map[string]float64 // the initial ones
-	opening  map[string]float64 // the column own_funds
+	scores   map[string]float64 // initial scores, by account id
+	opening  map[string]float64 // own_funds column of accounts.csv, by account id
 	outcomes map[string]string
 	rows     bookings
-	clock    string // the column with the days: "date", "day" or none
+	clock    string // "date", "day", or empty if payments are undated
 }
 
 func newBooks() *books {
 	return &books{scores: map[string]float64{}, opening: map[string]float64{}, outcomes: map[string]string{}}
 }
 
-// pay adds a single payment without a time.
+// pay adds a single undated payment.
 func (b *books) pay(from, to ledger.Endpoint, amount float64) {
 	b.rows = append(b.rows, booking{from: from, to: to, amount: amount, count: 1, day: math.NaN()})
 }
 
 func (b *books) ids() []string { return slices.Sorted(maps.Keys(b.scores)) }
 
-// all returns the rows, and the own funds of accounts.csv.
+// all returns b.rows plus a cash deposit for each own_funds entry in accounts.csv.
 func (b *books) all() bookings {
 	list := slices.Clone(b.rows)
 	for id, amount := range b.opening {
@@ -135,8 +136,9 @@ func (b *books) all() bookings {
 	return list
 }
 
-// randomBooks returns a bank with ordinary customers, mules, rings and hubs. All banks use the same
-// ids. Times is "date", "day", "some dates" or empty.
+// randomBooks generates a bank with ordinary customers, mules, rings and hubs. Account ids overlap
+// between banks. times selects how payments are dated: "date", "day", "some dates", or empty for
+// undated.
 func randomBooks(random *rand.Rand, size int, times string, periods bool) *books {
 	b := newBooks()
 	b.clock = map[string]string{"date": "date", "some dates": "date", "day": "day"}[times]
@@ -195,14 +197,14 @@ func randomBooks(random *rand.Rand, size int, times string, periods bool) *books
 		if size > 100 || random.IntN(3) == 0 {
 			add(a, hub, amount(), day())
 		}
-		if random.IntN(4) == 0 { // a mule, which may pay back
+		if random.IntN(4) == 0 { // a mule, which may return the money to its payer
 			payer, sum := anyone(), amount()
 			on := day()
 			add(payer, a, sum+1, on)
 			add(a, []ledger.Endpoint{payer, anyone()}[random.IntN(2)], sum, on+float64(random.IntN(9)))
 		}
 	}
-	for range 1 + size/15 { // a ring
+	for range 1 + size/15 { // rings of mules that share counterparties
 		partners := []ledger.Endpoint{foreign(size), foreign(size), foreign(size)}
 		role := random.IntN(3)
 		for range 2 + random.IntN(3) {
@@ -217,19 +219,18 @@ func randomBooks(random *rand.Rand, size int, times string, periods bool) *books
 			}
 		}
 	}
-	add(customer("closed"), own(), amount(), day()) // it is not in accounts.csv
-	for range 12 * (size / 100) {                   // many payments with one account
+	add(customer("closed"), own(), amount(), day()) // the payer is missing from accounts.csv
+	for range 12 * (size / 100) {                   // repeated payments with the same counterparty
 		add(elsewhere("a0"), customer("a2"), 10, 3)
 		add(customer("a3"), elsewhere("a0"), 10, 3)
 	}
-	for i := range size / 20 { // money goes both ways
+	for i := range size / 20 { // counterparties that both pay a1 and are paid by it
 		add(elsewhere(fmt.Sprint("a", i)), customer("a1"), 100, 1)
 		add(customer("a1"), elsewhere(fmt.Sprint("a", i)), 100, 20)
 	}
 	return b
 }
 
-// files returns accounts.csv and transactions.csv of a bank.
 func (b *books) files(bank string) (accounts, transactions []byte) {
 	accounts = []byte("id,risk_score,own_funds\n")
 	for _, id := range b.ids() {
@@ -254,7 +255,7 @@ func (b *books) files(bank string) (accounts, transactions []byte) {
 			transactions = fmt.Append(transactions, ",", p.day)
 		case b.clock == "date" && math.IsNaN(p.day):
 			transactions = append(transactions, ',')
-		case b.clock == "date": // the days cross the end of a month
+		case b.clock == "date": // start on 20 October so that the dates span two months
 			date := time.Date(2026, 10, 20+int(p.day), 0, 0, 0, 0, time.UTC)
 			transactions = fmt.Append(transactions, ",", date.Format(time.DateOnly))
 		}
@@ -274,7 +275,8 @@ func (b *books) ledger(t *testing.T, bank string, rules ledger.Rules) *ledger.Le
 	return l
 }
 
-// alone returns the result without other banks. Its scores are half the initial ones, or more.
+// alone returns the result computed without other banks. Each final score is at least half the
+// initial score.
 func (b *books) alone(t *testing.T) *analysis.Result {
 	t.Helper()
 	r := analysis.Alone(b.ledger(t, home, ledger.DefaultRules()), consortium, []float64{0.5})
@@ -282,7 +284,7 @@ func (b *books) alone(t *testing.T) *analysis.Result {
 	return r
 }
 
-// abroad returns the books of another member, which lack a few of the payments.
+// peerBooks derives another member bank's books from b, dropping about 5 % of the payments.
 func (b *books) abroad(random *rand.Rand, bank string) *books {
 	other := newBooks()
 	other.clock = b.clock
@@ -300,19 +302,19 @@ func (b *books) abroad(random *rand.Rand, bank string) *books {
 	return other
 }
 
-// trial is a random bank with its result.
+// trial is a randomly generated bank together with its analysis result.
 type trial struct {
 	*books
 	*analysis.Result
-	baseline *analysis.Result // without the other banks
+	baseline *analysis.Result // result computed without the other banks
 	random   *rand.Rand
-	payments bookings       // see [books.all]
-	seen     map[string]int // how often each thing has been checked, in all trials
+	payments bookings
+	seen     map[string]int // number of times each situation occurred, shared by all trials
 }
 
-// eachTrial calls check for random banks. The seeds go through all kinds of times, with both
-// methods and all kinds of runs. It fails if one of some things has never been seen. Without slow
-// tests it takes the first half of the seeds.
+// eachTrial calls check for a series of random banks, cycling through the ways of dating payments,
+// both methods and the kinds of run. It fails if a situation listed in required is never recorded
+// in trial.seen. Only half of the trials run unless slow tests are enabled.
 func eachTrial(t *testing.T, trials int, things []string, check func(*testing.T, trial)) {
 	t.Helper()
 	if !long.Enabled() {
@@ -326,7 +328,7 @@ func eachTrial(t *testing.T, trials int, things []string, check func(*testing.T,
 		t.Run(fmt.Sprint(seed, " ", method, " ", run, " ", times), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(41, uint64(seed)))
 			size := 5 + random.IntN(45)
-			if seed%11 == 0 { // enough for a widely used account
+			if seed%11 == 0 { // enough customers for the hub to qualify as widely used
 				size = 120
 			}
 			b := randomBooks(random, size, times, method == schema.Flow && seed%5 >= 2)
@@ -342,7 +344,8 @@ func eachTrial(t *testing.T, trials int, things []string, check func(*testing.T,
 	}
 }
 
-// compute returns the result of a kind of run, and that without the other banks.
+// compute returns the result for the given method and kind of run, and the baseline computed
+// without the other banks.
 func (b *books) compute(t *testing.T, random *rand.Rand, method, run string) (r, baseline *analysis.Result) {
 	t.Helper()
 	p := config.Parameters{Method: method}
@@ -382,7 +385,7 @@ func (b *books) compute(t *testing.T, random *rand.Rand, method, run string) (r,
 	return r, baseline
 }
 
-// reread stores a result with the bank's data and labels, and reads it again.
+// reread writes r and the bank's data and labels to disk, and reads the result back.
 func (b *books) reread(t *testing.T, r *analysis.Result) *analysis.Result {
 	t.Helper()
 	data, scores := t.TempDir(), t.TempDir()
@@ -414,13 +417,13 @@ func putFile(t *testing.T, dir, name string, data []byte) {
 	}
 }
 
-// pageNode is an element of a page, or a text without a name.
+// pageNode is an HTML element, or a text node if name is empty.
 type pageNode struct {
 	name, id, class, data string
 	children              []*pageNode
 }
 
-// find returns the elements below a node that have a name, an #id or a .class.
+// find returns the outermost descendants of n that match selector: a tag name, #id or .class.
 func (n *pageNode) find(selector string) (found []*pageNode) {
 	for _, c := range n.children {
 		if c.name == selector || "#"+c.id == selector || "."+c.class == selector {
@@ -440,7 +443,8 @@ func (n *pageNode) text() string {
 	return text
 }
 
-// cells returns the texts in the body of a table, by row.
+// cells returns the cell texts of the tables that match the given selector, row by row, omitting
+// header rows.
 func (n *pageNode) cells(table string) (rows [][]string) {
 	for _, found := range n.find(table) {
 		for _, tr := range found.find("tr")[1:] {
@@ -454,10 +458,10 @@ func (n *pageNode) cells(table string) (rows [][]string) {
 	return rows
 }
 
-// published is what an investigator gets.
+// published holds the parsed files that an investigator receives: the HTML report and cases.csv.
 type published struct {
 	page *pageNode
-	rows []map[string]string // of cases.csv, by column
+	rows []map[string]string // rows of cases.csv, each keyed by column name
 }
 
 func publish(t *testing.T, r *analysis.Result) published {
@@ -527,8 +531,8 @@ func parseNodes(t *testing.T, page []byte) *pageNode {
 	}
 }
 
-// states reports whether a figure such as "1,234", "0.25", "94 %" or "< 1 %" is a value, rounded to
-// the digits that it has. No figure stands for 0.
+// matchesFigure reports whether figure, such as "1,234", "0.25", "94 %" or "< 1 %", equals value to
+// the precision shown. An empty figure represents 0.
 func states(figure string, value float64) bool {
 	switch figure {
 	case "":
@@ -547,7 +551,7 @@ func states(figure string, value float64) bool {
 	return err == nil && math.Abs(x-value) <= 0.5*math.Pow10(-len(decimals))+1e-9
 }
 
-// wantFigure fails unless a figure [states] a value. Where says in which text it is.
+// wantFigure fails the test unless figure matches value; see [matchesFigure].
 func wantFigure(t *testing.T, where, figure string, value float64) {
 	t.Helper()
 	if !states(figure, value) {

@@ -20,19 +20,20 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// Names in [fourCases]. Those with markup would end a script, a CDATA section or an attribute.
+// Names used by [fourCases]. Unless escaped, their markup would terminate a script, a CDATA section
+// or an attribute.
 const (
 	markup      = `</script><b>"q"'r']]>&amp;שלום`
 	ibanID      = "NL91ABNA0417164300"
 	markupID    = "mule" + markup
-	markupPayer = `שלום"'</text>&amp;]]>` // fits into a node of the graph
+	markupPayer = `שלום"'</text>&amp;]]>` // short enough to fit in a graph node
 	markupBank  = "bank" + markup
 	markupKind  = "kind" + markup
 	markupLabel = "label" + markup
 )
 
-// fourCases is a result with all four statuses. Its cases are ibanID (new) with markupID
-// (repeated), cash (new), big (reported) and small (cleared).
+// fourCases returns a result with four cases, whose alerts cover four statuses: ibanID (new)
+// together with markupID (repeated), cash (new), big (reported) and small (cleared).
 func fourCases(t *testing.T) *Result {
 	t.Helper()
 	quoted := func(text string) string { return `"` + strings.ReplaceAll(text, `"`, `""`) + `"` }
@@ -86,21 +87,24 @@ employer,there,withheld,here,20,,2026-11-14
 	return r
 }
 
-// Expressions for [pagetest.Tab.Values].
+// JavaScript expressions for [pagetest.Tab.Values].
 const (
 	innerText = "e.innerText"
-	// uncovered: the element, or the first cell of a row, is in the viewport and on top.
+	// uncovered is true if the element (for a row, its first cell) is in the viewport and not
+	// hidden behind another.
 	uncovered = `(() => {
 		const box = (e.cells?.[0] ?? e).getBoundingClientRect();
 		return [box.top + 3, box.bottom - 3].every(y => e.contains(document.elementFromPoint(box.x + box.width / 2, y)));
 	})()`
-	// framed: a box is inside its graph, and has nearly its full size.
+	// framed is true if a node's box lies inside its graph and is drawn at 90 % or more of its full
+	// width.
 	framed = `(() => {
 		const box = e.getBoundingClientRect(), frame = e.closest(".graph").getBoundingClientRect();
 		return box.left >= frame.left && box.right <= frame.right && box.top >= frame.top &&
 			box.bottom <= frame.bottom && box.width >= 0.9 * e.width.baseVal.value;
 	})()`
-	// contrast is WCAG 2's ratio of a text to its background. A canvas mixes the colours.
+	// contrast is the WCAG 2 contrast ratio between an element's text and its background. It uses a
+	// canvas to blend translucent colours.
 	contrast = `(() => {
 		const canvas = new OffscreenCanvas(1, 1).getContext("2d", {willReadFrequently: true});
 		const paint = colour => {
@@ -118,14 +122,14 @@ const (
 	})()`
 )
 
-// visitor works with the page of [fourCases], with the mouse or by keyboard alone.
+// visitor simulates a user who operates the report page with the mouse or by keyboard alone.
 type visitor struct {
 	pagetest.Tab
 	t        *testing.T
 	keyboard bool
 }
 
-// Expect waits until [pagetest.Tab.Values] are those wanted.
+// Expect polls [pagetest.Tab.Values] until it returns want.
 func (v visitor) Expect(selector, expression string, want ...string) {
 	v.t.Helper()
 	for start := time.Now(); ; {
@@ -139,7 +143,7 @@ func (v visitor) Expect(selector, expression string, want ...string) {
 	}
 }
 
-// Type presses keys; package kb of chromedp names the special ones.
+// Type sends key presses. Special keys are defined in chromedp's kb package.
 func (v visitor) Type(keys string, options ...chromedp.KeyOption) {
 	v.t.Helper()
 	pagetest.Run(v.Tab, chromedp.KeyEvent(keys, options...))
@@ -156,7 +160,7 @@ func (v visitor) Click(selector string) {
 	pagetest.Run(v.Tab, chromedp.MouseClickXY(at[0], at[1]))
 }
 
-// Reach presses Tab, or Shift and Tab, until an element has the focus.
+// Reach presses Tab or Shift+Tab until the element matching selector has the focus.
 func (v visitor) Reach(selector string) {
 	v.t.Helper()
 	for range 100 {
@@ -194,14 +198,15 @@ func (v visitor) fill(selector, text string) {
 	v.Type(text)
 }
 
-// choose picks the next status with an initial, since the mouse cannot reach a native list.
+// choose selects status by typing its first letter, because mouse events cannot reach a native
+// drop-down list.
 func (v visitor) choose(initial, status string) {
 	v.Reach("#status")
 	v.Type(initial)
 	v.Expect("#status", "e.value", status)
 }
 
-// sees expects the cases with some numbers, and the rows of some accounts.
+// expectVisible checks that the page shows exactly the given case numbers and account rows.
 func (v visitor) sees(t *testing.T, cases string, accounts ...string) {
 	t.Helper()
 	v.Expect(".case", `e.id.replace("case-", "")`, strings.Fields(cases)...)
@@ -224,12 +229,12 @@ func (v visitor) filters(t *testing.T) {
 	v.sees(t, "1", ibanID)
 	v.Expect("[role=status]", `e.innerText.match(/\d+/g)`, "1,4", "1,8")
 	reset()
-	v.fill("#search", `"q"'r']]>&amp;`) // in an id, a bank and a label
+	v.fill("#search", `"q"'r']]>&amp;`) // matches an account id, a bank name and a label
 	v.sees(t, "1 2", markupID, "cash")
 	v.Type("?")
 	v.sees(t, "")
 	reset()
-	v.fill("#search", "yonder") // the bank of a payer
+	v.fill("#search", "yonder") // matches a payer's bank
 	v.sees(t, "3")
 	reset()
 
@@ -238,7 +243,7 @@ func (v visitor) filters(t *testing.T) {
 	v.choose("r", "reported")
 	v.sees(t, "3", "big")
 	reset()
-	v.fill("#amount", "980") // exactly what small has paid, and more than it has received
+	v.fill("#amount", "980") // exactly what account "small" paid, and more than it received
 	v.sees(t, "1 2 3 4", "big", ibanID, markupID, "cash", "small", "shop")
 	v.Type("0")
 	v.sees(t, "1 3", "big", ibanID, markupID)
@@ -285,21 +290,21 @@ func (v visitor) follows(t *testing.T) {
 	v.press("#case-1 > summary")
 	v.press("#case-2 > summary")
 	v.Expect(".graph", `e.closest(".case").id`, "case-2")
-	v.press(".graph [href^='#case-2-payments']") // own funds, in a table that is folded
+	v.press(".graph [href^='#case-2-payments']") // the own funds node links to a collapsed table
 	v.Expect("table:target caption", uncovered, "true")
 
 	v.press("#table [href='#case-3']")
 	v.Expect(".graph", `e.closest(".case").id`, "case-2", "case-3")
 	v.Expect("#case-3:target > summary", uncovered, "true")
 
-	v.fill("#amount", "1e5") // less enters case 1 than goes between its alerts
+	v.fill("#amount", "1e5") // case 1 reaches this amount only with the payment between its alerts
 	v.sees(t, "1 3", "big", ibanID, markupID)
 	v.press("#table [href='#case-1']")
 	v.Expect("#case-1[open]:target > summary", uncovered, "true")
 }
 
-// emulate sets the medium and the colour scheme, and whether scripts run. The viewport is low, so
-// that links have to scroll, and wide enough for the bar that stays at its top.
+// emulate sets the CSS media type, the colour scheme and whether scripts run. The viewport is short
+// enough that following a link scrolls the page, and wide enough for the sticky top bar.
 func emulate(medium, scheme string, scripts bool) chromedp.Action[chromedp.Void] {
 	return chromedp.Steps(chromedp.EmulateViewport(1100, 320), chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
 		if _, err := cdp.Call(ctx, t, emulation.SetScriptExecutionDisabled,
@@ -312,12 +317,12 @@ func emulate(medium, scheme string, scripts bool) chromedp.Action[chromedp.Void]
 	}))
 }
 
-// TestBrowser uses the page in Chromium, with real key and mouse events.
+// TestBrowser exercises the report page in Chromium with real key and mouse events.
 func TestBrowser(t *testing.T) {
 	long.Test(t)
 	browser, result := pagetest.NewBrowser(t), fourCases(t)
 	html := bytes.ReplaceAll(result.html(), []byte(`id="case-`), []byte(`id="number-`))
-	for _, c := range result.Cases() { // for readable selectors
+	for _, c := range result.Cases() { // replace references with case numbers to keep selectors readable
 		html = bytes.ReplaceAll(html, []byte(c.Reference), fmt.Append(nil, "case-", c.Number))
 	}
 	open := func(t *testing.T, medium, scheme string, scripts bool) visitor {

@@ -10,7 +10,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Thirty reported customers with petty sums crowd out neither the largest flows nor whom to ask.
+// Thirty reported customers with tiny payments must not push the largest flows or the accounts to
+// ask about out of the graph.
 func TestGraphOfAHub(t *testing.T) {
 	accounts, payments := "hub,1,\n", "hub,here,exit,yonder,20000,1,\n"
 	outcomes := make(map[string]string)
@@ -67,7 +68,7 @@ func TestGraphIsConnected(t *testing.T) {
 	}
 }
 
-// However many arrows there are, no alert seems to keep the money that it passed on.
+// Even when a dense graph omits arrows, each alert keeps its outgoing arrow.
 func TestDenseGraphShowsWhereTheMoneyWent(t *testing.T) {
 	const mules = 18
 	var accounts, payments string

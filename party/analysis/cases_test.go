@@ -18,7 +18,7 @@ import (
 	"riskprop/schema"
 )
 
-// monthly is the result of a month in which each id has a falling score.
+// monthlyResult returns a result for the period covers, in which ids are ranked in the order given.
 func monthly(t *testing.T, covers string, ids ...string) *Result {
 	t.Helper()
 	var accounts string
@@ -50,7 +50,7 @@ func TestFollow(t *testing.T) {
 	for _, e := range r.report().Table {
 		got = append(got, fmt.Sprintf("%s/%d", e.Status, e.PreviousRank))
 	}
-	if fmt.Sprint(got) != "[new/3 repeated/1 /2]" { // an IBAN may change its spelling with the protocol
+	if fmt.Sprint(got) != "[new/3 repeated/1 /2]" { // IBANs match despite case, which may vary by protocol
 		t.Error(got)
 	}
 	for name, r := range map[string]*Result{"december": r, "quarter": r, "october": monthly(t, "2026-11", "b", "7")} {
@@ -63,7 +63,8 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// The previous run is the one that --month selects, whatever the names.
+// If a month has several runs, FindPrevious picks the one that --month selects, regardless of
+// session names.
 func TestPreviousIsTheCurrentRun(t *testing.T) {
 	dir := t.TempDir()
 	for session, maxRuns := range map[string]string{"run-2026-10-old": "1", "run-2026-10-fixed": "2"} {
@@ -81,9 +82,9 @@ func TestPreviousIsTheCurrentRun(t *testing.T) {
 	}
 }
 
-// The page lists a fixed number of cases, accounts and payments, so this is as large as that of any
-// bank: ids are of full length, and every alert is a case of its own with more counterparties than
-// are shown.
+// The page caps the number of cases, accounts and payments shown, so this input is the worst case
+// for its size: ids have the maximum length, and each alert forms its own case with more
+// counterparties than are shown.
 func TestPageStaysSmall(t *testing.T) {
 	long.Gate(t)
 	const accounts, alerts, partners = 1100, 200, 30
@@ -110,7 +111,7 @@ func TestPageStaysSmall(t *testing.T) {
 	}
 }
 
-// A shop's bank is asked about a sum that is unlike those of its other customers, and only then.
+// A case asks about a shop only if the alert paid it much more than its other customers did.
 func TestAsk(t *testing.T) {
 	for paid, want := range map[int]int{60: 0, 9000: 1} {
 		accounts, payments := "mule,1,\n", fmt.Sprintf("mule,here,shop,there,%d,0,\n", paid)
@@ -124,7 +125,7 @@ func TestAsk(t *testing.T) {
 	}
 }
 
-// A counterparty is said to deal with others in smaller sums only if it does.
+// A counterparty's note mentions smaller sums only if other customers really paid it less.
 func TestNoteOnSums(t *testing.T) {
 	for _, c := range []struct {
 		others, each int
@@ -141,7 +142,8 @@ func TestNoteOnSums(t *testing.T) {
 	}
 }
 
-// The mules that do not fit into the alerts do not make their herder an employer.
+// When a ring has more mules than the alert limit, the surplus mules must not make their common
+// payer look like an ordinary employer.
 func TestRingPastTheLimit(t *testing.T) {
 	var accounts, payments string
 	var scores []ledger.Score
@@ -161,7 +163,8 @@ func TestRingPastTheLimit(t *testing.T) {
 	}
 }
 
-// With both methods, bob's one case in the example leads from alice's mule to charlie's two accounts.
+// With either method, bob has a single case in the built-in example, which asks about alice's mule
+// and two accounts at charlie.
 func TestExampleCase(t *testing.T) {
 	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
 		list := example(t, config.Parameters{Method: method}).Cases()
@@ -196,10 +199,10 @@ func TestRoute(t *testing.T) {
 	}
 }
 
-// Whatever the shape of the cases, the page is whole, and its links lead somewhere.
+// Random cases always produce a well-formed page with no broken links.
 func TestRandomPages(t *testing.T) {
 	random := rand.New(rand.NewPCG(26, 1))
-	for round := range max(8, long.Count(40)) { // each set of rules twice
+	for round := range max(8, long.Count(40)) { // 8 rounds cover each set of rules at least twice
 		own := 1 + random.IntN(60)
 		var accounts, payments string
 		var scores []ledger.Score
@@ -238,7 +241,8 @@ func TestMoney(t *testing.T) {
 	}
 }
 
-// An outcome for a mistyped id would leave the alert open without a word.
+// An outcome for an unknown id causes a warning. Otherwise a typo would silently leave the alert
+// open.
 func TestUnknownAccountWithAnOutcome(t *testing.T) {
 	l := read(t, ledger.Rules{}, "007001,0.5,\n", "")
 	for _, label := range []string{ledger.Reported, ledger.Cleared} {

@@ -19,8 +19,8 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// separateCases returns a result whose cases have no account in common. They are those of acc1,
-// acc2, =acc3 and acc4, which was reported earlier.
+// separateCases returns a result with four disjoint cases, for the alerts acc1, acc2, =acc3 and
+// acc4. acc4 was reported in an earlier month.
 func separateCases(t *testing.T, moreLabels string) *Result {
 	t.Helper()
 	const payments = `id_source,bank_source,id_destination,bank_destination,amount,date
@@ -49,13 +49,14 @@ acc41,there,acc4,here,70000,2026-11-04
 	return r
 }
 
-// lists expects the cases of some accounts, in that order.
+// expectCases checks that the visible cases are headed by the given space-separated accounts, in
+// order.
 func (v visitor) lists(accounts string) {
 	v.t.Helper()
 	v.Expect(".case .heading b", innerText, strings.Fields(accounts)...)
 }
 
-// prints expects exactly some accounts in the printed text.
+// expectPrinted checks that the printed page mentions exactly the given accounts.
 func (v visitor) prints(accounts string) {
 	v.t.Helper()
 	found := slices.Sorted(slices.Values(regexp.MustCompile(`acc\d+`).FindAllString(v.Printed(), -1)))
@@ -74,7 +75,7 @@ func (v visitor) warnsOfLeaving(want string) {
 	v.Expect("body", `!dispatchEvent(new Event("beforeunload", {cancelable: true}))`, want)
 }
 
-// download returns the file that the button saves.
+// download clicks the download button and returns the saved file's contents.
 func (v visitor) download(name string) string {
 	dir := v.t.TempDir()
 	pagetest.Run(v.Tab, chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
@@ -106,17 +107,18 @@ func TestCaseworkInBrowser(t *testing.T) {
 		v.prints("acc1 acc11 acc12 acc2 acc21 acc22 acc3 acc31 acc4 acc41 acc5")
 		v.search("acc2")
 		v.prints("acc2 acc21 acc22")
-		v.search("acc5") // in no case
+		v.search("acc5") // acc5 does not belong to any case
 		v.prints("acc5")
 	})
 	t.Run("a case prints alone", func(t *testing.T) {
 		v := open(t)
-		v.Values("body", "window.print = () => e.dataset.printed = true") // the dialog would block the page
+		v.Values("body", "window.print = () => e.dataset.printed = true") // a real print dialog would block the page
 		v.Click(second + "summary")
 		v.Click(second + "button.reported")
 		v.Click(first + "summary")
 		v.Click(first + ".print")
-		v.Values("body", `e.querySelector("#filters").dispatchEvent(new Event("change"))`) // as on a late blur
+		// Simulate the change event that fires late when a filter field loses focus.
+		v.Values("body", `e.querySelector("#filters").dispatchEvent(new Event("change"))`)
 		v.Expect("body", "e.dataset.printed", "true")
 		v.prints("acc1 acc11 acc12")
 		v.lists("acc1")
@@ -136,7 +138,7 @@ func TestCaseworkInBrowser(t *testing.T) {
 			v.lists(want)
 		}
 		v.search("acc1")
-		v.Click("#reported-earlier a") // to a case that is filtered out
+		v.Click("#reported-earlier a") // links to a case that the search has hidden
 		v.lists(all)
 	})
 	t.Run("open cases are sorted before decided ones", func(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Without dated payments, the session's month dates a line. A file without dates is offered no
-// clearance of a reported account, which would withdraw the report.
+// For undated payments, suggested labels use the session's month. If the labels file is undated,
+// the page does not offer to clear a reported account, since that would withdraw the report.
 func TestChoicesWithoutDates(t *testing.T) {
 	l := read(t, ledger.DefaultRules().Itemized(), "a,1,\n", "x,there,a,here,10,0,\n")
 	for labels, want := range map[string]map[string]string{

@@ -10,7 +10,7 @@ import (
 func TestMarksReported(t *testing.T) {
 	for name, c := range map[string]struct {
 		scores   []float64
-		reported int // the first ones
+		reported int // number of leading accounts labelled as reported
 		want     bool
 	}{
 		"learned":                   {[]float64{1, 1, 0.99, 0.9, 0.8, 0.1}, 2, true},
@@ -50,7 +50,8 @@ func TestWarningOfMarkedReports(t *testing.T) {
 		{marked, schema.PropagateManifest{AlertShare: 20_000}, 1},
 		{hidden, schema.PropagateManifest{}, 0},
 		{hidden, schema.PropagateManifest{AlertShare: 20_000}, 0},
-		{ledger.Account{ID: "a"}.Raised(1), schema.PropagateManifest{AlertShare: 20_000}, 1}, // the lowest score
+		// The score sent to other banks stands out as the lowest.
+		{ledger.Account{ID: "a"}.Raised(1), schema.PropagateManifest{AlertShare: 20_000}, 1},
 		{barely, schema.PropagateManifest{AlertShare: 20_000}, 1},
 	} {
 		l := &ledger.Ledger{Accounts: []ledger.Account{c.account, {Score: 0.2}, {Score: 0.3}, {Score: 0.05},

@@ -14,12 +14,13 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// pilot is a bank with a capacity of two alerts, whose accounts are letters.
+// testBank simulates a bank's monthly runs. Its account ids are single letters, and its default
+// capacity is two alerts.
 type pilot struct {
 	*testing.T
 	dir, labels string
 	capacity    int
-	exactly     int // open alerts, as with report --alerts
+	exactly     int // number of open alerts, as set by report --alerts
 }
 
 func newPilot(t *testing.T) *pilot { return &pilot{T: t, dir: t.TempDir(), capacity: 2} }
@@ -31,7 +32,8 @@ func (p *pilot) check(err error) {
 	}
 }
 
-// run writes the results of two rankings into a folder, as a party does.
+// run builds a result and writes it to folder, as a party would. joint and local list the accounts
+// in rank order with and without the other banks.
 func (p *pilot) run(folder, joint, local string, previous ...string) *Result {
 	var accounts string
 	var scores []ledger.Score
@@ -59,8 +61,9 @@ func (p *pilot) run(folder, joint, local string, previous ...string) *Result {
 	return r
 }
 
-// want compares the months and then the total: both, joint only and local only, each with a digit
-// for reported, cleared and pending.
+// want checks r.Earned against rows: one per month, then the total. A row such as "010 100 001"
+// counts the alerts found by both rankings, the joint one only and the local one only. Each group's
+// digits are reported, cleared and pending.
 func (p *pilot) want(r *Result, rows ...string) {
 	p.Helper()
 	digits := strings.NewReplacer("} {", " ", "{", "", "}", "", " ", "")
@@ -78,7 +81,8 @@ func (p *pilot) want(r *Result, rows ...string) {
 	pagetest.Check(p.T, r.html())
 }
 
-// wantWork compares the open cases, with their marks.
+// wantOpenCases checks r's open cases. In want, each is an account id, followed by the date of any
+// earlier clearance, and by "*" if only the local ranking found it.
 func (p *pilot) wantWork(r *Result, want string) {
 	p.Helper()
 	var got []string
@@ -97,7 +101,7 @@ func (p *pilot) file(name string) []byte {
 	return text
 }
 
-// jointOnly freezes a result, and counts the alerts that the bank would not have had alone.
+// jointOnly freezes r and returns the number of alerts that the bank would not have found alone.
 func jointOnly(r *Result) int {
 	r.Freeze()
 	return r.Earned().Total.JointOnly.Sum()
@@ -124,11 +128,12 @@ func TestEarnedOverMonths(t *testing.T) {
 	p.run("local/2026-03", "abcd", "abcd")
 	p.run("run-2026-05", "xy", "xy")
 	p.labels = "a,SAR,2026-01 b,SAR c,cleared,2026-01 c,SAR,2026-04 d,cleared,2026-01 d,SAR,2026-02"
-	p.want(p.run("run-2026-04", "xy", "xy"), // the others have been closed
+	p.want(p.run("run-2026-04", "xy", "xy"), // accounts a to d no longer exist
 		"000 200 020", "100 100 100", stateLocal, "002 000 000", "002 200 110")
 }
 
-// Local-only alerts come last, and so are the ones that wait until the next month.
+// Local-only alerts are listed last, so they tend to be decided a month late. The delay alone must
+// not change which group gets credit for them.
 func TestWaitingChangesNoGroup(t *testing.T) {
 	for date, total := range map[string]string{"2026-01": "000 100 100", "": "000 100 100", "2026-02": "100 100 000"} {
 		p := newPilot(t)
@@ -255,7 +260,7 @@ func TestClearedEarlier(t *testing.T) {
 			p.labels = c.before + " x,SAR,2026-01 y,SAR,2026-01 d,cleared,2026-01"
 			p.run(first, "xyabcd", "xyabcd")
 			p.labels += " " + c.after
-			p.wantWork(p.run("local/2026-03", "xyabcd", "yxabcd"), c.want) // from corrected data
+			p.wantWork(p.run("local/2026-03", "xyabcd", "yxabcd"), c.want) // corrected data swaps x and y
 			p.wantWork(p.run("run-2026-03", "xyabcd", "xyabcd"), c.want)
 		}
 	}

@@ -15,7 +15,6 @@ import (
 	"riskprop/party/ledger"
 )
 
-// All that a case says of its money and its links is true of the payments.
 func TestCasesAreTrueOfThePayments(t *testing.T) {
 	t.Parallel()
 	things := []string{"own funds", "cash", "unnamed accounts", "one account", "a single name", "some accounts",
@@ -48,7 +47,7 @@ func TestCasesAreTrueOfThePayments(t *testing.T) {
 	})
 }
 
-// caseFile is a case as it is shown, with its payments from the books.
+// caseFile pairs a case's rendered output with the input payments to check it against.
 type caseFile struct {
 	trial
 	analysis.Case
@@ -103,17 +102,17 @@ func (f caseFile) checkHeading(t *testing.T) {
 	wantFigure(t, f.name+", out", strings.TrimSuffix(figures[1].text(), " out"), f.out.sum())
 }
 
-// headingPart matches the first part of one side of a heading.
+// headingPart matches the leading item in a case route's list of payers or payees.
 var headingPart = regexp.MustCompile(`^(?:(own funds|cash|unnamed accounts)|(\d+) others?|` +
 	`(\w+|\d+ accounts) at (\d+ banks|[a-z]+(?: and [a-z]+)?))(?: \(([^)]+)\)(?:, | and )|$)`)
 
-// checkSide checks the words for the payers of some rows. Each payer must be in exactly one part,
-// so the last part, which has no share, stands for all the rest.
+// checkSide checks that text correctly describes the payers in rows. Each payer must be covered by
+// exactly one item of text. The last item has no percentage and covers all remaining payers.
 func (f caseFile) checkSide(t *testing.T, text, cash string, rows bookings) {
 	t.Helper()
 	where, total := fmt.Sprintf("%s, %q", f.name, text), rows.sum()
 	unnamed := map[string]float64{cash: rows.from(cashDesk).sum(), "unnamed accounts": rows.from(nameless).sum()}
-	payers := make(map[ledger.Endpoint]float64) // those that no part has covered yet
+	payers := make(map[ledger.Endpoint]float64) // shares of the payers not yet covered by an item
 	for payer, list := range rows.byPayer() {
 		payers[payer] = list.sum() / total
 	}
@@ -156,8 +155,9 @@ func (f caseFile) checkSide(t *testing.T, text, cash string, rows bookings) {
 	}
 }
 
-// findGroup returns payers for which an id or "N accounts", their banks and their share are true,
-// or nil. Without a share they are all. Otherwise each has a twentieth, and all together half.
+// findGroup returns a set of payers that matches who (an id or "N accounts"), banks and share, or
+// nil if there is none. If share is empty, the set must contain all payers. Otherwise each must
+// have paid at least 5 % of the total, and together at least half.
 func findGroup(shares map[ledger.Endpoint]float64, who, banks, share string) []ledger.Endpoint {
 	fits := func(group []ledger.Endpoint) bool {
 		at, sum := make(map[string]bool), 0.0
@@ -193,7 +193,6 @@ var (
 	moreLeft = regexp.MustCompile(`Money out exceeds money in by (\S+)\.`)
 )
 
-// captured returns the first group of a pattern in a text, or nothing.
 func captured(pattern *regexp.Regexp, text string) string {
 	if m := pattern.FindStringSubmatch(text); m != nil {
 		return m[1]
@@ -224,7 +223,7 @@ func (f caseFile) checkMoney(t *testing.T) {
 	}
 }
 
-// The sentence needs more than a quarter.
+// A case mentions excess outflow only above 25 % of the inflow.
 func TestMoreLeftThanCameIn(t *testing.T) {
 	t.Parallel()
 	for paid, want := range map[float64]string{800: "", 1250: "", 1250.25: "250", 13_000: "12,000"} {
@@ -244,8 +243,9 @@ var (
 	groupingPart = regexp.MustCompile(`^(?:(payments between them)|(\d+) (shared (?:payer|payee|go-between|contact))s?)$`)
 )
 
-// checkGrouping checks that the sentence counts the counterparties that cases.csv marks as links,
-// that these are shared, and that what it names holds all alerts together.
+// checkGrouping checks the sentence that explains how a case's alerts are linked. Its counts must
+// match the linking counterparties in cases.csv, each of these must be shared by at least two
+// alerts, and the links must connect all alerts.
 func (f caseFile) checkGrouping(t *testing.T) {
 	t.Helper()
 	text := f.node.find("dd")[0].text()
@@ -282,7 +282,7 @@ func (f caseFile) checkGrouping(t *testing.T) {
 			}
 		}
 		if !strings.Contains(f.members[other]["reason"], "links the alerts") {
-			// A business needs two other customers.
+			// A counterparty needs two other customers to be omitted as a business.
 			if len(shared) > 1 && f.caseOf(other) == 0 && f.reach(other) < len(shared)+2 {
 				t.Errorf("%s: %q leaves out %v", f.name, m[0], other)
 			}
@@ -334,7 +334,7 @@ func allBefore(a, b bookings) bool {
 	return a != nil && b != nil && byTime(slices.MaxFunc(a, byTime), slices.MinFunc(b, byTime)) < 0
 }
 
-// caseOf returns the case in which an account is an alert, or 0.
+// caseOf returns the number of the case in which e is an alert, or 0 if there is none.
 func (x trial) caseOf(e ledger.Endpoint) int {
 	for _, c := range x.Cases() {
 		if slices.ContainsFunc(c.Alerts, func(a analysis.Entry) bool { return customer(a.ID) == e }) {
@@ -344,7 +344,7 @@ func (x trial) caseOf(e ledger.Endpoint) int {
 	return 0
 }
 
-// reach returns the number of customers that deal with an account.
+// reach returns the number of the home bank's customers that pay or are paid by e.
 func (b *books) reach(e ledger.Endpoint) (customers int) {
 	for other := range slices.Concat(b.rows.to(e), b.rows.from(e).reversed()).byPayer() {
 		if _, scored := b.scores[other.ID]; scored && other.Bank == home {
@@ -354,11 +354,11 @@ func (b *books) reach(e ledger.Endpoint) (customers int) {
 	return customers
 }
 
-// checkLinks checks that the table has exactly the payments of the alerts with reported customers
-// and other alerts, and that cases.csv has those accounts.
+// checkLinks checks that the links table lists exactly the payments between the case's alerts and
+// reported customers or other alerts, and that cases.csv includes those accounts.
 func (f caseFile) checkLinks(t *testing.T) {
 	t.Helper()
-	label := func(e ledger.Endpoint) string { // empty unless the account makes a link
+	label := func(e ledger.Endpoint) string { // empty unless e is an alert or a reported customer
 		number, outcome := f.caseOf(e), f.outcomes[e.ID]
 		if e.Bank != home || (number == 0 && outcome != ledger.Reported) {
 			return ""

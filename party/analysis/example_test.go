@@ -8,7 +8,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// The local baseline of a bank: its scores if all payers at other banks have a score of 0.
+// This example computes a bank's local baseline: the scores it would get if all payers at other
+// banks had a score of 0.
 func Example() {
 	files := ledger.Files{
 		Accounts: ledger.File{Data: []byte("id,risk_score\nmule,0.9\nshop,0\n")},

@@ -13,10 +13,10 @@ import (
 	"riskprop/schema"
 )
 
-// standingOut returns a bank in which the account m differs from all others in four ways.
+// outlierBooks returns a bank whose account m is an outlier in four behaviours.
 func standingOut() *books {
 	b := newBooks()
-	for i := range 4 { // too few for anything to be unusual
+	for i := range 4 { // too few customers for any behaviour to be flagged as unusual
 		c := customer(fmt.Sprint("c", i))
 		b.scores[c.ID] = 0
 		b.pay(elsewhere("employer"), c, 100)
@@ -30,7 +30,8 @@ func standingOut() *books {
 	return b
 }
 
-// statedBehaviours returns those of the facts about an account, and "neighbour" for that sentence.
+// statedBehaviours lists the behaviours mentioned in the reasons for account id, with
+// "neighbour:<id>" for a neighbouring customer.
 func statedBehaviours(r *analysis.Result, id string) string {
 	a, _ := r.Find(id)
 	var list []string
@@ -81,7 +82,8 @@ func TestChoiceAndOrderOfFacts(t *testing.T) {
 	}
 }
 
-// Each scheme leads with what marks it, and no fact repeats the sum of another.
+// For each laundering pattern, the most characteristic fact comes first, and no fact repeats money
+// already covered by another.
 func TestFactsOfSchemes(t *testing.T) {
 	t.Parallel()
 	b := newBooks()
@@ -89,7 +91,7 @@ func TestFactsOfSchemes(t *testing.T) {
 	pay := func(from, to ledger.Endpoint, amount, day float64) {
 		b.rows = append(b.rows, booking{from: from, to: to, amount: amount, count: 1, day: day})
 	}
-	for i := range 80 { // a third of them spend everything at once
+	for i := range 80 { // a third of the customers spend their whole salary on payday
 		c := customer(fmt.Sprint("c", i))
 		b.scores[c.ID] = 0
 		pay(elsewhere("employer"), c, 100, 1)
@@ -123,8 +125,8 @@ func TestFactsOfSchemes(t *testing.T) {
 	}
 }
 
-// The customer that added most is named. It need have neither the largest
-// payment nor the highest score.
+// The reasons name the customer that contributed most to the score, even if it has neither the
+// largest payment nor the highest score.
 func TestStrongestNeighbourIsNamed(t *testing.T) {
 	t.Parallel()
 	b := standingOut()
@@ -140,7 +142,8 @@ func TestStrongestNeighbourIsNamed(t *testing.T) {
 	}
 }
 
-// A sum that is nothing beside the account's turnover is no reason, however rare it is.
+// An amount that is negligible relative to the account's turnover is not given as a reason, however
+// unusual it is.
 func TestTrivialFactIsPassedOver(t *testing.T) {
 	t.Parallel()
 	b := standingOut()
@@ -151,7 +154,8 @@ func TestTrivialFactIsPassedOver(t *testing.T) {
 	}
 }
 
-// Noise can make g negative. An account without a neighbour in the bank then still has none.
+// Even if noise makes the neighbourhood risk g negative, the reasons must not invent a neighbouring
+// customer.
 func TestNegativeRiskNamesNoNeighbour(t *testing.T) {
 	t.Parallel()
 	b := newBooks()
@@ -175,7 +179,7 @@ func TestNegativeRiskNamesNoNeighbour(t *testing.T) {
 	}
 }
 
-// Where only some rows lack a date, what is typical is still measured on all accounts.
+// If only some rows are undated, the typical value is still computed over all accounts.
 func TestTypicalShareWithSomeDates(t *testing.T) {
 	t.Parallel()
 	b := newBooks()
@@ -192,7 +196,8 @@ func TestTypicalShareWithSomeDates(t *testing.T) {
 	}
 }
 
-// A damaged file costs the model's facts, and nothing else.
+// A malformed reasons.csv causes a warning and drops the model's facts, but the case is still
+// shown.
 func TestDamagedReasons(t *testing.T) {
 	t.Parallel()
 	const good = reasonsHeader + "m,0.8,cash,high,1\n"

@@ -23,7 +23,8 @@ var outsideEmployer = ledger.Endpoint{Bank: "far", ID: "payroll"}
 
 func atPeer(id string) ledger.Endpoint { return ledger.Endpoint{Bank: consortium[1], ID: id} }
 
-// salaried returns a bank whose customers c0 to c119 have no risk, and all get the same salary.
+// salaried returns a bank whose customers c0 to c119 all have a score of 0 and receive the same
+// salary from employer.
 func salaried(employer ledger.Endpoint) *books {
 	b := newBooks()
 	for i := range 120 {
@@ -34,7 +35,8 @@ func salaried(employer ledger.Endpoint) *books {
 	return b
 }
 
-// withPeer returns the joint result with a second bank, where only the account risky has a score.
+// withPeer returns the result of a joint run with a second bank, at which only the account named by
+// risky has a non-zero score.
 func (b *books) withPeer(t *testing.T, method, risky string) *analysis.Result {
 	t.Helper()
 	peer, p := newBooks(), config.Parameters{Method: method}
@@ -71,7 +73,8 @@ func TestSalaryIsNoHeadline(t *testing.T) {
 	}
 }
 
-// The headline uses only the bank's own payments, and does not single out a counterparty.
+// The headline is based only on the bank's own payments, so it is the same whichever foreign payer
+// is the risky one.
 func TestHeadlineDoesNotGuess(t *testing.T) {
 	t.Parallel()
 	b := salaried(outsideEmployer)
@@ -98,7 +101,8 @@ func TestHeadlineKeepsReportedCustomer(t *testing.T) {
 	}
 }
 
-// A petty payment hides neither the customer nor the widely used account that brought the risk.
+// A tiny payment must not displace the real source of risk from the headline, whether that is a
+// customer or a widely used account.
 func TestPettyPaymentIsNoHeadline(t *testing.T) {
 	t.Parallel()
 	b := salaried(atPeer("x"))
@@ -140,7 +144,7 @@ func TestScaledInitialScore(t *testing.T) {
 	}
 }
 
-// A score that the joint run has lowered is not credited to the other banks.
+// A score lowered by the joint run is not attributed to other banks.
 func TestReturningRisk(t *testing.T) {
 	t.Parallel()
 	b := salaried(outsideEmployer)
@@ -166,7 +170,8 @@ var (
 	sendersItem = regexp.MustCompile(`(\d[\d,.]*) (from|to) (?:(\d+) accounts at (\w+(?: and \w+)?)|(\w+)(?: at (\w+))?)`)
 )
 
-// checkSenders checks a sentence about the payments that can have brought risk to the account.
+// checkSenders checks a sentence that lists the payments through which risk may have reached the
+// account.
 func (e explained) checkSenders(t *testing.T, where, text string) {
 	t.Helper()
 	if strings.Contains(text, " far") {
@@ -195,7 +200,7 @@ func (e explained) checkSenders(t *testing.T, where, text string) {
 		switch count, _ := strconv.Atoi(m[3]); {
 		case count > len(rows.byPayer()):
 			t.Errorf("%s: it has only the rows %v", where, rows)
-		case count == len(rows.byPayer()): // otherwise some are unconfirmed, unscored or widely used
+		case count == len(rows.byPayer()): // a lower count omits unconfirmed, unscored or widely used accounts
 			wantFigure(t, where, m[1], rows.sum())
 			e.seen["several senders"]++
 		}

@@ -10,7 +10,8 @@ import (
 	"riskprop/party/config"
 )
 
-// labelledPage returns the report of November 2026 with some lines of labels, and their warnings.
+// labelledPage returns the November 2026 report and the label warnings, given the space-separated
+// lines of a labels file.
 func labelledPage(t *testing.T, lines string) (page, warnings string) {
 	t.Helper()
 	r := labelledResult(t, lines)
@@ -49,7 +50,7 @@ func TestDoubtfulLabelsAreNamedByLine(t *testing.T) {
 		if strings.Contains(page, "typo") {
 			t.Errorf("%s: the page stores an account that the month lacks", lines)
 		}
-		warnings = withdrawal.ReplaceAllString(warnings, "") // it is no doubt, so the page lacks it
+		warnings = withdrawal.ReplaceAllString(warnings, "") // withdrawal notices do not appear on the page
 		for _, text := range []string{page, warnings} {
 			if got := strings.Join(place.FindAllString(text, -1), " "); got != want {
 				t.Errorf("%s: %q, want %q", lines, got, want)
@@ -73,7 +74,7 @@ func TestEarlierReportIsAtTheTop(t *testing.T) {
 	}
 }
 
-// A report without a date is an earlier one if it was known before the run.
+// An undated "reported" label is treated as an earlier report if it existed before the run.
 func TestUndatedReportIsAtTheTop(t *testing.T) {
 	t.Parallel()
 	for _, known := range []bool{true, false} {

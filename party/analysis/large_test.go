@@ -14,7 +14,8 @@ import (
 	"riskprop/party/plain"
 )
 
-// randomResult returns that of a bank with a hub of its own and one at each other bank.
+// randomResult returns the result for a bank with random payments. That bank and each of the other
+// two have one hub account.
 func randomResult(t *testing.T, rules ledger.Rules, size int) *Result {
 	random, banks := rand.New(rand.NewPCG(1, 2)), []string{"alice", "bob", "outside"}
 	accounts := []byte("id,risk_score\n")

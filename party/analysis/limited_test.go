@@ -13,7 +13,8 @@ import (
 	"riskprop/schema"
 )
 
-// With alert_share, a closed account has its values alone, and owes nothing to other banks.
+// With alert_share, unreleased accounts keep their local scores, with nothing attributed to other
+// banks.
 func TestClosedAccountsOweNothingToOthers(t *testing.T) {
 	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
 		r := example(t, config.Parameters{Method: method, AlertShare: 0.1})
@@ -42,7 +43,7 @@ func TestClosedAccountsOweNothingToOthers(t *testing.T) {
 	}
 }
 
-// An account of any rank can be closed by min_sources, so the report and explain name it.
+// min_sources can suppress a score of any rank, so the report and Explain mention it when set.
 func TestClosedAccountsNameMinSources(t *testing.T) {
 	r := example(t, config.Parameters{AlertShare: 0.1})
 	closed := r.Accounts[slices.IndexFunc(r.Accounts, func(a Account) bool { return a.Local && a.Initial < 1 })]
@@ -56,8 +57,8 @@ func TestClosedAccountsNameMinSources(t *testing.T) {
 	}
 }
 
-// A released score has few bits. Its error is no part from other banks, and a reported account does
-// not keep it from being an alert.
+// Released scores have low precision, and their rounding error must not be attributed to other
+// banks. A reported account must not prevent the released accounts from becoming alerts.
 func TestReleasedScores(t *testing.T) {
 	p := config.Parameters{AlertShare: 0.5}
 	l := read(t, p.Rules(), "a,0.1,\nb,0.1,\nr,1,\n", "a,here,x,there,5,0,\nb,here,x,there,5,0,\nr,here,x,there,5,0,\n")

@@ -9,7 +9,8 @@ import (
 	"riskprop/party/internal/page/pagetest"
 )
 
-// TestLocalReason: a reason can quote another member, and stays text however often it changes.
+// The reason for a local report may quote another member, so it must stay HTML-escaped however
+// often it is rewritten.
 func TestLocalReason(t *testing.T) {
 	r, dir := sample(t, ""), t.TempDir()
 	r.Run.Local = &Local{Reason: "</span> first", Inputs: "x"}
@@ -31,7 +32,7 @@ func TestLocalReason(t *testing.T) {
 	}
 }
 
-// TestLocalIsNoPreviousRun: not even if somebody has moved it among the runs.
+// FindPrevious ignores a local report, even one that has been moved in among the joint runs.
 func TestLocalIsNoPreviousRun(t *testing.T) {
 	earlier, later := sample(t, ""), sample(t, "")
 	dir := t.TempDir()

@@ -14,7 +14,7 @@ import (
 	"riskprop/schema"
 )
 
-// example returns bob's result in the built-in example, with its periods added up.
+// exampleResult returns bob's result for the built-in example, with all periods merged into one.
 func example(t *testing.T, p config.Parameters) *Result {
 	t.Helper()
 	names := []string{"alice", "bob", "charlie"}
@@ -35,8 +35,8 @@ func example(t *testing.T, p config.Parameters) *Result {
 	return Joint(m, names, ledgers[1], bob.Matching, bob.Scores)
 }
 
-// TestPartsInRange: with every setting the parts add up, none is negative, and the score and the
-// rank alone are those of the baseline.
+// A score's components are non-negative and sum to the score. Local scores and ranks match a
+// separately computed baseline.
 func TestPartsInRange(t *testing.T) {
 	for name, p := range map[string]config.Parameters{
 		"noisy flow":    {Noise: 0.5},
@@ -55,7 +55,9 @@ func TestPartsInRange(t *testing.T) {
 			if a.RankAlone != alone.Rank || !(math.Abs(a.Alone()-alone.Final) <= 1e-11) || alone.OtherBanks != 0 {
 				t.Errorf("%s: %+v, and alone %+v", name, a, alone)
 			}
-			if a.Local != (p.OpenShare > 0 && a.RankAlone > 10) || (a.Local && (a.Final != alone.Final || a.OtherBanks != 0)) {
+			wantLocal := p.OpenShare > 0 && a.RankAlone > 10
+			matchesBaseline := a.Final == alone.Final && a.OtherBanks == 0
+			if a.Local != wantLocal || (a.Local && !matchesBaseline) {
 				t.Errorf("%s: basis of %+v", name, a)
 			}
 			if a.Final < a.Alone() {
@@ -68,7 +70,8 @@ func TestPartsInRange(t *testing.T) {
 	}
 }
 
-// TestNeighbourhoodFile: ranks follow the priority, and g and the basis can be read back.
+// Accounts are ranked by priority, and the g and basis columns of the scores file survive a round
+// trip.
 func TestNeighbourhoodFile(t *testing.T) {
 	r := example(t, config.Parameters{Method: schema.Neighbourhood, Noise: 1, OpenShare: 0.5})
 	files := r.Files("")
@@ -92,8 +95,9 @@ func TestNeighbourhoodFile(t *testing.T) {
 	}
 }
 
-// star is a result in which a has two own counterparties and three foreign ones, of which x is
-// payer and payee, and z is not confirmed. e stays closed, and w is withheld.
+// starResult returns a result in which account id has two counterparties at its own bank and three
+// at others. Of the latter, x is both payer and payee, and the payment to z is unconfirmed. The
+// joint score of e is not released, and that of w is withheld.
 func star(t *testing.T, id string) *Result {
 	t.Helper()
 	p := config.Parameters{Method: schema.Neighbourhood, Noise: 0.05, OpenShare: 0.75}
@@ -117,7 +121,8 @@ func star(t *testing.T, id string) *Result {
 	return Joint(m, banks, l, matching, scores)
 }
 
-// TestCounterparties: both directions count, and the own contributions are g without other banks.
+// Counterparties includes payments in both directions. The contributions of the bank's own accounts
+// sum to the neighbourhood risk g computed without other banks.
 func TestCounterparties(t *testing.T) {
 	r := star(t, "a")
 	list := r.Counterparties("a", 10)
@@ -136,8 +141,8 @@ func TestCounterparties(t *testing.T) {
 	}
 }
 
-// TestNeighbourhoodReport: the page counts both directions and only what was opened, lists no
-// account for the floor of its score, and has nothing of the method flow.
+// The page's counts include both payment directions but only released scores. An account with just
+// the minimum score is not an alert, and no terms of the flow method appear.
 func TestNeighbourhoodReport(t *testing.T) {
 	r := star(t, "<b>a")
 	pagetest.Check(t, r.html())
@@ -157,7 +162,7 @@ func TestNeighbourhoodReport(t *testing.T) {
 	}
 }
 
-// Accounts that are reported already rank first, and must not push the best others off the page.
+// Already reported accounts rank highest, but must not use up the limit on open alerts.
 func TestReportedAccountsAreNoAlerts(t *testing.T) {
 	r := example(t, config.Parameters{Method: schema.Neighbourhood})
 	r.Labels.Outcomes, r.Limits = make(map[string]string), Limits{Alerts: 5, MinTurnover: new(0.0)}
@@ -165,7 +170,10 @@ func TestReportedAccountsAreNoAlerts(t *testing.T) {
 		r.Labels.Outcomes[a.ID] = ledger.Reported
 	}
 	for i, a := range r.Accounts {
-		if e := r.work().entry(r, a); e.Status.Open() != (i >= 12 && i < 17) || (e.Case > 0) != (i < 5 || e.Status.Open()) {
+		e := r.work().entry(r, a)
+		wantOpen := i >= 12 && i < 17
+		wantCase := i < 5 || e.Status.Open()
+		if e.Status.Open() != wantOpen || (e.Case > 0) != wantCase {
 			t.Errorf("rank %d: %+v", i+1, e)
 		}
 	}

@@ -22,7 +22,8 @@ import (
 // python is the interpreter for which Debian installs networkx.
 const python = "/usr/bin/python3"
 
-// loadGraph reads GraphML from its input, and prints a [loadedGraph].
+// loadGraph is a Python script that reads GraphML from standard input and prints a [loadedGraph] as
+// JSON.
 const loadGraph = `
 import json, sys
 import networkx
@@ -40,15 +41,15 @@ json.dump({
 }, sys.stdout)
 `
 
-// attributes are those of a node or an edge, each with its Python type, as in "int 1".
+// attributes maps a node's or edge's attribute names to their Python type and value, as in "int 1".
 type attributes = map[string]string
 
-// loadedGraph is what networkx makes of cases.graphml.
+// loadedGraph is cases.graphml as parsed by networkx.
 type loadedGraph struct {
 	Class      string
 	Nodes      []attributes
-	Edges      map[string]attributes // by the labels of their ends
-	Components [][]int               // the cases in each
+	Edges      map[string]attributes // keyed by "source label → target label"
+	Components [][]int               // case numbers in each connected component
 }
 
 func networkx(t *testing.T, r *Result) (g loadedGraph) {
@@ -60,7 +61,8 @@ func networkx(t *testing.T, r *Result) (g loadedGraph) {
 	c := exec.CommandContext(t.Context(), python, "-I", "-X", "utf8", "-c", loadGraph)
 	c.Stdin, c.Stderr = &graph, &messages
 	out, err := c.Output()
-	// The interpreter may be missing too, or a stub that always fails, as on macOS.
+	// This check also catches an interpreter that is missing or, as on macOS, a stub that always
+	// fails.
 	if err != nil && exec.Command(python, "-I", "-c", "import networkx").Run() != nil {
 		pagetest.Missing(t, "python3-networkx", err)
 	}
@@ -73,7 +75,7 @@ func networkx(t *testing.T, r *Result) (g loadedGraph) {
 	return g
 }
 
-// caseNodes returns the rows of cases.csv as the nodes that networkx is to find.
+// caseNodes converts the rows of cases.csv to the nodes that networkx is expected to load.
 func caseNodes(t *testing.T, r *Result) (nodes []attributes) {
 	t.Helper()
 	var text bytes.Buffer

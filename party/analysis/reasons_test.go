@@ -16,7 +16,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// factSentence is the form of a fact. The first # is its figure, and a second one the money in.
+// factSentence matches the sentence that describes one behaviour of an account. In its template,
+// the first # is the behaviour's value, and the second, if any, is the total received.
 type factSentence struct {
 	behaviour string
 	pattern   *regexp.Regexp
@@ -49,13 +50,13 @@ var factSentences = []factSentence{
 	newFactSentence("mutual", "both paid and was paid by # accounts?"),
 }
 
-// cause is the behaviour in reasons.csv for which the fact is stated.
+// cause returns the behaviour name in reasons.csv that triggers the sentence.
 func (s factSentence) cause() string { return strings.TrimSuffix(s.behaviour, "_period") }
 
-// measures are the figures of an account by behaviour. Those that it cannot have are missing.
+// measures maps behaviour names to their values for one account.
 type measures map[string]float64
 
-// measure returns the figures of the accounts with payments.
+// measure returns the measures of each account that has payments, keyed by id.
 func (x trial) measure() map[string]measures {
 	reaches := make(map[ledger.Endpoint]int)
 	for e := range slices.Concat(x.rows, x.rows.reversed()).byPayer() {
@@ -92,7 +93,8 @@ func (x trial) measure() map[string]measures {
 	return all
 }
 
-// addSide adds the figures of the rows that come in. Cash counts only in the sum.
+// addSide adds the measures for one direction, with side as the key prefix. It treats rows as
+// incoming payments, and includes cash only in the sum.
 func (m measures) addSide(side string, rows bookings, reaches map[ledger.Endpoint]int) {
 	m[side+"sum"] = rows.sum()
 	rows = rows.where(func(p booking) bool { return p.from != cashDesk })
@@ -119,8 +121,8 @@ func (m measures) addSide(side string, rows bookings, reaches map[ledger.Endpoin
 	}
 }
 
-// sharePassedOn returns the share of the money in that left within so many whole days or periods,
-// the oldest money first. Rows without a time pass nothing on.
+// sharePassedOn returns the fraction of incoming money that was paid out within window whole days
+// or periods, first in, first out. Undated rows are never matched.
 func sharePassedOn(in, out bookings, when func(booking) float64, window float64) float64 {
 	byTime := func(a, b booking) int { return cmp.Compare(when(a), when(b)) }
 	left, passed := slices.SortedFunc(slices.Values(in), byTime), 0.0
@@ -140,8 +142,8 @@ func sharePassedOn(in, out bookings, when func(booking) float64, window float64)
 // reasonLine is a line of reasons.csv.
 type reasonLine struct{ behaviour, level string }
 
-// writeReasons gives most accounts some random lines in reasons.csv, and returns those that count.
-// The others are about another score, or about no account.
+// writeReasons writes a random reasons.csv and returns its valid lines by account id. The other
+// lines have a stale score or an unknown account.
 func (x trial) writeReasons(t *testing.T) map[string][]reasonLine {
 	t.Helper()
 	lines := make(map[string][]reasonLine)
@@ -167,7 +169,7 @@ func (x trial) writeReasons(t *testing.T) map[string][]reasonLine {
 	return lines
 }
 
-// Each sentence about an account is of a known kind, and true of the payments.
+// Every sentence in an account's reasons must match a known pattern and agree with the payments.
 func TestReasonsAreTrueOfThePayments(t *testing.T) {
 	t.Parallel()
 	things := []string{"unusual", "three facts", "reported", "initial score", "reported neighbour", "scored neighbour",
@@ -201,13 +203,13 @@ func TestReasonsAreTrueOfThePayments(t *testing.T) {
 	})
 }
 
-// explained is an account with all that its reasons must agree with.
+// reasonChecker holds an account and the data that its reasons are checked against.
 type explained struct {
 	trial
 	account analysis.Account
 	lines   []reasonLine
 	figures measures
-	sorted  map[string][]float64 // the figures of all accounts
+	sorted  map[string][]float64 // all accounts' values for each behaviour, in ascending order
 }
 
 const dealingsPattern = `It (?:received (\S+) from)?(?: and )?(?:paid (\S+) to)? `
@@ -275,7 +277,7 @@ func (e explained) check(t *testing.T) {
 	}
 }
 
-// timeOf returns the words for the time of some rows.
+// timeOf returns the expected phrase for when rows took place, such as " on day 3".
 func (e explained) timeOf(rows ...booking) string {
 	var times []float64
 	for _, p := range rows {
@@ -302,7 +304,8 @@ func (e explained) timeOf(rows ...booking) string {
 	}
 }
 
-// cited returns the account's row that has an amount, and words for its counterparty and time.
+// citedBooking returns the account's booking that matches amount and whose counterparty and time
+// are described by words.
 func (e explained) cited(t *testing.T, where, amount, words string) booking {
 	t.Helper()
 	names := strings.NewReplacer(" at "+home, "", "N/A at far", "an unnamed account",
@@ -320,7 +323,7 @@ func (e explained) cited(t *testing.T, where, amount, words string) booking {
 	return booking{}
 }
 
-// checkEnding checks the rows and times that a fact cites.
+// checkEnding checks the payments and dates cited at the end of a fact's sentence.
 func (e explained) checkEnding(t *testing.T, where, behaviour, figure, ending string) {
 	t.Helper()
 	rows, want := e.payments.with(customer(e.account.ID)), ""
@@ -349,7 +352,8 @@ func (e explained) checkEnding(t *testing.T, where, behaviour, figure, ending st
 
 var instalmentsEnding = regexp.MustCompile(`, in (\d+) payments of (\S+)(?: to (\S+))?$`)
 
-// instalments checks the figures in the ending of a fact about cash, and returns the right ending.
+// instalments checks the payment count and amounts at the end of a sentence about cash, and returns
+// the expected ending.
 func (e explained) instalments(t *testing.T, ending string, rows bookings) string {
 	t.Helper()
 	m := instalmentsEnding.FindStringSubmatch(ending)
@@ -363,7 +367,7 @@ func (e explained) instalments(t *testing.T, ending string, rows bookings) strin
 	return e.timeOf(rows...) + m[0]
 }
 
-// typical returns the median of a figure; of two middle ones the lower.
+// typical returns the lower median of behaviour over all accounts with payments.
 func (e explained) typical(behaviour string) float64 {
 	values := e.sorted[behaviour]
 	if values == nil {
@@ -408,7 +412,7 @@ func (e explained) checkFact(t *testing.T, where, text string) {
 	}
 }
 
-// trivial returns the figure below which there is no sentence.
+// minStated returns the smallest value of behaviour that the reasons may mention.
 func (e explained) trivial(behaviour string) float64 {
 	switch {
 	case regexp.MustCompile(`quick|passed`).MatchString(behaviour):
@@ -419,7 +423,8 @@ func (e explained) trivial(behaviour string) float64 {
 	return 3
 }
 
-// checkDealings checks the sums that the account received from some others and paid to them.
+// checkDealings is like checkSums but also requires the total to be at least 0.5 % of the account's
+// turnover.
 func (e explained) checkDealings(t *testing.T, where, received, paid, when string, others ...ledger.Endpoint) {
 	t.Helper()
 	if e.checkSums(t, where, received, paid, when, others...).sum() < e.account.Turnover()/200 {
@@ -427,7 +432,8 @@ func (e explained) checkDealings(t *testing.T, where, received, paid, when strin
 	}
 }
 
-// checkSums is checkDealings for sums of any size. It returns their rows.
+// checkSums checks the stated amounts and dates of the account's payments from and to others, and
+// returns those payments.
 func (e explained) checkSums(t *testing.T, where, received, paid, when string, others ...ledger.Endpoint) bookings {
 	t.Helper()
 	self := customer(e.account.ID)
@@ -447,7 +453,8 @@ func (e explained) checkSums(t *testing.T, where, received, paid, when string, o
 	return rows
 }
 
-// shownScore is the joint score or, if that is withheld, the one alone.
+// shownScore returns the joint score of account id, or its local score if the joint one is
+// withheld.
 func (e explained) shownScore(id string) float64 {
 	a, _ := e.Find(id)
 	if a.Withheld {
@@ -486,7 +493,8 @@ func (e explained) checkNeighbour(t *testing.T, where string, m []string) {
 	e.seen["scored neighbour"]++
 }
 
-// checkOtherBanks compares the last sentence with the run in which the bank is alone.
+// checkOtherBanks checks the final sentence, which describes the other banks' effect, against the
+// local baseline.
 func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 	t.Helper()
 	a := e.account
@@ -502,7 +510,7 @@ func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 		thing, holds = "not released", a.Local && math.Abs(rise) < 1e-8
 	case strings.HasPrefix(text, "Its joint score is no higher"):
 		thing, holds = "added nothing", !a.Withheld && !a.Local && rise < 1e-4
-		if a.Final > 0 { // the others share the last rank
+		if a.Final > 0 { // accounts with a score of 0 share the last rank
 			holds = holds && strings.Contains(text, "fell below") == (e.placeAlone(alone) > a.Rank)
 		}
 	case m == nil:
@@ -547,7 +555,7 @@ func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 	}
 }
 
-// place reads "2nd" or "last".
+// parseRank converts an ordinal such as "2nd" or "last" to a rank.
 func (e explained) place(ordinal string) int {
 	if ordinal == "last" {
 		return len(e.Accounts) - e.Run.Withheld
@@ -556,8 +564,8 @@ func (e explained) place(ordinal string) int {
 	return place
 }
 
-// placeAlone returns the place of an account of the baseline among those whose scores are not
-// withheld. Without any risk it is the last.
+// baselineRank returns an account's rank in the baseline, ignoring accounts whose joint scores are
+// withheld. An account with no risk ranks last.
 func (e explained) placeAlone(alone analysis.Account) int {
 	if alone.Final <= ledger.Rules(e.Run.Rules).Score(ledger.Account{}, 0).Final+1e-9 {
 		return e.place("last")
